@@ -1,10 +1,8 @@
 /** All commands, in the sections of `ottla help --all`. A process loads only the modules of the command that it runs. */
+import type { CommandList, CommandModule } from './framework/command-list.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import type { Tool } from './framework/tool.ts';
 import type { FORMATS } from './kafka/console/schema-formats.ts';
-
-/** The exports of a `command.ts`: one of ottla's own commands, or one of Kafka's tools. */
-type CommandModule = { readonly command: CommandDeclaration } | { readonly tool: Tool };
 
 type Loaders = Readonly<Record<string, () => Promise<CommandModule>>>;
 
@@ -143,3 +141,11 @@ export async function resolveCommandName(input: string): Promise<string | undefi
   }
   return undefined;
 }
+
+export const COMMAND_LIST: CommandList = {
+  loaders: COMMANDS,
+  load: loadCommand,
+  resolve: resolveCommandName,
+  shortName,
+  isScriptName,
+};

@@ -1,16 +1,17 @@
 /** The entry of all commands. */
-import { isScriptName, loadCommand, resolveCommandName } from './commands.ts';
+import { COMMAND_LIST, isScriptName, loadCommand, resolveCommandName } from './commands.ts';
 import { createContext, ioWith, type ProcessIo } from './framework/context.ts';
 import { processIo, scheduleExit } from './framework/process-io.ts';
 import { redactProcessTitle } from './framework/process-title.ts';
 import type { Tool } from './framework/tool.ts';
 
 async function dispatch(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
+  const context = createContext(io, COMMAND_LIST);
   const toolName = isScriptName(name) ? await resolveCommandName(name) : undefined;
   if (toolName === undefined)
-    return (await import('./program.ts')).runProgram(name === 'ottla' ? argv : [name, ...argv], createContext(io));
+    return (await import('./program.ts')).runProgram(name === 'ottla' ? argv : [name, ...argv], context);
   const { runKafkaTool } = await import('./kafka/runner/run-tool.ts');
-  return runKafkaTool((await loadCommand(toolName)) as Tool, argv, createContext(io));
+  return runKafkaTool((await loadCommand(toolName)) as Tool, argv, context);
 }
 
 /** Runs `ottla`, or one of Kafka's tools by its own name. Resolves to the exit code. Exported for tests. */

@@ -1,18 +1,21 @@
 /** The root program. Commander reads the options before a command's name, and then only the named command is loaded and parsed. */
+
 import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
-import { COMMANDS, resolveCommandName, shortName } from './commands.ts';
+import { COMMANDS, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
+import { examplesText } from './framework/examples.ts';
 import { KAFKA_VERSION } from './java/kafka-version.ts';
 import { checkCommandLine, checkLeadingOptions } from './runner/command-line-checks.ts';
 import { CommandParser } from './runner/parser.ts';
-import { listOfCommands, ROOT, SHORT_HELP } from './runner/root.ts';
+import { ROOT, SHORT_HELP } from './runner/root.ts';
 import { contextFor, reportError, runAction } from './runner/run-command.ts';
 import { findPastedArg } from './runner/stray-args.ts';
 import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
+import { wrappedLines } from './terminal/table-width.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
@@ -55,6 +58,24 @@ async function runDeclared(parser: CommandParser, argv: readonly string[], io: C
     // Commander has printed help.
     return error instanceof CommanderError ? error.exitCode : reportError(contextFor(activeParser, io), error);
   }
+}
+
+/** The text of `ottla help --all` for a terminal with `columns` columns. It loads every command. */
+async function listOfCommands(columns: number): Promise<string> {
+  const width = Math.max(
+    ...Object.values(SECTIONS)
+      .flatMap(Object.keys)
+      .map((name) => shortName(name).length),
+  );
+  let text = `${examplesText(ROOT.examples)}\nUsage: ottla <command> [options]\n`;
+  for (const [title, loaders] of Object.entries(SECTIONS)) {
+    text += `\n${title}:\n`;
+    for (const name of Object.keys(loaders)) {
+      const lines = wrappedLines((await loadCommand(name))?.summary ?? '', columns - width - 5);
+      text += `  ${shortName(name).padEnd(width)}  ${lines.join(`\n${' '.repeat(width + 4)}`)}\n`;
+    }
+  }
+  return `${text}\nKafka's tools are also available as kafka-topics and kafka-topics.sh.\nottla help <command> explains one.\n`;
 }
 
 /** Drops all arguments but the subcommand, so that `ottla help exec -- rm x` runs nothing. */

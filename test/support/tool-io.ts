@@ -1,4 +1,5 @@
 import { PassThrough, Readable } from 'node:stream';
+import { COMMAND_LIST } from '../../src/cli/commands.ts';
 import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/cli/framework/context.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
 import type { Tool } from '../../src/cli/framework/tool.ts';
@@ -45,6 +46,7 @@ export class TestIo implements CommandContext {
   readonly jsonStyle = 'document';
   readonly writes = false;
   readonly isWatching = false;
+  readonly commands = COMMAND_LIST;
   readonly progress = {};
   readonly target: CommandContext['target'] = { origins: new Map() };
   readonly warnings: CommandContext['warnings'] = { printed: new Set(), hints: new Map() };

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { AclResource } from '../../client/admin/security/acls.ts';
 import { addressBytes, addressText, parseAddressRange } from '../../common/base/java/host-address.ts';
 import { QUOTES_HINT } from '../../common/base/text/lists.ts';
-import type { ResourceEntries } from '../kafka/acls/requested-acls.ts';
+import type { ResourceEntries } from './resource-entries.ts';
 
 const OPTIONS: ReadonlyMap<number, string> = new Map([
   [AclResource.TOPIC, '--topic'],

@@ -11,9 +11,10 @@ import { hasReason, reportInvalidSettings } from '../../common/network/errors.ts
 import { hostPortText, MAX_PORT, tunnelTo } from '../../common/network/tunnels.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
+import type { Target } from '../framework/target-state.ts';
 import { resolveAndAnnounceTarget, type TargetUsage } from '../targeting/announce.ts';
 import { isListening, LOCAL_HOST } from '../targeting/local-broker.ts';
-import { settingsOf, type Target } from '../targeting/target.ts';
+import { settingsOf } from '../targeting/target.ts';
 import { TargetError } from '../targeting/target-options.ts';
 import { clientLogger } from './client-logger.ts';
 import { commandConfigExportLine } from './security/local-settings.ts';

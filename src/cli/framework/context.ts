@@ -1,9 +1,10 @@
 /** Everything that a running command may use, apart from the network and files. */
+
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
-import type { TargetState } from '../targeting/target.ts';
-import type { Progress } from '../terminal/progress.ts';
+import type { CommandList } from './command-list.ts';
+import type { TargetState } from './target-state.ts';
 import type { ToolRun } from './tool.ts';
 import type { Warnings } from './warnings.ts';
 
@@ -58,7 +59,7 @@ export interface ProcessIo {
   /** Shows a status line at the terminal. The next status replaces it, any other output removes it, and '' clears it. */
   readonly showStatus?: (line: string) => void;
   /** The progress bar on stderr. Other output must clear its line first. */
-  readonly progress: { current?: Progress };
+  readonly progress: { current?: { clearLine(): void } };
   /** Flushes all output and exits at once; for a tool that waits for something that will never happen. */
   readonly exit?: (exitCode: number) => void;
   /** Flushes the V8 compile cache now; for a tool that expects to be killed. */
@@ -97,6 +98,7 @@ export interface CommandContext extends ProcessIo {
   readonly isDestructive?: boolean;
   /** True while `--watch` repeats the command. */
   readonly isWatching: boolean;
+  readonly commands: CommandList;
   readonly target: TargetState;
   readonly warnings: Warnings;
   /** Undefined for ottla's own commands. */
@@ -108,13 +110,18 @@ export function ioWith<Io extends ProcessIo>(io: Io, changes: Partial<CommandCon
   return Object.create(io, Object.getOwnPropertyDescriptors(changes));
 }
 
-export function createContext(io: ProcessIo, overrides: Partial<CommandContext> = {}): CommandContext {
+export function createContext(
+  io: ProcessIo,
+  commands: CommandList,
+  overrides: Partial<CommandContext> = {},
+): CommandContext {
   return ioWith(io as CommandContext, {
     name: io.calledAs,
     output: 'text',
     jsonStyle: 'document',
     writes: false,
     isWatching: false,
+    commands,
     target: { origins: new Map() },
     warnings: { printed: new Set(), hints: new Map() },
     ...overrides,

@@ -1,16 +1,13 @@
 /** The declaration of one of Kafka's tools, and the state of its run. */
 
 import type { Properties } from '../../common/configs/properties.ts';
-import type { LegacyUsages } from '../kafka/legacy-options/translate.ts';
-import type { AddedOptions, ScannedCommandLine } from '../kafka/parsers/added-options.ts';
-import type { OptionToken } from '../kafka/parsers/jopt-tokens.ts';
-import type { ClientUse } from '../targeting/settings/warnings.ts';
-import type { TargetOptions } from '../targeting/target-options.ts';
 import type { CommandContext, ToolOutput } from './context.ts';
 import type { CommandError } from './error.ts';
 import type { Examples } from './examples.ts';
+import type { ClientUse, TargetOptions } from './target-state.ts';
 import type { ArgumentParser } from './tool-options/argparse.ts';
 import type { OptionDeclarations } from './tool-options/jopt.ts';
+import type { AddedOptions, OptionToken, ScannedCommandLine } from './tool-options/tokens.ts';
 
 /** How a tool connects. Options are named without their dashes. */
 export interface ConnectionSpec {
@@ -112,3 +109,6 @@ export interface ToolRun {
   /** The error of a read-only profile. A tool would misreport it, so it replaces all later output. */
   readOnlyError?: CommandError;
 }
+
+/** The legacy options, classes and scripts of one command line, each with a description of what is done instead. */
+export type LegacyUsages = Map<string, string>;

@@ -2,7 +2,6 @@ import { ByteSearch, FetchedRecord } from '../../client/consumer/fetched-record.
 import type { ReadRecord } from '../../client/record-json.ts';
 import type { DecodedRecord } from '../../schema-registry/index.ts';
 import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../schema-registry/serde/wire-format.ts';
-import type { ConsumeOptions } from '../ottla/consume/options.ts';
 
 const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_SUFFIX));
 
@@ -62,23 +61,5 @@ export function copyRecord(record: DisplayRecord): DisplayRecord {
     key,
     value,
     ...(encoded && { encoded: { key: copyPart(encoded.key), value: copyPart(encoded.value) } }),
-  };
-}
-
-/**
- * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
- * range.
- */
-export function withinBounds(source: RecordSource, { offset, since, until }: ConsumeOptions): RecordSource {
-  const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
-  const hasTimes = sinceMs !== undefined || untilMs !== undefined;
-  if (firstOffset <= 0 && !hasTimes) return source;
-  const isInTimeRange = (timestampMs: number | undefined): boolean =>
-    timestampMs !== undefined && timestampMs >= (sinceMs ?? 0) && timestampMs < (untilMs ?? Number.POSITIVE_INFINITY);
-  const isWithin = (record: DisplayRecord): boolean =>
-    record.offset >= firstOffset && (!hasTimes || isInTimeRange(record.timestampMs));
-  return {
-    isAtEnd: () => source.isAtEnd(),
-    poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),
   };
 }

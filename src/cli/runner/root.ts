@@ -1,9 +1,5 @@
-/** The declaration and the help of `ottla` itself. */
-import { loadCommand, SECTIONS, shortName } from '../commands.ts';
 import { defineCommand } from '../framework/declaration.ts';
-import { examplesText } from '../framework/examples.ts';
 import { option } from '../framework/options/option.ts';
-import { wrappedLines } from '../terminal/table-width.ts';
 
 /** With the prompts before and after it, this fits a screen of 24 lines and 80 columns. */
 export const SHORT_HELP = `Examples:
@@ -72,21 +68,3 @@ export const ROOT = defineCommand({
   },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });
-
-/** The text of `ottla help --all` for a terminal with `columns` columns. It loads every command. */
-export async function listOfCommands(columns: number): Promise<string> {
-  const width = Math.max(
-    ...Object.values(SECTIONS)
-      .flatMap(Object.keys)
-      .map((name) => shortName(name).length),
-  );
-  let text = `${examplesText(ROOT.examples)}\nUsage: ottla <command> [options]\n`;
-  for (const [title, loaders] of Object.entries(SECTIONS)) {
-    text += `\n${title}:\n`;
-    for (const name of Object.keys(loaders)) {
-      const lines = wrappedLines((await loadCommand(name))?.summary ?? '', columns - width - 5);
-      text += `  ${shortName(name).padEnd(width)}  ${lines.join(`\n${' '.repeat(width + 4)}`)}\n`;
-    }
-  }
-  return `${text}\nKafka's tools are also available as kafka-topics and kafka-topics.sh.\nottla help <command> explains one.\n`;
-}

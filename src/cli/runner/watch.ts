@@ -56,7 +56,15 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
     const onInterrupt: CommandContext['onInterrupt'] = (...hook) => io.onInterrupt(...hook);
     const { name, target } = io;
     await run(
-      createContext(io, { name, target, stdout: output, stderr: output, terminal, onInterrupt, isWatching: true }),
+      createContext(io, io.commands, {
+        name,
+        target,
+        stdout: output,
+        stderr: output,
+        terminal,
+        onInterrupt,
+        isWatching: true,
+      }),
     );
     lastOutput = texts.join('');
   };

@@ -11,9 +11,9 @@ import { kafkaSettings } from '../../common/security/client-settings/kafka-setti
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import type { RegistryConnection, RegistryEndpoint } from '../../schema-registry/sources/http-client.ts';
 import type { CommandContext } from '../framework/context.ts';
+import type { Target } from '../framework/target-state.ts';
 import { sharesAddress } from '../targeting/local-default.ts';
 import { REGISTRY_SETTING } from '../targeting/profile-file.ts';
-import type { Target } from '../targeting/target.ts';
 import { TargetError } from '../targeting/target-options.ts';
 
 type Credentials = NonNullable<RegistryEndpoint['credentials']>;

@@ -4,11 +4,11 @@ import { isClassicClusterId } from '../../instances/classic-clusters.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
+import type { ClientUse, Origin, Target } from '../framework/target-state.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { instancesOf } from './identity.ts';
 import { addressesOf, isOnlyLocalCluster, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
-import type { ClientUse } from './settings/warnings.ts';
-import { findTarget, type Origin, PROPERTY_ADDRESS_LABEL, type Target, type TargetRequest } from './target.ts';
+import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target.ts';
 
 /** How a command uses its target cluster. */
 export interface TargetUsage {

@@ -8,8 +8,9 @@ import { PROBE_ID } from '../../common/base/client-ids.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
+import type { Target } from '../framework/target-state.ts';
 import { canonicalAddresses, sharesAddress } from './local-default.ts';
-import type { Target, TargetContext } from './target.ts';
+import type { TargetContext } from './target.ts';
 
 const PROBE_TIMEOUT_MS = 2000;
 

@@ -9,11 +9,12 @@ import type { LocalInstance } from '../../instances/instance.ts';
 import { isAlive, withNamedNodes } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { type RunningNode, startedNodes } from '../../instances/running-nodes.ts';
+import type { Target } from '../framework/target-state.ts';
 import { warn } from '../framework/warnings.ts';
 import { isAddressSubset } from './local-default.ts';
 import { describeInstance } from './named-cluster.ts';
 import { saveClusterId } from './profile-file.ts';
-import type { Target, TargetContext } from './target.ts';
+import type { TargetContext } from './target.ts';
 
 type Env = TargetContext['env'];
 

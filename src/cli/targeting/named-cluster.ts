@@ -1,29 +1,17 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
+
 import { closestName } from '../../common/base/text/closest.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
-import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { isAlive, withNamedNodes } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { profileNames } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
+import type { NamedCluster } from '../framework/target-state.ts';
 import { fileLayer } from './command-config.ts';
 import { isAddressSubset, sharesAddress } from './local-default.ts';
 import { expandVariables, REGISTRY_SETTING, readProfileFile } from './profile-file.ts';
 import { ClusterNotRunningError, TargetError } from './target-options.ts';
-
-export interface NamedCluster {
-  readonly name: string;
-  /** Such as `the profile staging`. */
-  readonly description: string;
-  readonly bootstrapServers: string;
-  /** Known for a local instance. */
-  readonly clusterId?: string | undefined;
-  readonly layer: SettingsLayer | undefined;
-  readonly isReadOnly: boolean;
-  /** Returns the URL of its schema registry. Throws TargetError for a variable without a value. */
-  readonly registryUrl?: (() => string) | undefined;
-}
 
 type ProcessContext = Pick<CommandContext, 'env' | 'cwd'>;
 

@@ -4,7 +4,7 @@ import { InvalidArgumentError, type Option } from 'commander';
 import { parseTunnels, tunnelText } from '../../common/network/tunnels.ts';
 import { option, optionGroup, withAliases } from '../framework/options/option.ts';
 import { collectPairs, notEmpty } from '../framework/options/values.ts';
-import type { TargetState } from './target.ts';
+import type { TargetState } from '../framework/target-state.ts';
 import { mergedOptions } from './target-options.ts';
 
 /** Adds the value of `--connect-to` to the earlier ones. Throws InvalidArgumentError. */

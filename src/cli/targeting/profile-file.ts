@@ -13,6 +13,7 @@ import { bootstrapServersIn } from '../../common/security/client-settings/addres
 import { profileDirectory, profileNames, profilePath } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
+import type { ReadOnlyProfile } from '../framework/target-state.ts';
 import { TargetError } from './target-options.ts';
 
 export const REGISTRY_SETTING = 'schema.registry.url';
@@ -74,17 +75,6 @@ export function expandVariables({ name: profile, properties }: ProfileFile, env:
       return setting === 'sasl.jaas.config' ? value.replaceAll(/["\\]/g, '\\$&') : value;
     });
   return new Map([...properties].map(([setting, text]) => [setting, expand(setting, text)]));
-}
-
-/** A profile that is read-only, or may be. */
-export interface ReadOnlyProfile {
-  readonly name: string;
-  /** Undefined when it cannot be read from the file. */
-  readonly bootstrapServers: string | undefined;
-  /** The cluster ID last seen at that address. */
-  readonly clusterId: string | undefined;
-  /** Why the file is invalid, with a hint. */
-  readonly problem: string | undefined;
 }
 
 /** The file with the address and the cluster id of a read-only profile. It identifies the cluster while that address is down. */

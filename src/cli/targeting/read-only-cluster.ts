@@ -17,11 +17,12 @@ import { hostPortText } from '../../common/network/tunnels.ts';
 import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import { EXEC_CLUSTER_VARIABLE, startedNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
+import type { ReadOnlyProfile, Target } from '../framework/target-state.ts';
 import { instancesOf, localPortsOf, portsOf } from './identity.ts';
 import { canonicalAddresses, sharesAddress } from './local-default.ts';
 import { namedCluster } from './named-cluster.ts';
-import { type ReadOnlyProfile, saveClusterId } from './profile-file.ts';
-import { settingsOf, type Target } from './target.ts';
+import { saveClusterId } from './profile-file.ts';
+import { settingsOf } from './target.ts';
 
 const PROBE_TIMEOUT_MS = 5000;
 /** The timeout for a local port, which may be a tunnel to a cluster that is down. */

@@ -3,7 +3,8 @@
 import type { CommandPrefix } from '../../admin/inspect/format.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { credentialOptionsOf, isDefaultAddress, type Target, tunnelOptionsOf } from './target.ts';
+import type { Target } from '../framework/target-state.ts';
+import { credentialOptionsOf, isDefaultAddress, tunnelOptionsOf } from './target.ts';
 
 /**
  * True when the target can only be reached with an explicit address. JSON output may be used in another shell, so it

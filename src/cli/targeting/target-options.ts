@@ -1,17 +1,7 @@
-/** The values of the options that choose a cluster, and the error for a wrong choice. */
-import { CommandError } from '../framework/error.ts';
+/** Merges the options that choose a cluster, and defines the errors for a wrong choice. */
 
-export interface TargetOptions {
-  readonly bootstrapServer?: string | undefined;
-  readonly profile?: string | undefined;
-  /** A file of client settings. */
-  readonly commandConfig?: string | undefined;
-  readonly commandProperty?: Readonly<Record<string, string>> | undefined;
-  /** The tunnels of `--connect-to`, with commas between them. */
-  readonly connectTo?: string | undefined;
-  /** The option of a Kafka tool that has given each of these properties. */
-  readonly propertyOptions?: ReadonlyMap<string, string> | undefined;
-}
+import { CommandError } from '../framework/error.ts';
+import type { TargetOptions } from '../framework/target-state.ts';
 
 /** The options, variables or files do not identify a usable cluster. The message is user-facing. */
 export class TargetError extends CommandError {

@@ -1,8 +1,6 @@
 /** Resolves the target of a command: the cluster that it connects to, and its client settings. */
 
-import type { GroupObserver } from '../../admin/inspect/status/observer.ts';
 import { normalizeAddresses } from '../../client/connections/bootstrap.ts';
-import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
 import { parseReadOnlySetting, READ_ONLY_SETTING } from '../../client/read-only.ts';
 import { attempt } from '../../common/base/errors.ts';
 import { quotedAddress } from '../../common/base/text/secret-names.ts';
@@ -25,82 +23,21 @@ import { kafkaSettings } from '../../common/security/client-settings/kafka-setti
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
+import type {
+  Address,
+  NamedCluster,
+  Origin,
+  ReadOnlyProfile,
+  Target,
+  TargetOptions,
+} from '../framework/target-state.ts';
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
 import { LOCAL_BROKER } from './local-broker.ts';
 import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
-import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster.ts';
-import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';
-import { mergedOptions, TargetError, type TargetOptions } from './target-options.ts';
-
-/** The sources of a target's address, in order of precedence. */
-export type Origin =
-  | '--bootstrap-server'
-  | '-X'
-  | '--profile'
-  | '--command-config'
-  | 'OTTLA_URL'
-  | 'OTTLA_COMMAND_CONFIG'
-  | 'OTTLA_BOOTSTRAP_SERVERS'
-  | 'OTTLA_PROFILE'
-  | 'ottla profile use'
-  | 'one of several local brokers'
-  | 'the only local broker'
-  | 'the usual address';
-
-interface Address {
-  readonly bootstrapServers: string;
-  readonly origin: Origin;
-  /** The origin for display, such as `from OTTLA_BOOTSTRAP_SERVERS`. */
-  readonly source: string;
-  readonly profile?: NamedCluster;
-  /** The name of the auto-discovered local instance. */
-  readonly instanceName?: string | undefined;
-  /** The cluster of that instance. */
-  readonly clusterId?: string | undefined;
-  /** The value of OTTLA_URL, when the address is from there. */
-  readonly url?: URL;
-}
-
-export interface Target extends Address {
-  /** False when the address was auto-discovered on this machine, or is the default. */
-  readonly isExplicit: boolean;
-  /** The client settings as the user wrote them. Later layers win. */
-  readonly layers: readonly SettingsLayer[];
-  /** The tunnels of `--connect-to` and of the layers. */
-  readonly tunnels: readonly Tunnel[];
-  /** The value of `--connect-to`, for suggested commands. */
-  readonly connectTo: string | undefined;
-  /** The file among the layers. */
-  readonly commandConfig: string | undefined;
-  /** Warnings about address sources that are set but overridden. */
-  readonly overrideWarnings: readonly string[];
-  /** Pins all clients of the command to one cluster. */
-  readonly guard: ClusterGuard;
-  /** The name of the read-only profile to whose cluster the address belongs. */
-  readonly readOnlyProfile?: string | undefined;
-  /** The selected read-only profile, when only the cluster id can tell whether the address belongs to it. */
-  readonly selectedReadOnly?: ReadOnlyProfile | undefined;
-}
-
-/** The target of a running command. */
-export interface TargetState {
-  /** The options on the command line; undefined when it has none. */
-  options?: TargetOptions | undefined;
-  /** An option that was given twice with different values. */
-  repeatedOption?: string | undefined;
-  resolved?: Target;
-  /** The explanation for a rejected change, when the command line has not named the read-only profile. */
-  readOnlyHint?: string | undefined;
-  /** The settings that came from pipes, which can be read only once. */
-  pipedLayers?: ReadonlyMap<string, SettingsLayer>;
-  /** The option that repeats the address in a suggested command; by default `--bootstrap-server`. */
-  addressOption?: string;
-  /** The origins of the settings that come from elsewhere than the target's layers, such as an option of the tool. */
-  readonly origins: Map<string, string>;
-  /** The last observation of consumer groups, from which the next run of `--watch` continues. */
-  observation?: { readonly clusterId: unknown; readonly observer: GroupObserver; missingHistory(): string | undefined };
-}
+import { namedCluster, namedClusterAt } from './named-cluster.ts';
+import { readOnlyProfileOf } from './profile-file.ts';
+import { mergedOptions, TargetError } from './target-options.ts';
 
 export type TargetContext = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
   Partial<Pick<CommandContext, 'stderr' | 'warnings' | 'target' | 'resolveHost'>>;

@@ -2,8 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { ClientUse } from '../../../src/cli/framework/target-state.ts';
 import { KAFKA_ONLY_SETTINGS, LIBRDKAFKA_ONLY_SETTINGS } from '../../../src/cli/targeting/settings/unimplemented.ts';
-import { type ClientUse, EFFECTIVE_NAMES, settingWarnings } from '../../../src/cli/targeting/settings/warnings.ts';
+import { EFFECTIVE_NAMES, settingWarnings } from '../../../src/cli/targeting/settings/warnings.ts';
 import { THIRD_PARTY_NAMES } from '../../../src/common/security/client-settings/aliases.ts';
 import { clientProperties, librdkafkaProperties } from '../../../src/common/security/setup/client-settings.ts';
 import { repository } from '../../support/processes.ts';

@@ -16,6 +16,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { aclTable } from '../../acls/acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from '../../acls/acl-text.ts';
 import { aclWarnings } from '../../acls/acl-warnings.ts';
+import type { ResourceEntries } from '../../acls/resource-entries.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
@@ -24,7 +25,7 @@ import { canPrompt, confirmDeletion, draw } from '../../terminal/terminal.ts';
 import { type AdminActionContext, withExecutionException } from '../admin/admin-session.ts';
 import { printJson } from '../output/json-output.ts';
 import type { AclsCommandLine } from './options.ts';
-import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
+import { patternTypeName, principalsOf, requestedAcls, resourcesOf } from './requested-acls.ts';
 
 type AclsContext = AdminActionContext<AclsCommandLine>;
 

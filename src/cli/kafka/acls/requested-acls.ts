@@ -1,5 +1,4 @@
 import {
-  type Acl,
   AclOperation,
   AclPattern,
   AclPermission,
@@ -10,22 +9,11 @@ import {
   type Operation,
   type ResourceType,
 } from '../../../client/admin/security/acls.ts';
+import type { Entry, ResourceEntries, ResourceFilter } from '../../acls/resource-entries.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { parsePrincipal } from '../../java/principal.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import type { AclsCommandLine } from './options.ts';
-
-/** A resource that the command line names. */
-export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
-
-/** Kafka's AccessControlEntry: an ACL without its resource pattern. */
-type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
-
-/** A resource with its requested entries; an empty list means all entries. */
-export interface ResourceEntries {
-  readonly resource: ResourceFilter;
-  readonly entries: readonly Entry[];
-}
 
 const CLUSTER: ResourceFilter = {
   resourceType: AclResource.CLUSTER,

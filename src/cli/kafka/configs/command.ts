@@ -1,9 +1,9 @@
+import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../../java/errors.ts';
 import { addressOf } from '../admin/admin-session.ts';
 import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { withoutSecrets } from '../admin/without-secrets.ts';
 import { javaFailure } from '../output/failures.ts';
-import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { checkArgs } from './entities.ts';
 import { CONFIGS_OPTIONS } from './options.ts';

@@ -1,14 +1,11 @@
 /** Translates the options and class names that Kafka has removed to their replacements. */
+
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import type { ToolDeclaration } from '../../framework/tool.ts';
+import type { LegacyUsages, ToolDeclaration } from '../../framework/tool.ts';
+import type { OptionToken, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
 import { warn } from '../../framework/warnings.ts';
-import type { ScannedCommandLine } from '../parsers/added-options.ts';
-import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { LEGACY_CLASSES, LEGACY_OPTIONS, LEGACY_SCRIPTS, type LegacyClass, type LegacyOption } from './table.ts';
-
-/** The legacy options, classes and scripts of one command line, each with a description of what is done instead. */
-export type LegacyUsages = Map<string, string>;
 
 /** The Avro, Protobuf and JSON Schema console tools have the legacy options of the plain ones. */
 export function legacyOptionsOf({ name, options }: ToolDeclaration): LegacyOption[] {

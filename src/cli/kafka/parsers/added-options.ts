@@ -2,25 +2,14 @@
  * The hidden options that ottla adds to Kafka's jopt-simple and argparse4j tools. They need an exact match, so Kafka's
  * abbreviations keep their meaning.
  */
+
 import { parseTunnels } from '../../../common/network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
+import type { TargetOptions } from '../../framework/target-state.ts';
 import type { ToolDeclaration } from '../../framework/tool.ts';
-import { mergedOptions, type TargetOptions } from '../../targeting/target-options.ts';
+import type { AddedOptions, OptionToken, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
+import { mergedOptions } from '../../targeting/target-options.ts';
 import { findLegacyOption, legacyOptionsOf } from '../legacy-options/translate.ts';
-import type { OptionToken } from './jopt-tokens.ts';
-
-/** The names of the added options, by their flags. */
-export type AddedOptions = ReadonlyMap<string, string>;
-
-export interface ScannedCommandLine {
-  /** The tool's own options, and its subcommand. */
-  readonly options: readonly OptionToken[];
-  readonly added: readonly (OptionToken & { readonly flag: string })[];
-  /** The command line without the added options. */
-  readonly args: readonly string[];
-  /** The arguments that belong to no option. */
-  readonly unconsumed: readonly string[];
-}
 
 const TARGET_OPTIONS: Readonly<Record<string, Exclude<keyof TargetOptions, 'propertyOptions'>>> = {
   '-b': 'bootstrapServer',

@@ -1,7 +1,8 @@
 import { CommandError } from '../../framework/error.ts';
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
-import { type OptionToken, scanOptions } from './jopt-tokens.ts';
+import { scanOptions } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import { MissingOptionError, type PromptableOption, type PromptOptions } from './missing-option.ts';
 import { type OptionName, ParsedOptions } from './options.ts';

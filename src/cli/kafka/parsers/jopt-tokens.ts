@@ -1,13 +1,7 @@
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
-import { type AddedOptions, ArgReader, type ScannedCommandLine } from './added-options.ts';
+import type { AddedOptions, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
+import { ArgReader } from './added-options.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
-
-/** One option on the command line. */
-export interface OptionToken {
-  readonly name: string;
-  /** Absent for a flag and for an optional argument that was left out. */
-  readonly value?: string | undefined;
-}
 
 /** A command line that was split by the rules of jopt-simple. */
 export interface TokenizedCommandLine extends ScannedCommandLine {

@@ -5,8 +5,8 @@
 import { QUOTES_HINT, restoreCommas, restoreConfigCommas, splitConfigPairs } from '../../../common/base/text/lists.ts';
 import { isSecretProperty } from '../../../common/base/text/secret-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { warn } from '../../framework/warnings.ts';
-import type { OptionToken } from './jopt-tokens.ts';
 
 /** Returns the value with its commas; undefined when they may be lost, but cannot be restored. */
 type CommaRestorer = (value: string) => string | undefined;

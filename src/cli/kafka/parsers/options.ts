@@ -1,6 +1,7 @@
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { JoptError } from './jopt-error.ts';
-import type { OptionToken, TokenizedCommandLine } from './jopt-tokens.ts';
+import type { TokenizedCommandLine } from './jopt-tokens.ts';
 
 /** The name of an option in `D`. */
 export type OptionName<D extends OptionDeclarations> = keyof D & string;

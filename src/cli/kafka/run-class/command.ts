@@ -1,5 +1,4 @@
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
-import { loadCommand } from '../../commands.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/examples.ts';
@@ -70,7 +69,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   if (className !== currentClass) io.tool?.legacyUsages.set(className, `using ${name}`);
   const toolArgs = [...daemon, ...scriptArguments(name, args)];
   return runKafkaTool(
-    (await loadCommand(name)) as Tool,
+    (await io.commands.load(name)) as Tool,
     toolArgs,
     ioWith(io, { calledAs: name }),
     io.tool?.hasOttlaSyntax,

@@ -6,17 +6,18 @@ import { describeSetting, mergeLayers } from '../../../common/security/client-se
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
+import type { Target, TargetOptions } from '../../framework/target-state.ts';
 import type { ConnectionSpec, Tool, ToolCommandLine, ToolRun } from '../../framework/tool.ts';
+import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { warn } from '../../framework/warnings.ts';
 import { findPastedArg, findStrayArg, strayArgMessage } from '../../runner/stray-args.ts';
 import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
-import { settingsOf, type Target } from '../../targeting/target.ts';
-import { mergedOptions, TargetError, type TargetOptions } from '../../targeting/target-options.ts';
+import { settingsOf } from '../../targeting/target.ts';
+import { mergedOptions, TargetError } from '../../targeting/target-options.ts';
 import { translateOptions, zooKeeperOption } from '../legacy-options/translate.ts';
 import { mergeTargetOptions } from '../parsers/added-options.ts';
-import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { ParsedOptions } from '../parsers/options.ts';
 
 /** The target in the tool's own options. An address without its value is empty. */

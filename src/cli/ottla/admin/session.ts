@@ -7,9 +7,9 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { Target } from '../../framework/target-state.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { similarWord } from '../../runner/suggestions.ts';
-import type { Target } from '../../targeting/target.ts';
 import type { AdminOptions } from './options.ts';
 
 export interface AdminSession<Options = AdminOptions> {

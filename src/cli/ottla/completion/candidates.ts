@@ -1,7 +1,8 @@
 /** Completes a command line from the declarations of its commands. */
+
 import type { Command, Option } from 'commander';
 import { attempt } from '../../../common/base/errors.ts';
-import { COMMANDS, loadCommand, resolveCommandName, shortName } from '../../commands.ts';
+import type { CommandList } from '../../framework/command-list.ts';
 import { type CommandContext, createContext } from '../../framework/context.ts';
 import { describeTool } from '../../runner/describe-tool.ts';
 import { CommandParser } from '../../runner/parser.ts';
@@ -52,8 +53,8 @@ async function parseCommandArgs(
   words: readonly string[],
   io: CommandContext,
 ): Promise<ParseState | undefined> {
-  const tool = await resolveCommandName(word);
-  const module = await COMMANDS.get(tool ?? '')?.();
+  const tool = await io.commands.resolve(word);
+  const module = await io.commands.loaders.get(tool ?? '')?.();
   if (module === undefined) return undefined;
   const root = await new CommandParser('ottla').apply(ROOT, io);
   if ('tool' in module) {
@@ -85,11 +86,11 @@ async function parseCommandLine(
   return { tool: undefined, command: root, operands: [], options: root.options };
 }
 
-async function topLevelCommands(prefix: string): Promise<Candidate[]> {
-  const names = [...COMMANDS.keys()].filter((name) => shortName(name).startsWith(prefix));
+async function topLevelCommands(prefix: string, { loaders, load, shortName }: CommandList): Promise<Candidate[]> {
+  const names = [...loaders.keys()].filter((name) => shortName(name).startsWith(prefix));
   const commands = names.map(async (name) => ({
     word: shortName(name),
-    help: (await loadCommand(name))?.summary ?? '',
+    help: (await load(name))?.summary ?? '',
   }));
   const others = [
     { word: 'help', help: 'Show the help of a command' },
@@ -121,7 +122,7 @@ async function allCandidates(before: readonly string[], current: string, io: Com
       word && !hidden ? { word, help: shortHelp(description) } : [],
     );
   if (current.startsWith('-')) return [...flags('long'), { word: '--help', help: 'Show the help' }, ...flags('short')];
-  if (state.tool === undefined) return topLevelCommands(current);
+  if (state.tool === undefined) return topLevelCommands(current, io.commands);
   const declared = command.registeredArguments;
   const argument = declared[operands.length] ?? declared.find(({ variadic }) => variadic);
   const subcommands = operands.length > 0 ? [] : command.createHelp().visibleCommands(command);
@@ -143,6 +144,6 @@ async function allCandidates(before: readonly string[], current: string, io: Com
 export async function candidatesFor(line: readonly string[], io: CommandContext): Promise<Candidate[]> {
   const current = line.at(-1) ?? '';
   // A warning would disturb the command line.
-  const all = await allCandidates(line.slice(0, -1), current, createContext(io, { stderr: NULL_OUTPUT }));
+  const all = await allCandidates(line.slice(0, -1), current, createContext(io, io.commands, { stderr: NULL_OUTPUT }));
   return all.filter(({ word }, i) => word.startsWith(current) && all.findIndex((other) => other.word === word) === i);
 }

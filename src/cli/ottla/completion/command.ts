@@ -28,6 +28,6 @@ export const command = defineCommand({
         shell === undefined ? 'missing shell' : `unknown shell ${JSON.stringify(shell)}`,
         'Use bash, zsh or fish.',
       );
-    io.stdout.write(shellScript(shell));
+    io.stdout.write(shellScript(shell, io.commands));
   },
 });

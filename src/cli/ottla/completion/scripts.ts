@@ -1,5 +1,5 @@
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
-import { COMMANDS, isScriptName } from '../../commands.ts';
+import type { CommandList } from '../../framework/command-list.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];
@@ -13,8 +13,8 @@ function shellQuote(text: string): string {
 }
 
 /** The names of all commands that a shell can complete. */
-function commandNames(): string[] {
-  return ['ottla', ...[...COMMANDS.keys(), 'kafka-topic'].filter(isScriptName).flatMap((name) => [name, `${name}.sh`])];
+function commandNames({ loaders, isScriptName }: CommandList): string[] {
+  return ['ottla', ...[...loaders.keys(), 'kafka-topic'].filter(isScriptName).flatMap((name) => [name, `${name}.sh`])];
 }
 
 // A word that ends with `=` is followed by its value, so no blank is added. Without candidates bash completes file names.
@@ -63,8 +63,8 @@ end
 `;
 
 /** The completion script for a shell. It calls this installation of ottla, so that completions match its version. */
-export function shellScript(shell: Shell): string {
+export function shellScript(shell: Shell, commands: CommandList): string {
   const { program, args } = ottlaCommand();
   const command = [program, ...args].map(shellQuote).join(' ');
-  return { bash, zsh, fish }[shell](`${command} completion candidates`, commandNames().join(' '));
+  return { bash, zsh, fish }[shell](`${command} completion candidates`, commandNames(commands).join(' '));
 }

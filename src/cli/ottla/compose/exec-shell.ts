@@ -7,7 +7,6 @@ import { startCommand } from '../../../common/base/system/processes/user-command
 import { readTextFile } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
-import { COMMANDS, isScriptName } from '../../commands.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { ComposeOptions } from './context.ts';
@@ -83,8 +82,8 @@ command cd ${shellQuote(`.${posix.resolve('/', options.workdir ?? '')}`)}
 }
 
 /** The contents by relative path. */
-function filesOf(shell: Shell, cwd: string): Map<string, string> {
-  const tools = [...COMMANDS.keys()].filter(isScriptName).flatMap((name) => [name, `${name}.sh`]);
+function filesOf(shell: Shell, { cwd, commands }: CommandContext): Map<string, string> {
+  const tools = [...commands.loaders.keys()].filter(commands.isScriptName).flatMap((name) => [name, `${name}.sh`]);
   const configs = (attempt(() => readdirSync(packagePath('config'))) ?? []).filter((name) =>
     /^(?:producer|consumer)\./.test(name),
   );
@@ -133,7 +132,7 @@ async function runShell(root: string, env: NodeJS.ProcessEnv, io: CommandContext
 /** Resolves to the shell's exit code. */
 export async function openShell(shell: Shell, io: CommandContext): Promise<number> {
   const root = mkdtempSync(join(tmpdir(), 'ottla-shell-'));
-  const files = filesOf(shell, io.cwd);
+  const files = filesOf(shell, io);
   try {
     for (const [name, text] of files) {
       mkdirSync(dirname(join(root, name)), { recursive: true });

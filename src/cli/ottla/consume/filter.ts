@@ -1,5 +1,5 @@
 import { ByteSearch, keySpan, valueSpan } from '../../../client/consumer/fetched-record.ts';
-import type { DisplayRecord } from '../../records/record-source.ts';
+import type { DisplayRecord, RecordSource } from '../../records/record-source.ts';
 import type { ConsumeOptions } from './options.ts';
 
 export type Filter = (record: DisplayRecord) => boolean;
@@ -29,4 +29,22 @@ export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefine
     where ?? [],
   ].flat();
   return filters.length > 1 ? (record) => filters.every((filter) => filter(record)) : filters[0];
+}
+
+/**
+ * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
+ * range.
+ */
+export function withinBounds(source: RecordSource, { offset, since, until }: ConsumeOptions): RecordSource {
+  const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
+  const hasTimes = sinceMs !== undefined || untilMs !== undefined;
+  if (firstOffset <= 0 && !hasTimes) return source;
+  const isInTimeRange = (timestampMs: number | undefined): boolean =>
+    timestampMs !== undefined && timestampMs >= (sinceMs ?? 0) && timestampMs < (untilMs ?? Number.POSITIVE_INFINITY);
+  const isWithin = (record: DisplayRecord): boolean =>
+    record.offset >= firstOffset && (!hasTimes || isInTimeRange(record.timestampMs));
+  return {
+    isAtEnd: () => source.isAtEnd(),
+    poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),
+  };
 }

@@ -26,6 +26,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
 import { collectPairs, notEmpty } from '../../framework/options/values.ts';
+import type { TargetOptions } from '../../framework/target-state.ts';
 import { warn } from '../../framework/warnings.ts';
 import { splitRegistryUrls } from '../../serde/registry-access.ts';
 import { fileLayer } from '../../targeting/command-config.ts';
@@ -33,7 +34,7 @@ import { CONNECT_TO_FLAGS, CONNECT_TO_HELP, collectTunnels } from '../../targeti
 import { checkOttlaSettings, REGISTRY_SETTING, readOnlyProfileOf } from '../../targeting/profile-file.ts';
 import { settingWarnings } from '../../targeting/settings/warnings.ts';
 import { mergedTunnels, tunnelOptionsOf } from '../../targeting/target.ts';
-import { TargetError, type TargetOptions } from '../../targeting/target-options.ts';
+import { TargetError } from '../../targeting/target-options.ts';
 import { makeProfileDirectory, profileSummary } from './profiles.ts';
 
 interface AddOptions extends TargetOptions {

@@ -4,9 +4,9 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { NON_KAFKA_SETTINGS, type Setting } from '../../../common/security/client-settings/aliases.ts';
 import { mergeLayers } from '../../../common/security/client-settings/merging.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { Target } from '../../framework/target-state.ts';
 import { printOnce } from '../../framework/warnings.ts';
 import { logLine } from '../../java/log-line.ts';
-import type { Target } from '../target.ts';
 
 function originOf({ layer, originalName }: Setting, { env }: CommandContext): string {
   if (layer.origin === '-X') return layer.options?.get(originalName) ?? '-X (--command-property)';

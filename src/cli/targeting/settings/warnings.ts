@@ -19,6 +19,7 @@ import {
 } from '../../../common/security/client-settings/aliases.ts';
 import type { SettingsLayer } from '../../../common/security/client-settings/layers.ts';
 import { describeSetting, mergeLayers, protocolOf } from '../../../common/security/client-settings/merging.ts';
+import type { ClientUse } from '../../framework/target-state.ts';
 import {
   KAFKA_ONLY_SETTINGS,
   LIBRDKAFKA_ONLY_SETTINGS,
@@ -27,8 +28,6 @@ import {
   SERIALIZER_SETTING_PATTERN,
 } from './unimplemented.ts';
 
-/** The kinds of client that a command has. `group` is a consumer that joins a group. */
-export type ClientUse = 'admin' | 'producer' | 'consumer' | 'group';
 type Settings = ReadonlyMap<string, Setting>;
 
 const TABLES: Readonly<Record<ClientUse, ConfigDefinitions>> = {

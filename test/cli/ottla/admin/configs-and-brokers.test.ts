@@ -1,6 +1,5 @@
 /** Goal: `ottla configs` shows where each value comes from and catches typos, and `ottla brokers` shows the cluster as it is. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createContext } from '../../../../src/cli/framework/context.ts';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
@@ -94,7 +93,7 @@ test.each([
   ['users create bob --mechanism SCRAM-SHA-5', ['SCRAM-SHA-512']],
 ])('"%s" is completed', async (line, words) => {
   const io = Object.assign(new TestIo(), { env: { OTTLA_BOOTSTRAP_SERVERS: bench.broker.bootstrapServers } });
-  const candidates = await candidatesFor(['ottla', ...line.split(' ')], createContext(io));
+  const candidates = await candidatesFor(['ottla', ...line.split(' ')], io);
   expect(candidates.map(({ word }) => word)).toEqual(words);
 });
 

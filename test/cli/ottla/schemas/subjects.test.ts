@@ -4,7 +4,6 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { createContext } from '../../../../src/cli/framework/context.ts';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
@@ -252,10 +251,7 @@ test.each([
 test("rpk's command gets a hint, and subjects are completed", async () => {
   expect((await ottla('registry subject list')).stderr).toContain('Use ottla schemas');
   await ottla('schema create completed-value -', { stdin: '"int"' });
-  const words = await candidatesFor(
-    ['ottla', 'schemas', 'get', 'compl'],
-    createContext(Object.assign(new TestIo(), environment())),
-  );
+  const words = await candidatesFor(['ottla', 'schemas', 'get', 'compl'], Object.assign(new TestIo(), environment()));
   expect(words).toEqual([{ word: 'completed-value' }]);
 });
 

@@ -9,8 +9,8 @@ import {
   OUTPUT_ARGUMENT,
   VISIBLE_OUTPUT_ARGUMENT,
 } from '../../../framework/tool-options/argparse.ts';
+import type { OptionToken } from '../../../framework/tool-options/tokens.ts';
 import { ArgReader } from '../added-options.ts';
-import type { OptionToken } from '../jopt-tokens.ts';
 import { type Action, exitCodeOf } from '../jopt-tool.ts';
 import { argparseHelp } from './help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText, MISSING_SUBCOMMAND, type ParsedArguments } from './parser.ts';

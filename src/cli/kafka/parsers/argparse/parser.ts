@@ -10,8 +10,8 @@ import {
   type Subcommand,
   textualName,
 } from '../../../framework/tool-options/argparse.ts';
+import type { OptionToken } from '../../../framework/tool-options/tokens.ts';
 import type { ArgReader } from '../added-options.ts';
-import type { OptionToken } from '../jopt-tokens.ts';
 import { argparseUsage, wrapJustified } from './help.ts';
 
 /** An error for a command line that argparse4j would reject. */
