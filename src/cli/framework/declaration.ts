@@ -38,7 +38,10 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   readonly hidden?: true;
   /** The arguments are free-form, so they are not checked for stray arguments. */
   readonly takesCommandLine?: true;
-  /** Each export of these modules is a subcommand. */
+  /**
+   * Each export of these modules is a subcommand. The help lists a module's exports alphabetically; for another order,
+   * return them in an object.
+   */
   readonly subcommands?: readonly (() => Promise<Readonly<Record<string, CommandDeclaration>>>)[];
   /** The Kafka tools that take over a command line with one of these options. */
   readonly kafkaTools?: Readonly<Record<string, readonly string[]>>;

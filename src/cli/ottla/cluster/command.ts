@@ -28,11 +28,18 @@ export const command = defineCommand({
     unregister: didYouMean('kafka-cluster unregister'),
   },
   subcommands: [
-    () => import('./start.ts'),
-    () => import('./stop.ts'),
-    () => import('./status.ts'),
+    () => import('./start.ts').then(({ start, restart, up }) => ({ start, restart, up })),
+    () => import('./stop.ts').then(({ down, stop, purge }) => ({ down, stop, purge })),
+    () => import('./status.ts').then(({ status, logs }) => ({ status, logs })),
     () => import('./list.ts'),
     () => import('./brokers.ts'),
-    () => import('./faults.ts'),
+    () =>
+      import('./faults.ts').then(({ kill, pause, resume, partition, heal }) => ({
+        kill,
+        pause,
+        resume,
+        partition,
+        heal,
+      })),
   ],
 });

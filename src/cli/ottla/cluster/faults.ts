@@ -35,7 +35,7 @@ export const resume = defineSubcommand({
   },
 });
 
-export const splitNetwork = defineSubcommand({
+export const partition = defineSubcommand({
   name: 'partition',
   summary: 'Partition the network between groups of nodes',
   arguments: { '<groups...>': 'Node IDs, with commas or spaces within a group and / between groups' },
@@ -50,7 +50,7 @@ export const splitNetwork = defineSubcommand({
   },
 });
 
-export const unsplitNetwork = defineSubcommand({
+export const heal = defineSubcommand({
   name: 'heal',
   summary: 'End a network partition',
   examples: { 'ottla cluster heal': 'Reconnect all nodes' },

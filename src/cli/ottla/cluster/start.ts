@@ -90,7 +90,7 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
   },
 });
 
-export const startAgain = defineSubcommand<object, ReadyJson | EventJson>({
+export const restart = defineSubcommand<object, ReadyJson | EventJson>({
   name: 'restart',
   summary: 'Shut down the cluster or one node, and start it again',
   arguments: { '[node]': 'Node ID (default: all nodes)' },

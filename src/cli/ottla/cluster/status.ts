@@ -21,7 +21,7 @@ export const status = defineSubcommand({
   },
 });
 
-export const tailLog = defineSubcommand({
+export const logs = defineSubcommand({
   name: 'logs',
   summary: 'Print the log of a node',
   description: 'The log is text, also with --output json.',

@@ -29,7 +29,7 @@ export const stop = defineSubcommand({
   },
 });
 
-export const stopAndPurge = defineSubcommand({
+export const purge = defineSubcommand({
   name: 'purge',
   summary: 'Kill all nodes, and delete the cluster with its data',
   options: () => [option('-y, --yes', 'Do not ask for confirmation')],

@@ -23,12 +23,12 @@ export const command = defineCommand({
     'ottla compose ps && ottla compose down': 'List the services, then stop them',
   },
   subcommands: [
-    () => import('./up.ts'),
+    () => import('./up.ts').then(({ up, create }) => ({ up, create })),
     () => import('./down.ts'),
     () => import('./ps.ts'),
     () => import('./logs.ts'),
     () => import('./exec.ts'),
     () => import('./state.ts'),
-    () => import('./config.ts'),
+    () => import('./config.ts').then(({ config, build, pull }) => ({ config, build, pull })),
   ],
 });

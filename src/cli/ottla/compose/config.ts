@@ -64,8 +64,8 @@ function defineNoOp(name: string, ignored: string) {
   });
 }
 
-export const imageBuild = defineNoOp('build', '--no-cache | --pull | --push | --build-arg <arg> | --with-dependencies');
-export const imagePull = defineNoOp(
+export const build = defineNoOp('build', '--no-cache | --pull | --push | --build-arg <arg> | --with-dependencies');
+export const pull = defineNoOp(
   'pull',
   '--ignore-pull-failures | --include-deps | --ignore-buildable | --policy <policy>',
 );

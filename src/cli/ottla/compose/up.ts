@@ -28,7 +28,7 @@ export const up = defineSubcommand<UpOptions, ReadyJson>({
   run: async (context, services, options) => (await import('./start-project.ts')).up(context, services, options),
 });
 
-export const upWithoutStart = defineSubcommand<object, ReadyJson>({
+export const create = defineSubcommand<object, ReadyJson>({
   name: 'create',
   summary: 'Create the brokers without starting them',
   arguments: SERVICES_ARGUMENT,
