@@ -32,7 +32,7 @@ function layersOf(parent: string): string[] {
 
 const ENTRIES = ['index.ts', 'library.ts'];
 const MODULE_PATHS = [...TREE.flatMap(({ path, firstFile }) => (firstFile === undefined ? [] : path)), ...ENTRIES];
-const LAYERED_MODULES = ['server/broker'];
+const LAYERED_MODULES = ['server/broker', 'cli'];
 /** From the lowest to the highest. */
 export const LAYERS = MODULE_PATHS.flatMap((path) => (LAYERED_MODULES.includes(path) ? layersOf(path) : path));
 const PATHS = new Set(SOURCE_FILES.map(({ path }) => path));

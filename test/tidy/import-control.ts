@@ -55,7 +55,6 @@ export const IMPORTS_BETWEEN_COMMANDS: Readonly<Record<string, string>> = {
   'kafka/preferred-replica-election -> kafka/leader-election': 'it is that tool with fixed options',
   'kafka/schema-console -> kafka/console-consumer': 'it is that tool with another default formatter',
   'kafka/schema-console -> kafka/console-producer': 'it is that tool with another default reader',
-  'ottla/acls -> kafka/acls': 'both show ACLs, and warn of the same mistakes in new ones',
   'ottla/configs -> ottla/topics': 'it takes units and finds topics as ottla topics alter does',
   'ottla/completion -> ottla/schemas': 'it lists the subjects of the registry that the command would use',
   'ottla/compose -> ottla/cluster': 'it runs clusters, and reports them as ottla cluster does',

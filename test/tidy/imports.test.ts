@@ -18,6 +18,10 @@ test('no import breaks a rule', () => {
   expect(broken.map((edge) => `${edge.from} imports ${edge.to}: ${violationOf(edge)}`)).toEqual([]);
 });
 
+test('no directories of cli import each other', () => {
+  expect(directoryCycles(IMPORTS.filter(({ from }) => isBelow(from, 'cli')))).toEqual([]);
+});
+
 test('each allowed import between commands is still needed', () => {
   const used = new Set(IMPORTS.map(commandEdgeOf));
   expect(Object.keys(IMPORTS_BETWEEN_COMMANDS).filter((edge) => !used.has(edge))).toEqual([]);
