@@ -66,7 +66,7 @@ export async function useExternalCluster(
     { ...helpers, ...kindSpecific, ...common },
     {
       ...Object.fromEntries(getters.map((name) => [name, { get: throwUnsupported(name) }])),
-      [RUN_MARKER]: { value: external.mark },
+      [RUN_MARKER]: { value: external.runMarker },
     },
   );
 }

@@ -6,7 +6,7 @@ import { alterUserScramCredentials } from '../../src/client/admin/security/scram
 import type { KafkaClient } from '../../src/client/index.ts';
 import { RECHECK_MS } from '../../src/http/authenticator.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import type { ClientsEvent, ServerInfo } from '../../src/services/web-ui/api.ts';
+import type { ClientsEvent, ServerInfoJson } from '../../src/services/web-ui/api.ts';
 import { brokers } from '../server/broker/harness.ts';
 import { EventReader } from '../services/web-ui/event-reader.ts';
 import { freePort } from '../support/processes.ts';
@@ -73,7 +73,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     expect(await post('/_/records', record)).toMatchObject({ status: 200 });
     const detail = await ask('/_/records/orders/0/0', { user: 'admin' });
     expect(JSON.parse(detail.text).command).toMatch(/one \| .* --command-config \S*client\.properties --topic orders/);
-    const hello: ServerInfo = JSON.parse((await ask('/_/hello', { user: 'admin' })).text);
+    const hello: ServerInfoJson = JSON.parse((await ask('/_/hello', { user: 'admin' })).text);
     for (const command of hello.firstCommands) expect(command).toContain(' --command-config ');
   });
 

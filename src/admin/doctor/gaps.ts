@@ -36,7 +36,7 @@ export function findDataGaps(
       return log === undefined && leader >= 0 && !cluster.unresponsive.has(leader) ? `${topic}-${partition}` : [];
     }),
   );
-  const withoutHistory = evidence.flatMap(({ account, groupId }) => (account === null ? groupId : []));
+  const withoutHistory = evidence.flatMap(({ history, groupId }) => (history === null ? groupId : []));
   const historyOf = withoutHistory.length > 0 ? groupsText(withoutHistory) : 'all groups';
   const reason = missingHistory ?? (brokerView === undefined ? 'only an ottla broker records it' : TIMED_OUT);
   const onlyLocal = 'only an ottla broker on this machine reports them, over HTTP and to super users';

@@ -14,25 +14,25 @@ export const NO_DIAGNOSTICS: DiagnosticsSource = async () => [];
 /** Fetches of members that share a client id and are assigned a partition within this time cannot be told apart. */
 const AMBIGUITY_WINDOW_MS = 3000;
 
-/** Merges the diagnostics of all brokers. The field names are a wire format; BrokerDiagnostics documents them. */
+/** Merges the diagnostics of all brokers. */
 export async function readDiagnostics(
   source: DiagnosticsSource,
   query: Partial<DiagnosticsRequest>,
 ): Promise<BrokerDiagnostics> {
-  const all = await source({ groupIds: [], topics: [], growingTopics: [], ...query });
+  const all = await source({ groupIds: [], topics: [], endOffsetTopics: [], ...query });
   return {
     groups: all.flatMap(({ groups }) => groups),
-    readings: all.flatMap(({ readings }) => readings),
+    fetchHistories: all.flatMap(({ fetchHistories }) => fetchHistories),
     // A broker of an earlier release reports none of these three.
     missedSubscriptions: all.flatMap(({ missedSubscriptions }) => missedSubscriptions ?? []),
-    shareRuns: all.flatMap(({ shareRuns }) => shareRuns ?? []),
+    shareRanges: all.flatMap(({ shareRanges }) => shareRanges ?? []),
     deliveries: all.flatMap(({ deliveries }) => deliveries ?? []),
     owners: all.flatMap(({ owners }) => owners ?? []),
-    ends: all.flatMap(({ ends }) => ends),
+    endOffsetHistories: all.flatMap(({ endOffsetHistories }) => endOffsetHistories),
     shares: all.flatMap(({ shares }) => shares),
-    newcomers: all.flatMap(({ newcomers }) => newcomers),
-    hindered: all.flatMap(({ hindered }) => hindered),
-    refusals: all.flatMap(({ refusals = [] }) => refusals),
+    recentlyAssigned: all.flatMap(({ recentlyAssigned }) => recentlyAssigned),
+    blockedClients: all.flatMap(({ blockedClients }) => blockedClients),
+    rejections: all.flatMap(({ rejections = [] }) => rejections),
   };
 }
 
@@ -47,7 +47,9 @@ export interface MissingPosition extends GroupPartitionInfo {
 /** The assigned partitions without a position: nothing is committed there, and the member has not fetched since it got them. */
 export function missingPositions(group: GroupInfo, diagnostics: BrokerDiagnostics): MissingPosition[] {
   const { groupId, groupType } = group;
-  const sessions = sessionsByMemberId(diagnostics.groups.find((coordinated) => coordinated.groupId === groupId)?.lives);
+  const sessions = sessionsByMemberId(
+    diagnostics.groups.find((coordinated) => coordinated.groupId === groupId)?.sessions,
+  );
   return group.partitions.flatMap((entry) => {
     const { topic, partition, committed, member } = entry;
     if (committed !== null || member === undefined) return [];
@@ -60,10 +62,10 @@ export function missingPositions(group: GroupInfo, diagnostics: BrokerDiagnostic
       return [];
     const client = { clientId: member.clientId, host: member.host.replace(/^\//, '') };
     const session = sessions.get(member.memberId);
-    const blockedUntilMs = diagnostics.hindered.find((blocked) => isSameClient(blocked, client))?.untilMs ?? 0;
+    const blockedUntilMs = diagnostics.blockedClients.find((blocked) => isSameClient(blocked, client))?.untilMs ?? 0;
     const missing = { ...entry, assignedMs: session?.assignedMs, blockedUntilMs };
     if (session === undefined || groupType === 'share') return missing;
-    const sameIdMembers = diagnostics.newcomers.filter(
+    const sameIdMembers = diagnostics.recentlyAssigned.filter(
       ({ memberId, clientId, assignedMs, partitions }) =>
         memberId !== session.memberId &&
         clientId === session.clientId &&
@@ -71,7 +73,7 @@ export function missingPositions(group: GroupInfo, diagnostics: BrokerDiagnostic
         !sessions.has(memberId) &&
         partitions.some((assigned) => assigned.topic === topic && assigned.partitions.includes(partition)),
     );
-    const open = diagnostics.readings.filter((history) => isSamePartition(history) && history.closedMs === null);
+    const open = diagnostics.fetchHistories.filter((history) => isSamePartition(history) && history.closedMs === null);
     const oldest = [session, ...sameIdMembers].reduce((first, other) =>
       other.connectedMs < first.connectedMs ? other : first,
     );

@@ -34,13 +34,18 @@ export interface GroupOverview extends ConsumptionTotals {
   readonly type: string;
   readonly state: string;
   readonly topics: readonly string[];
-  /** The group's status. Null for a group that consumes no topics, such as Kafka Connect workers. */
-  readonly verdict: GroupStatus | null;
+  /** Null for a group that consumes no topics, such as Kafka Connect workers. */
+  readonly status: GroupStatus | null;
   /** Null when the coordinator has not reported them. */
   readonly members: readonly MemberOverview[] | null;
   readonly partitions: readonly PositionOverview[];
   /** Set when something could not be read. With `offsets`, the topics and the lag are unknown; with `lag`, only end offsets are. */
   readonly unavailable?: Unavailable<'members' | 'offsets' | 'lag'>;
+}
+
+/** A group in JSON output, where its status is named `verdict`. */
+export function groupOverviewJson({ status, members, partitions, unavailable, ...summary }: GroupOverview) {
+  return { ...summary, verdict: status, members, partitions, ...(unavailable && { unavailable }) };
 }
 
 export interface VisibleGroups {
@@ -132,16 +137,16 @@ function overviewOf(group: GroupInfo, status: GroupStatus | undefined): GroupOve
     state: group.state,
     topics: [...new Set([...group.partitions.map(({ topic }) => topic), ...topicsOfGroup(group)])].sort(),
     ...totalsOf(group.partitions),
-    verdict: status ?? null,
+    status: status ?? null,
     members: group.coordinator === undefined ? null : members,
-    partitions: group.partitions.map(({ topic, partition, committed, log, lag, member, account }) => ({
+    partitions: group.partitions.map(({ topic, partition, committed, log, lag, member, consumption }) => ({
       topic,
       partition,
       committed,
       endOffset: log?.endOffset ?? null,
       lag: lag ?? null,
       memberId: member?.memberId ?? null,
-      records: account?.counts ?? null,
+      records: consumption?.counts ?? null,
     })),
   };
 }

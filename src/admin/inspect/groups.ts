@@ -54,7 +54,7 @@ export interface GroupPartitionInfo extends TopicPartition {
   /** `computeConsumption` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
   readonly log?: LogOffsets | undefined;
   /** The group's consumption of the partition. */
-  readonly account?: PartitionConsumption | undefined;
+  readonly consumption?: PartitionConsumption | undefined;
   /** In records; undefined when the group's position is unknown. */
   readonly lag?: number | undefined;
   /** True when the lag includes unscanned offsets, which may hold no record. */

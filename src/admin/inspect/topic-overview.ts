@@ -35,7 +35,7 @@ import { availablePartitions, type InitialMetadata, readInitialMetadata } from '
 export interface TopicGroup extends ConsumptionTotals {
   readonly group: string;
   /** The status of the whole group. */
-  readonly verdict?: GroupStatus;
+  readonly status?: GroupStatus;
 }
 
 /** A topic in the output of `ottla topics`. */
@@ -60,6 +60,12 @@ export interface TopicOverview {
   readonly readBy: readonly TopicGroup[];
   /** Set when something could not be read. With `configs`, the cleanup policy is empty; with `groups`, `readBy` may lack groups. */
   readonly unavailable?: Unavailable<'records' | 'size' | 'configs' | 'groups'>;
+}
+
+/** A topic in JSON output, where the status of a group is named `verdict`. */
+export function topicOverviewJson(overview: TopicOverview) {
+  const readBy = overview.readBy.map(({ status, ...group }) => ({ ...group, ...(status && { verdict: status }) }));
+  return { ...overview, readBy };
 }
 
 type Retention = Pick<TopicOverview, 'cleanupPolicy' | 'retentionMs' | 'retentionBytes' | 'unavailable'>;
@@ -99,7 +105,7 @@ function groupsByTopic({ groups, statuses }: Observation<GroupInfo>): Map<string
       getOrInsert(topicGroups, topic, () => []).push({
         group,
         ...totalsOf(topicPartitions),
-        ...(status && { verdict: status }),
+        ...(status && { status }),
       });
   }
   return topicGroups;

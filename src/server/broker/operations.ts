@@ -1,7 +1,7 @@
 /**
  * The operations with which the test API acts on one broker. An operation has at most one argument. The argument and
- * the result are plain JSON, because the caller may be another process, so operation and field names are part of the
- * wire format.
+ * the result are plain JSON, because the caller may be another process, even of another release. To rename an operation
+ * or a field, map it to its released name in the test API's `wire-names.ts`.
  */
 
 import type { NodeContext } from './config/node-context.ts';
@@ -28,32 +28,32 @@ export type * from './state-view.ts';
 
 interface BrokerHealth {
   /** A data dir whose disk is full. */
-  readonly fullFolder: string | null;
+  readonly fullDataDir: string | null;
   /** True when the cluster has no other broker, not even a stopped one. */
-  readonly isAlone: boolean;
+  readonly isOnlyBroker: boolean;
   readonly isStopping: boolean;
 }
 
 export interface BrokerOperations extends CoordinatorOperations, LogOperations, FaultOperations {
   /** Resets the in-memory state that earlier tests left in this broker, and replaces its fault rules with `rules`. */
-  forget(rules?: readonly SavedRule[]): void;
+  resetTestState(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
-  condition(): BrokerHealth;
+  health(): BrokerHealth;
   /** Returns this broker's diagnostics for the given groups and for the consumers of the given topics. */
-  account(query: DiagnosticsRequest): BrokerDiagnostics;
+  diagnostics(query: DiagnosticsRequest): BrokerDiagnostics;
   /**
    * Marks members as stale: they are evicted as soon as another member joins their group. Must be sent to the
    * coordinator.
    */
-  letMembersYield(input: StaleMembersInput): void;
+  markMembersStale(input: StaleMembersInput): void;
   /**
    * Returns those of the given members that may be leaked consumers. A heartbeat from one within `armMs` starts a poll
    * probe.
    */
-  doubtMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
+  findSuspectMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
   /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
-  trustMembers(input: GroupMemberIds): void;
-  /** The problems of clients since {@link forget}, the newest last. */
+  markMembersPolled(input: GroupMemberIds): void;
+  /** The problems of clients since {@link resetTestState}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 
@@ -77,16 +77,16 @@ export function brokerOperations(
     ...logOperations(context, components.replicaManager, components.logManager, components.coordinatorPartitions),
     ...faultOperations(context, faults),
     viewState: () => viewState(context, components, faults, staleMembers),
-    condition: () => ({
-      fullFolder: context.reserves.lowSpaceDirectory ?? null,
-      isAlone: context.image.brokers.size === 1,
+    health: () => ({
+      fullDataDir: context.reserves.lowSpaceDirectory ?? null,
+      isOnlyBroker: context.image.brokers.size === 1,
       isStopping: isStopping(),
     }),
-    account: (query) => collectDiagnostics(context, components, faults, query),
-    letMembersYield: (input) => staleMembers.track(input),
-    doubtMembers: (input) => staleMembers.findSuspects(input),
-    trustMembers: (input) => staleMembers.markPolled(input),
-    forget(rules = []) {
+    diagnostics: (query) => collectDiagnostics(context, components, faults, query),
+    markMembersStale: (input) => staleMembers.track(input),
+    findSuspectMembers: (input) => staleMembers.findSuspects(input),
+    markMembersPolled: (input) => staleMembers.markPolled(input),
+    resetTestState(rules = []) {
       staleMembers.restoredAtMs = clock.nowMs();
       faults.clear();
       for (const rule of rules) faults.registry.write(rule);

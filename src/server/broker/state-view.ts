@@ -64,7 +64,7 @@ export interface GroupView {
    */
   readonly members: readonly { readonly memberId: string; readonly clientId: string; readonly yields: boolean }[];
   /** The members that were marked stale, and are known to be polled. */
-  readonly trustedIds: readonly string[];
+  readonly polledIds: readonly string[];
   /** The existing topics that its members read. */
   readonly topics: readonly string[];
   /** Empty for a share group, whose offsets another coordinator keeps. */
@@ -110,7 +110,7 @@ export interface StateView extends MetadataView {
   readonly groups: readonly GroupView[];
   readonly transactionalIds: readonly string[];
   /** True when a connected application has fetched records. */
-  readonly hasReaders: boolean;
+  readonly hasConsumers: boolean;
   /** The ids of the clients that have connected since the last restore, and have neither joined a group nor fetched. */
   readonly startingClientIds: readonly string[];
   readonly loggers: readonly (readonly [name: string, level: string])[];
@@ -152,7 +152,7 @@ export function viewState(
       Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId), staleMembers)),
     ),
     transactionalIds: [...(transactions?.list() ?? [])].flatMap(([id, { state }]) => (UNFINISHED.has(state) ? id : [])),
-    hasReaders: clients.some(({ lastFetchMs }) => lastFetchMs >= 0),
+    hasConsumers: clients.some(({ lastFetchMs }) => lastFetchMs >= 0),
     startingClientIds: [...new Set(starting.map(({ clientId }) => clientId))],
     loggers: [...loggers.levels],
     faults: Array.from(faults.registry.rules.values(), ({ saved }) => saved),
@@ -240,7 +240,7 @@ function viewGroup(
       clientId,
       yields: staleIds.includes(memberId),
     })),
-    trustedIds: staleMembers.polledIn(groupId).filter((memberId) => group.members.has(memberId)),
+    polledIds: staleMembers.polledIn(groupId).filter((memberId) => group.members.has(memberId)),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
     offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {

@@ -33,7 +33,7 @@ export interface MemberSession {
   /** The time at which its first connection to this coordinator was opened. */
   connectedMs: number;
   /** The time of its last heartbeat or join. */
-  heardMs: number;
+  lastHeartbeatMs: number;
   /** The time of its last JoinGroup; 0 = none. */
   rejoinedMs: number;
   /** The sequence number of its join; see {@link GroupHistory.rebalanceSequences}. */
@@ -70,7 +70,7 @@ interface DeletedTopic {
 export interface GroupHistory {
   readonly groupId: string;
   /** The member sessions: the most recently ended ones, then the active ones. */
-  readonly lives: readonly MemberSession[];
+  readonly sessions: readonly MemberSession[];
   /** The starts of the last rebalances. */
   readonly rebalancesMs: readonly number[];
   /** Their sequence numbers. A group numbers its events from 1, without gaps. Brokers before release 0.7.0 report no such numbers. */
@@ -121,7 +121,7 @@ class TrackedGroup {
   committer: GroupHistory['committer'] = null;
 
   startSession(memberId: string, clientId: string, joinedMs: number | null, nowMs: number): ActiveMember {
-    const times = { joinedMs, connectedMs: joinedMs ?? 0, heardMs: nowMs, rejoinedMs: 0, assignedMs: nowMs };
+    const times = { joinedMs, connectedMs: joinedMs ?? 0, lastHeartbeatMs: nowMs, rejoinedMs: 0, assignedMs: nowMs };
     const member = {
       session: { memberId, clientId, ...times, partitions: [], formerPartitions: [], closedMs: null, end: null },
     };
@@ -208,7 +208,7 @@ export class GroupHistories {
     if (member === undefined && !isAccepted) return undefined;
     member ??= this.#getOrCreate(groupId).startSession(memberId, connection.clientId, null, nowMs);
     member.connection = connection;
-    member.session.heardMs = nowMs;
+    member.session.lastHeartbeatMs = nowMs;
     member.session.connectedMs = Math.min(member.session.connectedMs, connection.connectedMs);
     return member.session;
   }
@@ -216,7 +216,7 @@ export class GroupHistories {
   /** Records a JoinGroup request, which may wait for the other members. */
   recordJoinRequest(groupId: string, memberId: string, connection: MemberConnection): void {
     const session = this.recordHeartbeat(groupId, memberId, connection, false);
-    if (session !== undefined) session.rejoinedMs = session.heardMs;
+    if (session !== undefined) session.rejoinedMs = session.lastHeartbeatMs;
   }
 
   /**
@@ -285,7 +285,7 @@ export class GroupHistories {
     const topicsSinceMs = [...topics.values()];
     return {
       groupId,
-      lives: sessions,
+      sessions,
       rebalancesMs,
       rebalanceSequences,
       topics: [...topics.keys()],

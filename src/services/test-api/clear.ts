@@ -60,7 +60,7 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
 
 /** A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any. */
 async function clearFaultsAndDiagnostics({ target }: Session): Promise<void> {
-  await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
+  await Promise.allSettled(target.brokers().map(({ operations }) => operations.resetTestState()));
 }
 
 /** {@link clear} without the reseed. */

@@ -11,6 +11,7 @@ import { hasReason } from '../../common/network/errors.ts';
 import { getJson, type HttpTarget, sendRequest } from '../../http/client.ts';
 import type { BrokerOperations } from '../../server/broker/operations.ts';
 import type { AsyncOperations, BrokerHandle } from './test-cluster.ts';
+import { fromWire, type OperationName, toWire, wireNameOf } from './wire-names.ts';
 
 export const OPERATIONS_PATH = '/_/steer/';
 /** The header with which a cluster's launcher authenticates. */
@@ -22,13 +23,9 @@ const DOCTOR_TIMEOUT_MS = 10_000;
 /** Short, because a group's status can be computed without the diagnostics of a paused broker. */
 const DIAGNOSTICS_TIMEOUT_MS = 2000;
 
-/**
- * All broker operations, by wire name; BrokerOperations documents them. Those that disrupt clients or expose secrets
- * need `--allow-control`.
- */
-export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guarded'>> = {
-  // Broker diagnostics.
-  account: 'open',
+/** The `guarded` operations disrupt clients or expose secrets, and need `--allow-control`. The `open` ones only read. */
+export const OPERATIONS: Readonly<Record<OperationName, 'open' | 'guarded'>> = {
+  diagnostics: 'open',
   clientProblems: 'open',
   faults: 'open',
   awaitFault: 'open',
@@ -36,8 +33,7 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   addFault: 'guarded',
   failRequests: 'guarded',
   removeFaults: 'guarded',
-  // Clears faults, recorded requests and diagnostics.
-  forget: 'guarded',
+  resetTestState: 'guarded',
   viewState: 'guarded',
   viewTopic: 'guarded',
   compact: 'guarded',
@@ -45,32 +41,30 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   followLogStart: 'guarded',
   startLogsAt: 'guarded',
   emptyReplicas: 'guarded',
-  condition: 'guarded',
+  health: 'guarded',
   groupType: 'guarded',
   rebalance: 'guarded',
   expireMember: 'guarded',
-  // These three handle stale group members left by an earlier test.
-  letMembersYield: 'guarded',
-  doubtMembers: 'guarded',
-  trustMembers: 'guarded',
+  markMembersStale: 'guarded',
+  findSuspectMembers: 'guarded',
+  markMembersPolled: 'guarded',
   deleteGroups: 'guarded',
   expireTransaction: 'guarded',
   expireLocks: 'guarded',
 };
 
+export const OPERATION_NAMES = Object.keys(OPERATIONS) as OperationName[];
+
 /** Builds a proxy that passes each operation's name and input to `send`. */
-export function createOperationsProxy(
-  send: (name: keyof BrokerOperations, input: never) => Promise<unknown>,
-): AsyncOperations {
-  const names = Object.keys(OPERATIONS) as (keyof BrokerOperations)[];
-  return Object.fromEntries(names.map((name) => [name, (input: never) => send(name, input)])) as AsyncOperations;
+export function createOperationsProxy(send: (name: OperationName, input: never) => Promise<unknown>): AsyncOperations {
+  return Object.fromEntries(
+    OPERATION_NAMES.map((name) => [name, (input: never) => send(name, input)]),
+  ) as AsyncOperations;
 }
 
 /** Gives a broker in this process the same asynchronous methods. */
 export function localOperations(operations: BrokerOperations): AsyncOperations {
-  return createOperationsProxy(async (operation, input) =>
-    Reflect.apply(operations[operation as keyof BrokerOperations], operations, [input]),
-  );
+  return createOperationsProxy(async (operation, input) => Reflect.apply(operations[operation], operations, [input]));
 }
 
 /** Queries brokers for their diagnostics. Skips a broker that is down, too old, or denies access. */
@@ -79,7 +73,7 @@ export function diagnosticsSourceOf(
   onMissing: (error: unknown) => [] = () => [],
 ): DiagnosticsSource {
   return async (query) =>
-    (await Promise.all(brokers.map(({ operations }) => operations.account(query).catch(onMissing)))).flat();
+    (await Promise.all(brokers.map(({ operations }) => operations.diagnostics(query).catch(onMissing)))).flat();
 }
 
 /** Parses the error response of `/ottla/v1` or of an operation. */
@@ -99,12 +93,15 @@ interface Receiver {
 }
 
 /** Runs an operation in another process; `path` is its name, with a query if it needs one. Throws KafkaError. */
-export async function sendOperation(receiver: Receiver, path: string, input: unknown): Promise<unknown> {
+export async function sendOperation(
+  receiver: Receiver,
+  path: string,
+  input: unknown,
+  isReadOnly = false,
+): Promise<unknown> {
   const { name, target, key, timeoutMs } = receiver;
   const body = Buffer.from(JSON.stringify({ input }));
   const call = { method: 'POST', path: OPERATIONS_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
-  // The open operations only read.
-  const isReadOnly = OPERATIONS[path as keyof BrokerOperations] === 'open';
   const response = await sendRequest(target, { ...call, isReadOnly }).catch((error) => {
     if (hasReason(error, 'read-only')) throw error;
     const failure = new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not respond over HTTP: ${messageOf(error)}`);
@@ -116,9 +113,12 @@ export async function sendOperation(receiver: Receiver, path: string, input: unk
 
 /** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
 export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
-  const send = async (operation: string, input: unknown): Promise<unknown> => {
-    const timeoutMs = operation === 'account' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
-    return sendOperation({ name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs }, operation, input);
+  const send = async (operation: OperationName, input: unknown): Promise<unknown> => {
+    const timeoutMs = operation === 'diagnostics' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
+    const receiver = { name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs };
+    const isReadOnly = OPERATIONS[operation] === 'open';
+    const output = await sendOperation(receiver, wireNameOf(operation), toWire(operation, 'input', input), isReadOnly);
+    return fromWire(operation, 'output', output);
   };
   return {
     id,

@@ -30,7 +30,7 @@ export interface BrokerHandle {
 export interface ExternalCluster {
   readonly address: string;
   /** The value of the config that marks the topics of this run. */
-  readonly mark: string;
+  readonly runMarker: string;
   /** A temporary directory for the run's state files. */
   readonly directory: string;
   /** The client properties, including credentials. */

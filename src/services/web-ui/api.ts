@@ -21,7 +21,12 @@ export interface ErrorResponse {
   readonly outcome?: 'refused' | 'unknown';
 }
 
-/** GET /_/hello */
+/** GET /_/hello: a {@link ServerInfo} with its released field names. */
+export interface ServerInfoJson extends Omit<ServerInfo, 'isEmbedded' | 'otherWebUis'> {
+  readonly isInside: boolean;
+  readonly otherPages: ServerInfo['otherWebUis'];
+}
+
 export interface ServerInfo {
   /** The version of ottla. */
   readonly version: string;
@@ -36,7 +41,7 @@ export interface ServerInfo {
    * True when the web UI is embedded in a broker, which knows its clients, producers and rebalances; false for `ottla
    * ui`.
    */
-  readonly isInside: boolean;
+  readonly isEmbedded: boolean;
   /** True when ACLs may hide topics and groups from the user of `ottla ui`. */
   readonly isLimited: boolean;
   /** The name of the read-only profile of `ottla ui`; null when the web UI can change things. */
@@ -52,7 +57,7 @@ export interface ServerInfo {
   /** The options with which a tool reaches the cluster: `--bootstrap-server`, and `--command-config` if it is secured. */
   readonly connectOptions: string;
   /** The web UIs of the other brokers, when ottla started them. Some state is local to each broker. */
-  readonly otherPages: readonly { readonly nodeId: number; readonly url: string }[];
+  readonly otherWebUis: readonly { readonly nodeId: number; readonly url: string }[];
   /** Three getting-started commands, to paste into a terminal. */
   readonly firstCommands: readonly string[];
 }

@@ -182,7 +182,8 @@ function brokerInternals(
     controllers: () => broker.quorum().voters.map(({ id }) => id),
     processes: () => nodeProcessStatus(context),
     clientProblems,
-    rejections: async () => (await readDiagnostics(diagnosticsSource(context), { wantsRefusals: true })).refusals ?? [],
+    rejections: async () =>
+      (await readDiagnostics(diagnosticsSource(context), { includeRejections: true })).rejections ?? [],
     lostReplicas: broker.lostReplicas,
     dataLosses: broker.dataLosses,
     storageDamage: broker.storageDamage,

@@ -19,7 +19,7 @@ export function diagnosticsSource({ broker, localBroker, httpOf }: WebUiContext)
       const other = id === broker.node.nodeId || fenced ? undefined : httpOf(id);
       return other === undefined ? [] : remoteBroker(id, async () => other);
     });
-    return [localBroker.operations.account(query), ...(await diagnosticsSourceOf(others)(query))];
+    return [localBroker.operations.diagnostics(query), ...(await diagnosticsSourceOf(others)(query))];
   };
 }
 

@@ -5,7 +5,7 @@ import { READ_ONLY_SETTING } from '../../client/read-only.ts';
 import { packageVersion } from '../../common/base/package-version.ts';
 import { schemeOf } from '../../http/addresses.ts';
 import { permissionOf } from '../test-api/http/context.ts';
-import type { ServerInfo } from './api.ts';
+import type { ServerInfo, ServerInfoJson } from './api.ts';
 import type { RouteFactory, WebUiContext } from './context.ts';
 
 /** The first request of the web UI: the broker, its version, and what the web UI can show of it. */
@@ -13,7 +13,7 @@ export const serverInfoRoutes: RouteFactory = (context) => [
   { method: 'GET', path: '/_/hello', handle: async () => ({ json: await readServerInfo(context) }) },
 ];
 
-async function readServerInfo(context: WebUiContext): Promise<ServerInfo> {
+async function readServerInfo(context: WebUiContext): Promise<ServerInfoJson> {
   const { broker, bootstrapServers, clusterDirectory } = context;
   const clusterId = broker?.clusterId ?? (await describeCluster(await context.admin())).clusterId;
   const { isLimited, onTopic } = await context.permissions();
@@ -46,7 +46,7 @@ async function hasSchemasTopic(context: WebUiContext): Promise<boolean> {
   return topics.some(({ name }) => name === '_schemas');
 }
 
-export function otherWebUis({ broker, clusterDirectory }: WebUiContext): ServerInfo['otherPages'] {
+export function otherWebUis({ broker, clusterDirectory }: WebUiContext): ServerInfo['otherWebUis'] {
   if (broker === undefined || clusterDirectory === undefined) return [];
   const { firstListener: first, node } = broker;
   return [...broker.metadata.brokers.values()].flatMap((other) => {

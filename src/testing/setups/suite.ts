@@ -239,7 +239,7 @@ const hostedBroker: TestCluster = {
 
 /** The variables change with each test file, and this module may outlast a file. */
 function externalCluster(): TestCluster {
-  const run = { mark: requireEnv(MARKER), directory: requireEnv(DATA_DIR), warn: warnProcess };
+  const run = { runMarker: requireEnv(MARKER), directory: requireEnv(DATA_DIR), warn: warnProcess };
   return externalTestCluster(externalClusterSettings(process.env, workingDirectory()), run);
 }
 

@@ -101,11 +101,11 @@ test.each([
 ])('a broker is down, and a stalled consumer %s', (_, replicas, sentOffset, node) => {
   const place = { topic: 'orders', partition: 0, offset: 5 };
   const status = { group: 'g', rule: 'group-stands-still', severity: 'warning', place, client: null, command: null };
-  const partitions = [{ ...place, memberId: 'm', readings: [{ closedMs: null, sentOffset }] }];
+  const partitions = [{ ...place, memberId: 'm', fetchHistories: [{ closedMs: null, sentOffset }] }];
   const facts = {
     cluster: clusterWith({ leader: 1, replicas, isr: [1] }),
     statuses: new Map([['g', status]]),
-    evidence: [{ groupId: 'g', account: {}, partitions }],
+    evidence: [{ groupId: 'g', history: {}, partitions }],
   } as unknown as RuleContext;
   const findings = runRules(facts, { groupId: 'g' } as DoctorGroupInfo, GROUP_STATUS_RULES);
   expect(findings.map(({ about }) => about.node)).toEqual([node]);

@@ -4,7 +4,7 @@ import { listConsumerGroupOffsets } from '../../../src/client/admin/groups/group
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { silentLogger } from '../../../src/common/base/logger.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
-import type { Diagnosis, LiveStatus, ServerInfo, TopicDetail } from '../../../src/services/web-ui/api.ts';
+import type { Diagnosis, LiveStatus, ServerInfoJson, TopicDetail } from '../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';
 import { pageServers } from '../../services/web-ui/page-server.ts';
 import { ottla } from '../../support/ottla.ts';
@@ -83,7 +83,7 @@ test('ottla ui says what its user may not read, and leaves no refusal', async ()
     const stream = await EventReader.open(`${url}/_/${path}/live`);
     return stream.next<T>(event).finally(() => stream.close());
   };
-  const hello: ServerInfo = JSON.parse((await http(`${url}/_/hello`)).text);
+  const hello: ServerInfoJson = JSON.parse((await http(`${url}/_/hello`)).text);
   expect(hello.isLimited).toBe(true);
   expect(await first<LiveStatus>('records', 'status')).toMatchObject({ recordCount: 0, unreadableTopics: ['orders'] });
   expect(await first<TopicDetail>('topics/orders', 'topic')).toMatchObject({ recordCount: 1, configs: [] });

@@ -29,8 +29,8 @@ describe('the status of a group', () => {
     'in Kafka Streams': () => ({ assignor: 'stream' }),
     'without tasks': () => ({ state: 'NotReady' }),
     unassigned: inPartitions({ memberId: null }),
-    'without closed fetch connections': inPartitions({ readings: [] }),
-    'without earlier commits': inPartitions({ moves: [] }),
+    'without closed fetch connections': inPartitions({ fetchHistories: [] }),
+    'without earlier commits': inPartitions({ commitHistory: [] }),
     static: ({ members }) => ({ members: members.map((member) => ({ ...member, isStatic: true })) }),
   } satisfies Record<string, Edit>;
 
@@ -61,7 +61,7 @@ describe('the status of a group', () => {
     ['storm-classic', 'rebalancing', 15_000],
   ])('%s is no longer %s %i ms after the last member ended', (name, kind, thresholdMs) => {
     const [moment] = readRecording(sceneNamed(name)).slice(-1) as [Moment];
-    const endMs = Math.max(...(moment.evidence.account?.lives ?? []).map(({ end }) => end?.timeMs ?? 0));
+    const endMs = Math.max(...(moment.evidence.history?.sessions ?? []).map(({ end }) => end?.timeMs ?? 0));
     expectFrom(
       thresholdMs,
       (ms) => statusAt({ ...moment, evidence: { ...moment.evidence, nowMs: endMs + ms } }).kind !== kind,
@@ -110,11 +110,11 @@ test('a client that only fetches metadata counts as unable to connect after 10 s
 });
 
 test('dropped records become a note after 15 minutes', () => {
-  const account = { dropped: { offset: 0, count: 1, deliveryLimit: 5, timeMs: 0 } };
+  const consumption = { dropped: { offset: 0, count: 1, deliveryLimit: 5, timeMs: 0 } };
   const group = {
     groupId: 'jobs',
     groupType: 'share',
-    partitions: [{ topic: 'orders', partition: 0, account }],
+    partitions: [{ topic: 'orders', partition: 0, consumption }],
   } as unknown as DoctorGroupInfo;
   const rules = RULES.filter(({ names }) => names.includes('records-dropped'));
   expectFrom(900_000, (nowMs) => runRules({ prefix, nowMs } as RuleContext, group, rules)[0]?.severity === 'note');

@@ -29,13 +29,13 @@ function groupWithPauses(pauseMs: number) {
   syncAll(harness, [first.now()], 'group', 3);
   const rejoin = () => join('steady', first.now().memberId).now();
   const statusAfter = (laterMs: number, state: string) => {
-    const account = { ...histories.historyOf('group'), reconnections: [] };
-    const members = account.lives
+    const history = { ...histories.historyOf('group'), reconnections: [] };
+    const members = history.sessions
       .filter(({ end }) => end === null)
       .map(({ memberId, clientId }) => ({ memberId, clientId, host: '', isStatic: false, topics: [] }))
       .reverse();
     const partitions = RECORDED.evidence.partitions.map((partition) => ({ ...partition, memberId: null }));
-    const evidence = { ...RECORDED.evidence, nowMs: nowMs + laterMs, state, account, members, partitions };
+    const evidence = { ...RECORDED.evidence, nowMs: nowMs + laterMs, state, history, members, partitions };
     return statusAt({ ...RECORDED, evidence });
   };
   return { harness, join, rejoin, statusAfter };
@@ -74,9 +74,14 @@ describe.each([0, 1, 1200])('with %i ms between two events', (pauseMs) => {
 describe('within one millisecond', () => {
   function orderOf({ coordinator }: GroupHarness) {
     const account = { ...coordinator.events.histories.historyOf('group'), commits: [] };
-    const seen = { groups: [account], readings: [], ends: [], shares: [] } as unknown as BrokerDiagnostics;
+    const seen = {
+      groups: [account],
+      fetchHistories: [],
+      endOffsetHistories: [],
+      shares: [],
+    } as unknown as BrokerDiagnostics;
     const group = { groupId: 'group', members: [], partitions: [] } as unknown as GroupInfo;
-    return { lives: account.lives, ...eventOrderOf(evidenceOf([group], seen, 0)[0] ?? expect.unreachable()) };
+    return { sessions: account.sessions, ...eventOrderOf(evidenceOf([group], seen, 0)[0] ?? expect.unreachable()) };
   }
 
   test('the member that joins a rebalance first is its initiator', () => {
@@ -89,8 +94,8 @@ describe('within one millisecond', () => {
   test('a static member that restarts during a rebalance is not awaited', () => {
     const { harness } = groupWithPauses(0);
     for (const clientId of ['old', 'new']) harness.join(5, joinRequest({ groupInstanceId: 'static' }), { clientId });
-    const { lives, isAwaited } = orderOf(harness);
-    expect(lives.filter(isAwaited).map(({ clientId }) => clientId)).toEqual(['steady']);
+    const { sessions, isAwaited } = orderOf(harness);
+    expect(sessions.filter(isAwaited).map(({ clientId }) => clientId)).toEqual(['steady']);
   });
 
   test('a static member that restarts in a stable group has not caused a later rebalance', () => {
@@ -100,8 +105,8 @@ describe('within one millisecond', () => {
     syncAll(harness, [rejoin(), joined.now()], 'group', 3);
     joinStatic().now();
     join('newcomer');
-    const { lives, hasEndedWithRebalance } = orderOf(harness);
-    expect(lives.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([false]);
+    const { sessions, hasEndedWithRebalance } = orderOf(harness);
+    expect(sessions.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([false]);
   });
 
   test('all members of one LeaveGroup have caused its rebalance', () => {
@@ -109,8 +114,8 @@ describe('within one millisecond', () => {
     const guests = [join('first'), join('second')];
     syncAll(harness, [rejoin(), ...guests.map((guest) => guest.now())], 'group', 3);
     harness.leave(3, { groupId: 'group', members: guests.map((guest) => ({ memberId: guest.now().memberId })) }).now();
-    const { lives, hasEndedWithRebalance } = orderOf(harness);
-    expect(lives.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([true, true]);
+    const { sessions, hasEndedWithRebalance } = orderOf(harness);
+    expect(sessions.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([true, true]);
   });
 
   test('rebalances are counted from the last leave', () => {

@@ -145,8 +145,8 @@ test('times', async () => {
     return { value: record?.timestampMs ?? NOW_MS + (record?.relativeMs ?? 0), isWarned: !!record?.timeWarning };
   };
   const inSearch = async (text: string): Promise<Reading> => {
-    const { afterMs, remarks } = await parseQuery(`after:"${text}"`, NOW_MS);
-    return { value: afterMs, isWarned: remarks.length > 1 };
+    const { afterMs, notes } = await parseQuery(`after:"${text}"`, NOW_MS);
+    return { value: afterMs, isWarned: notes.length > 1 };
   };
   const others = [inSeed, inSearch].map((read): Place => [read.name, (text) => read(text).catch(() => REFUSED)]);
   // A reset warns in its answer, which the tests of that command check.

@@ -1,7 +1,7 @@
 /** Plays a scene, and asks every front of ottla about its groups. */
 import type { Diagnosis, Finding } from '../../../src/admin/doctor/types.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
-import type { TopicOverview } from '../../../src/admin/inspect/topic-overview.ts';
+import type { topicOverviewJson } from '../../../src/admin/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../../src/services/web-ui/api.ts';
 import type { FlowEdge, FlowEvent } from '../../../src/services/web-ui/flow/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';
@@ -48,7 +48,7 @@ async function look({ kafka }: Stage, group: string): Promise<Look> {
     kafka.waitForGroup(group, { members: 99, timeoutMs: 500 }).then(() => 'the wait has succeeded', String),
   ]);
   const diagnosis = JSON.parse(doctor.stdout) as Diagnosis;
-  const readers = (JSON.parse(topics.stdout) as TopicOverview[]).flatMap(({ readBy }) => readBy);
+  const readers = (JSON.parse(topics.stdout) as ReturnType<typeof topicOverviewJson>[]).flatMap(({ readBy }) => readBy);
   const edge = flow.edges.find((candidate) => candidate.group === group);
   const alarmsOf = (findings: readonly Finding[]): Finding[] =>
     findings.filter(({ severity, about }) => severity !== 'note' && (about.group ?? group) === group);
@@ -78,13 +78,13 @@ function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undef
     verdict ? falsehoodsOf(verdict, trouble).map((falsehood) => `${front}: ${falsehood}: ${described(verdict)}`) : [],
   );
   if (trouble !== undefined) return untrue;
-  const isAlarmed = Boolean(edge?.stuck) || (edge?.verdict?.severity ?? 'note') !== 'note';
+  const isAlarmed = Boolean(edge?.stuck) || (edge?.status?.severity ?? 'note') !== 'note';
   return [
     ...untrue,
     ...Object.entries(alarms).flatMap(([front, found]) =>
       found.filter(({ rule }) => rule !== finds).map(({ sentence }) => `${front}: a false alarm: ${sentence}`),
     ),
-    ...(isAlarmed ? [`the screen Flow: a false alarm: ${edge?.stuck ?? edge?.verdict?.sentence}`] : []),
+    ...(isAlarmed ? [`the screen Flow: a false alarm: ${edge?.stuck ?? edge?.status?.sentence}`] : []),
   ];
 }
 
@@ -114,8 +114,8 @@ function disagreementsAt(
     if (said !== `${model.rule} ${model.severity} ${words}`) found.push(`${front} finds: ${said}`);
   }
   if (!wordsOf(waitMessage).includes(words)) found.push(`the wait says: ${waitMessage}`);
-  if (edge?.verdict?.kind !== model.kind || wordsOf(edge.verdict.sentence) !== words) {
-    found.push(`the screen Flow says: ${edge?.verdict?.sentence}`);
+  if (edge?.status?.kind !== model.kind || wordsOf(edge.status.sentence) !== words) {
+    found.push(`the screen Flow says: ${edge?.status?.sentence}`);
   }
   // A group that falls behind still reads.
   if (model.kind !== 'falling-behind' && wordsOf(edge?.stuck ?? '') !== wordsOf(model.label)) {

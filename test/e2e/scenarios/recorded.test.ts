@@ -29,7 +29,7 @@ test('with auto-commit, the last record of a quiet partition in the last commit 
   const [moment] = readRecording(sceneNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
   const { evidence } = moment;
   const busy = evidence.partitions.find(({ committed }) => committed === 21) as PartitionEvidence;
-  const moves = busy.moves.slice(-1).map(([timeMs]) => [timeMs, 4] as const);
+  const commitHistory = busy.commitHistory.slice(-1).map(([timeMs]) => [timeMs, 4] as const);
   const quiet = {
     ...busy,
     topic: 'alerts',
@@ -37,7 +37,7 @@ test('with auto-commit, the last record of a quiet partition in the last commit 
     next: 4,
     lag: 0,
     log: { startOffset: 0, endOffset: 4 },
-    moves,
+    commitHistory,
   };
   const { command } = statusAt({ ...moment, evidence: { ...evidence, partitions: [...evidence.partitions, quiet] } });
   expect(command).toMatch(/ alerts .*--offset 3 /);
@@ -62,14 +62,14 @@ test.each([
   [5000, 'which is still processing records.'],
 ])('without sequence numbers, a rebalance that began %i ms after a member joined: %s', (laterMs, cause) => {
   const [moment] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
-  const { account, partitions, nowMs } = moment.evidence;
-  const lives = account?.lives.map((life) => ({ ...life, joinedMs: nowMs, rejoinedMs: 0 })) ?? [];
+  const { history, partitions, nowMs } = moment.evidence;
+  const sessions = history?.sessions.map((life) => ({ ...life, joinedMs: nowMs, rejoinedMs: 0 })) ?? [];
   const evidence = {
     ...moment.evidence,
     nowMs: nowMs + 40_000,
     state: 'PreparingRebalance',
     partitions: partitions.map((partition) => ({ ...partition, memberId: null })),
-    account: account && { ...account, lives, rebalancesMs: [nowMs + laterMs], rebalanceSequences: undefined },
+    history: history && { ...history, sessions, rebalancesMs: [nowMs + laterMs], rebalanceSequences: undefined },
   };
   expect(statusAt({ ...moment, evidence }).summary).toContain(cause);
 });

@@ -20,9 +20,9 @@ test('a group whose members come and go keeps the last 24 of them', () => {
   const accounts = new GroupHistories(systemClock);
   for (let timeMs = 1; timeMs <= 3000; timeMs++)
     for (const kind of ['joined', 'rebalance', 'assigned', 'left'] as const) enter(accounts, 'billing', kind, timeMs);
-  const { lives, rebalancesMs, rebalanceSequences, topics } = accounts.historyOf('billing');
+  const { sessions, rebalancesMs, rebalanceSequences, topics } = accounts.historyOf('billing');
   const last = Array.from({ length: 24 }, (_, i) => 2977 + i);
-  expect(lives.map(({ joinedMs }) => joinedMs)).toEqual(last);
+  expect(sessions.map(({ joinedMs }) => joinedMs)).toEqual(last);
   expect(rebalancesMs).toEqual(last);
   expect(rebalanceSequences).toEqual(last.map((round) => 4 * round - 2));
   expect(topics).toHaveLength(1000);
@@ -39,7 +39,7 @@ test('forgotten rebalances leave neither times nor sequence numbers', () => {
 test('a large group keeps 2,000 members', () => {
   const accounts = new GroupHistories(systemClock);
   for (let timeMs = 1; timeMs <= 3000; timeMs++) enter(accounts, 'billing', 'joined', timeMs);
-  expect(accounts.historyOf('billing').lives).toHaveLength(2000);
+  expect(accounts.historyOf('billing').sessions).toHaveLength(2000);
 });
 
 test('of more than 5,000 groups, the one that was not heard of for the longest time is forgotten', () => {
@@ -48,7 +48,7 @@ test('of more than 5,000 groups, the one that was not heard of for the longest t
   enter(accounts, 'group-0', 'rebalance', 5000);
   enter(accounts, 'newcomer', 'joined', 5001);
   const sizes = ['group-0', 'group-1', 'group-2', 'newcomer'].map(
-    (groupId) => accounts.historyOf(groupId).lives.length,
+    (groupId) => accounts.historyOf(groupId).sessions.length,
   );
   expect(sizes).toEqual([1, 0, 1, 1]);
 });

@@ -45,7 +45,7 @@ test('two processes of a run with OTTLA_USE leave the policy, too', async () => 
   vi.stubEnv('OTTLA_USE', env.OTTLA_USE);
   const guest = await brokerWith({ topics: [COMPACTED] }).finally(() => vi.unstubAllEnvs());
   const target = externalTestCluster(externalClusterSettings(env, '.'), {
-    mark: '',
+    runMarker: '',
     directory: guest.dataDir,
     warn: expect.fail,
   });

@@ -1,6 +1,6 @@
 /** Goal: `ottla ui` tells soon that its Kafka is gone, goes on when it is back, and never changes schemas of another registry. */
 import { expect, test } from 'vitest';
-import type { ServerInfo } from '../../../src/services/web-ui/api.ts';
+import type { ServerInfoJson } from '../../../src/services/web-ui/api.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './page-server.ts';
@@ -27,7 +27,7 @@ test('open pages learn that the Kafka is gone and back, and new ones get the rea
 test('schemas are shown when there is a topic for them, and cannot be changed', async () => {
   const kafka = await start({ schemaRegistry: true });
   const url = await servePage(kafka.bootstrapServers);
-  const hasSchemas = async () => ((await (await fetch(`${url}/_/hello`)).json()) as ServerInfo).hasSchemas;
+  const hasSchemas = async () => ((await (await fetch(`${url}/_/hello`)).json()) as ServerInfoJson).hasSchemas;
   const register = (server: string) =>
     fetch(`${server}/subjects/orders-value/versions`, { method: 'POST', body: '{"schema":"\\"string\\""}' });
   expect(await hasSchemas()).toBe(false);

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
-import type { ServerInfo } from '../../../src/services/web-ui/api.ts';
+import type { ServerInfoJson } from '../../../src/services/web-ui/api.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
@@ -10,7 +10,7 @@ const { start } = brokers();
 
 test('the first answer names the broker and the commands that write the first records', async () => {
   const broker = await start({ page: true });
-  const hello = (await (await fetch(`${broker.url}/_/hello`)).json()) as ServerInfo;
+  const hello = (await (await fetch(`${broker.url}/_/hello`)).json()) as ServerInfoJson;
   expect(hello).toMatchObject({ clusterId: broker.clusterId, nodeId: 1, isInside: true, hasSchemas: true });
   expect(hello.firstCommands[0]).toContain(`--bootstrap-server ${broker.bootstrapServers}`);
 });

@@ -22,10 +22,10 @@ function awaitedBroker(
   { cluster, evidence }: RuleContext,
 ): number | undefined {
   if (rule !== 'group-stands-still' || severity !== 'warning' || position === null) return undefined;
-  const { account: consumption = null, partitions = [] } = evidence.find(({ groupId }) => groupId === group) ?? {};
+  const { history = null, partitions = [] } = evidence.find(({ groupId }) => groupId === group) ?? {};
   const stalled = partitions.find((it) => it.topic === position.topic && it.partition === position.partition);
-  if (consumption === null || !stalled?.memberId) return undefined;
-  if (stalled.readings.some(({ closedMs, sentOffset }) => closedMs === null && sentOffset > position.offset))
+  if (history === null || !stalled?.memberId) return undefined;
+  if (stalled.fetchHistories.some(({ closedMs, sentOffset }) => closedMs === null && sentOffset > position.offset))
     return undefined;
   return partitions
     .flatMap(({ topic, partition }) => cluster.topics.get(topic)?.partitions[partition]?.replicas ?? [])
@@ -54,7 +54,7 @@ export const GROUP_STATUS_RULES: readonly Rule[] = [
     checkName: 'no shared client id hides skipped records',
     *find({ groups }) {
       const all = groups.flatMap(({ groupId, partitions }) =>
-        partitions.flatMap(({ topic, account: consumption }) =>
+        partitions.flatMap(({ topic, consumption }) =>
           consumption?.possibleSkip ? { groupId, topic, ...consumption.possibleSkip } : [],
         ),
       );

@@ -53,7 +53,7 @@ function missedRangesText(missed: readonly MissedRecords[]): string {
  * True when the committed offset is below the log start offset, and the group never received some of the deleted
  * records.
  */
-function isBeforeStart({ committed, log, account: consumption }: GroupPartitionInfo): boolean {
+function isBeforeStart({ committed, log, consumption }: GroupPartitionInfo): boolean {
   return committed !== null && log !== undefined && committed < log.startOffset && (consumption?.pendingLoss ?? 0) > 0;
 }
 
@@ -90,11 +90,11 @@ export const OFFSET_RULE: Rule = rule({
   },
 });
 
-type DeletedTopics = NonNullable<NonNullable<GroupEvidence['account']>['deletedTopics']>;
+type DeletedTopics = NonNullable<NonNullable<GroupEvidence['history']>['deletedTopics']>;
 
 /** The topics that were deleted with the offsets of a stopped group, and that the group has not used since. */
-export function abandonedTopics({ account: consumption, members, partitions }: GroupEvidence): DeletedTopics {
-  return (members.length > 0 ? [] : (consumption?.deletedTopics ?? [])).filter(
+export function abandonedTopics({ history, members, partitions }: GroupEvidence): DeletedTopics {
+  return (members.length > 0 ? [] : (history?.deletedTopics ?? [])).filter(
     ({ name, hadOffsets }) => hadOffsets && !partitions.some(({ topic }) => topic === name),
   );
 }
@@ -102,9 +102,9 @@ export function abandonedTopics({ account: consumption, members, partitions }: G
 /** True when a group that never used the deleted topic consumes the new one, as in tests that each have their own topic and group. */
 function isTakenOver(topic: string, oldId: string, evidence: readonly GroupEvidence[]): boolean {
   return evidence.some(
-    ({ account: consumption, members, partitions }) =>
+    ({ history, members, partitions }) =>
       partitions.some((it) => it.topic === topic && (it.committed !== null || members.length > 0)) &&
-      !consumption?.deletedTopics?.some(({ id }) => id === oldId),
+      !history?.deletedTopics?.some(({ id }) => id === oldId),
   );
 }
 
@@ -119,8 +119,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
         const lost = missedIn(partitions).filter(({ cause }) => isLoss(cause));
         const isRecent = partitions.some(
-          ({ account: consumption }) =>
-            consumption?.counts.deleted && nowMs - (consumption.lossMs ?? nowMs) < RECENT_LOSS_MS,
+          ({ consumption }) => consumption?.counts.deleted && nowMs - (consumption.lossMs ?? nowMs) < RECENT_LOSS_MS,
         );
         for (const message of missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
           yield {
@@ -140,7 +139,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     isInconclusive: true,
     checkName: 'share groups drop no records at their delivery limit',
     *findInGroup({ groupId, partitions }, { nowMs, prefix }) {
-      for (const { topic, partition, log, account: consumption } of partitions) {
+      for (const { topic, partition, log, consumption } of partitions) {
         if (consumption?.dropped === undefined) continue;
         const { offset, count: total, deliveryLimit, timeMs } = consumption.dropped;
         const records = `${pluralize(total, 'record')} of ${nameOfPartition({ topic, partition })}`;
@@ -170,7 +169,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
         if (first === undefined) continue;
         const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;
         yield {
-          severity: partitions.some(({ account: consumption }) => consumption?.recreated) ? 'warning' : 'note',
+          severity: partitions.some(({ consumption }) => consumption?.recreated) ? 'warning' : 'note',
           about: { topic },
           sentence: missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isSkip).join(' '),
           evidence: [missedRangesText(skipped)],
@@ -211,7 +210,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     needs: ['groups', 'history'],
     checkName: null,
     *findInGroup({ groupId, partitions }) {
-      const unclear = partitions.filter(({ account: consumption }) => consumption?.unknownCause !== 'no-history');
+      const unclear = partitions.filter(({ consumption }) => consumption?.unknownCause !== 'no-history');
       const message = unknownRecordsMessage(`group ${nameText(groupId)}`, unclear);
       if (message !== undefined) yield { severity: 'note', sentence: message };
     },

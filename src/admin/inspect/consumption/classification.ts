@@ -37,12 +37,12 @@ export class OffsetClassification {
   waiting: OffsetRanges = [];
   deleted: OffsetRanges = [];
   /** The unknown offsets that the group may yet consume. */
-  mayWait: OffsetRanges = [];
+  possibleLag: OffsetRanges = [];
   readonly skipped = new Map<SkipCause, OffsetRanges>();
   /** The offsets that a consumer with the group's client id has skipped by starting at the end, while another one has read them. */
   possibleSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
   lossMs: number | null = null;
-  unknownCause: UnknownCause = 'forgotten';
+  unknownCause: UnknownCause = 'history-lost';
   /** All offsets that concern the group. */
   #all: OffsetRanges;
   readonly #outside: OffsetRanges;
@@ -129,7 +129,7 @@ function classifyGaps(
     classification.mark(cause, offsetRange(Math.max(from, logStartOffset), endOffset));
     return offsetRange(offset, from);
   });
-  return classification.markUnknown(union(...withoutHistory), 'forgotten');
+  return classification.markUnknown(union(...withoutHistory), 'history-lost');
 }
 
 /**
@@ -184,7 +184,7 @@ function classifyReset(
   const deleted = classification.mark('deleted', intersect(gaps, offsetRange(0, logStartAt(firstMs, history, log))));
   if (deleted.length > 0) classification.lossMs = firstMs;
   classification.mark(clientId === TEST_API_CLIENT_ID ? 'seed' : 'reset', subtract(gaps, deleted));
-  classification.markUnknown(withoutHistory, 'forgotten');
+  classification.markUnknown(withoutHistory, 'history-lost');
   classification.markUnknown(received, 'uncommitted');
 }
 
@@ -305,14 +305,14 @@ function classifyUncommitted(
   }
   // A member that joined under an earlier coordinator may have begun anywhere.
   if (matching.length === 0 && session.connectedMs === 0)
-    classification.mayWait = classification.markUnknown(classification.waiting, 'forgotten');
+    classification.possibleLag = classification.markUnknown(classification.waiting, 'history-lost');
   else if (isStartLost(session, matching, history))
-    classification.mayWait = classification.markUnknown(
+    classification.possibleLag = classification.markUnknown(
       subtract(union(jumped, offsetRange(from, history.completeFromOffset)), deletedRange),
-      'forgotten',
+      'history-lost',
     );
   else
-    classification.mayWait = union(
+    classification.possibleLag = union(
       withoutHistory,
       classification.markUnknown(subtract(jumped, certain, deletedRange), 'ambiguous'),
     );
@@ -328,7 +328,7 @@ export function classifyOffsets(
   const classification = new OffsetClassification(log, floorOffset);
   if (history === undefined) {
     classification.unknownCause = 'no-history';
-    if (committed === null) classification.mayWait = classification.unknown;
+    if (committed === null) classification.possibleLag = classification.unknown;
     else {
       classification.mark('waiting', offsetRange(Math.max(committed, log.startOffset), log.endOffset));
       classification.mark('deleted', offsetRange(committed, log.startOffset));
@@ -346,7 +346,7 @@ export function classifyOffsets(
   const withoutHistory = offsetRange(0, history.series[0]?.peakOffset ?? 0);
   classification.markUnknown(
     intersect(withoutHistory, union(classification.deleted, ...classification.skipped.values())),
-    'forgotten',
+    'history-lost',
   );
   classifyUncommitted(classification, committed, history, log);
   return classification;
@@ -360,7 +360,7 @@ export function classifyShareOffsets(
   startOffset: number | null,
   log: LogOffsets,
   floorOffset: number,
-  consumedRange: BrokerDiagnostics['shareRuns'][number] | undefined,
+  consumedRange: BrokerDiagnostics['shareRanges'][number] | undefined,
   hasHistory: boolean,
 ): OffsetClassification {
   // A group without a session and without a start offset begins anew.
@@ -368,9 +368,9 @@ export function classifyShareOffsets(
   const classification = classifyOffsets(position, log, floorOffset, undefined);
   // The stored start offset lags behind the deliveries.
   classification.mark('unknown', classification.deleted);
-  if (hasHistory) classification.unknownCause = 'forgotten';
+  if (hasHistory) classification.unknownCause = 'history-lost';
   if (consumedRange === undefined || position === null) return classification;
-  if (consumedRange.isChosen)
+  if (consumedRange.isAutoReset)
     classification.mark('latest', offsetRange(consumedRange.logStartOffset, Math.min(consumedRange.offset, position)));
   classification.mark('unknown', offsetRange(consumedRange.offset, consumedRange.logStartOffset));
   classification.mark(

@@ -122,8 +122,8 @@ interface Classified {
   readonly recreated?: TopicRecreation | undefined;
 }
 
-const unreadRanges = ({ waiting, mayWait, skipped }: OffsetClassification): OffsetRanges =>
-  union(waiting, mayWait, ...skipped.values());
+const unreadRanges = ({ waiting, possibleLag, skipped }: OffsetClassification): OffsetRanges =>
+  union(waiting, possibleLag, ...skipped.values());
 /** Without a fetch history these would be all records before the commit, which are not worth fetching. */
 const pastRanges = ({ read, unknown, unknownCause }: OffsetClassification): OffsetRanges =>
   unknownCause === 'no-history' ? [] : union(read, unknown);
@@ -192,10 +192,10 @@ function withCounts(
     deleted: countOf(classification.deleted),
     unknown: countOf(classification.unknown),
   };
-  const mayWait = countOf(classification.mayWait);
+  const possibleLag = countOf(classification.possibleLag);
   const isKnown =
     committed !== null || classification.unknownCause !== 'no-history' || classification.waiting.length > 0;
-  const hasPosition = isKnown && (classification.waiting.length > 0 || mayWait === 0);
+  const hasPosition = isKnown && (classification.waiting.length > 0 || possibleLag === 0);
   const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
   // A single offset that was sent and never committed is most likely the marker of a transaction.
   const unclearLoss = sizeOf(intersect(classification.unknown, deletedAfterCommit));
@@ -203,7 +203,7 @@ function withCounts(
   const consumption: PartitionConsumption = {
     counts,
     missed,
-    mayWait,
+    possibleLag,
     lossMs: classification.lossMs,
     pendingLoss: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (unclearLoss > 1 ? unclearLoss : 0),
     unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
@@ -219,7 +219,7 @@ function withCounts(
   return {
     ...base,
     log,
-    account: consumption,
+    consumption,
     lag: hasPosition ? waiting : undefined,
     ...(isLagEstimate && { isLagEstimate }),
   };
@@ -239,7 +239,7 @@ export async function computeConsumption<G extends GroupInfo>(
     readDiagnostics(source, {
       groupIds,
       topics: names,
-      ...(options.isForStatus && { growingTopics: names, wantsRefusals: true }),
+      ...(options.isForStatus && { endOffsetTopics: names, includeRejections: true }),
     });
   const namesOf = (): string[] => [...new Set(topicsByGroup.flatMap((names) => [...names]))];
   // End offsets are read before the fetch history, so that a record in flight does not look skipped.
@@ -259,7 +259,7 @@ export async function computeConsumption<G extends GroupInfo>(
   }
   const histories = new PartitionHistories(diagnostics, topics);
   // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
-  const shareHistories = diagnostics.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
+  const shareHistories = diagnostics.shareRanges.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
   const shares = groupBy(shareHistories, (share) => `${nameOfPartition(share)} ${share.groupId}`);
   const partitions = partitionsOf();
   const classified = groups.map((group, index) => {

@@ -85,7 +85,7 @@ export class PartitionHistories {
     const group = this.#groups.get(groupId);
     if (group === undefined) return () => undefined;
     const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
-    const sessions = new Map(group.lives.map((session) => [session.memberId, session]));
+    const sessions = new Map(group.sessions.map((session) => [session.memberId, session]));
     const standalone = members.length === 0 ? standaloneConsumer(group, this.#diagnostics) : undefined;
     return (entry) => {
       const replicas = this.#replicas.get(nameOfPartition(entry)) ?? [];
@@ -99,7 +99,7 @@ export class PartitionHistories {
         );
       const series = commits.get(nameOfPartition(entry)) ?? [];
       const last =
-        entry.committed === null ? group.lives.findLast((it) => it.end && mayHaveOwned(it, entry)) : undefined;
+        entry.committed === null ? group.sessions.findLast((it) => it.end && mayHaveOwned(it, entry)) : undefined;
       const member = entry.member ? { connectedMs: 0, ...entry.member, ...sessions.get(entry.member.memberId) } : last;
       const consumer = standalone ?? (member && { ...member, lastMs: Number.POSITIVE_INFINITY });
       const deleted = group.deletedTopics?.find(({ name }) => name === entry.topic);

@@ -22,7 +22,7 @@ export function inferredTopics(
   history: CoordinatedGroup | undefined,
   diagnostics: BrokerDiagnostics,
 ): string[] {
-  const { topics = [], lives: sessions = [] } = history ?? {};
+  const { topics = [], sessions = [] } = history ?? {};
   const missed = (diagnostics.missedSubscriptions.length === 0 ? [] : members).flatMap(
     ({ memberId, clientId, subscribedTopics }) => {
       const session = sessions.findLast((other) => other.memberId === memberId);

@@ -7,7 +7,7 @@ import { formatList } from '../format.ts';
 import { droppedCountOf, missedIn } from './totals.ts';
 import type { MissedRecords, PartitionConsumption, UnknownCause } from './types.ts';
 
-type Entry = TopicPartition & { readonly account?: PartitionConsumption | undefined };
+type Entry = TopicPartition & { readonly consumption?: PartitionConsumption | undefined };
 type Group = { readonly groupType: string; readonly partitions: readonly Entry[] };
 
 const recordsText = (total: number, affected: readonly TopicPartition[]): string =>
@@ -23,7 +23,7 @@ const SKIP_TEXTS = {
 
 const UNKNOWN_TEXTS: Readonly<Record<UnknownCause, string>> = {
   'no-history': 'only a local ottla broker reports its fetches',
-  forgotten: 'the brokers have no fetch history for them, as after a restart',
+  'history-lost': 'the brokers have no fetch history for them, as after a restart',
   uncommitted: 'a consumer fetched them and did not commit them',
   ambiguous: 'the fetches fit several consumers, so give each application its own client.id',
   deleted: 'they are deleted, and a share group keeps no state for deleted records',
@@ -38,10 +38,10 @@ export function missedRecordMessages(
   { groupType, partitions }: Group,
   includesCause: (cause: MissedRecords['cause']) => boolean = () => true,
 ): string[] {
-  const estimatePrefix = partitions.some(({ account: consumption }) => consumption?.isSkipEstimate) ? '~' : '';
+  const estimatePrefix = partitions.some(({ consumption }) => consumption?.isSkipEstimate) ? '~' : '';
   const reasonOf = ({ topic, partition, offset, cause }: MissedRecords): string => {
     if (cause === 'deleted') return cause;
-    const { recreated } = partitions.find((it) => it.topic === topic && it.partition === partition)?.account ?? {};
+    const { recreated } = partitions.find((it) => it.topic === topic && it.partition === partition)?.consumption ?? {};
     if (recreated === undefined || offset > 0)
       return SKIP_TEXTS[groupType === 'share' && cause === 'latest' ? 'share' : cause];
     return `topic ${topic} was deleted and recreated (topic id ${recreated.oldTopicId}, now ${recreated.newTopicId})`;
@@ -57,7 +57,7 @@ export function missedRecordMessages(
 
 /** The message about the records that a share group dropped; empty when there are none. */
 export function droppedRecordMessages(partitions: readonly Entry[]): string[] {
-  const affected = partitions.filter(({ account: consumption }) => consumption?.dropped);
+  const affected = partitions.filter(({ consumption }) => consumption?.dropped);
   return affected.length === 0
     ? []
     : [`It dropped ${recordsText(droppedCountOf(affected), affected)} at its delivery limit.`];
@@ -65,13 +65,11 @@ export function droppedRecordMessages(partitions: readonly Entry[]): string[] {
 
 /** Names the records of unknown history; undefined when there are none. */
 export function unknownRecordsMessage(groupLabel: string, partitions: readonly Entry[]): string | undefined {
-  const affected = partitions.filter(({ account: consumption }) => consumption?.unknownCause);
+  const affected = partitions.filter(({ consumption }) => consumption?.unknownCause);
   const reasons = new Set(
-    affected.flatMap(({ account: consumption }) =>
-      consumption?.unknownCause ? UNKNOWN_TEXTS[consumption.unknownCause] : [],
-    ),
+    affected.flatMap(({ consumption }) => (consumption?.unknownCause ? UNKNOWN_TEXTS[consumption.unknownCause] : [])),
   );
-  const total = affected.reduce((sum, { account: consumption }) => sum + (consumption?.counts.unknown ?? 0), 0);
+  const total = affected.reduce((sum, { consumption }) => sum + (consumption?.counts.unknown ?? 0), 0);
   return total === 0
     ? undefined
     : `It is unknown whether ${groupLabel} consumed ${recordsText(total, affected)}: ${[...reasons].join(', and ')}.`;

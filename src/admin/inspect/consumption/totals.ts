@@ -3,7 +3,7 @@ import type { DroppedRecords, MissedRecords, PartitionConsumption, RecordCounts 
 
 interface Entry {
   readonly committed: number | null;
-  readonly account?: PartitionConsumption | undefined;
+  readonly consumption?: PartitionConsumption | undefined;
   readonly isLagEstimate?: true | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface ConsumptionTotals {
 }
 
 export function totalsOf(partitions: readonly Entry[]): ConsumptionTotals {
-  const consumptions = partitions.flatMap(({ account: consumption }) => consumption ?? []);
+  const consumptions = partitions.flatMap(({ consumption }) => consumption ?? []);
   const sum = (name: keyof RecordCounts): number => consumptions.reduce((total, { counts }) => total + counts[name], 0);
   const records = {
     read: sum('read'),
@@ -29,7 +29,7 @@ export function totalsOf(partitions: readonly Entry[]): ConsumptionTotals {
     unknown: sum('unknown'),
   };
   if (consumptions.every(({ next }) => next === null)) return { lag: null, records };
-  const isPartial = consumptions.length < partitions.length || consumptions.some(({ mayWait }) => mayWait > 0);
+  const isPartial = consumptions.length < partitions.length || consumptions.some(({ possibleLag }) => possibleLag > 0);
   return {
     lag: records.waiting,
     ...(isPartial && { isLagPartial: true }),
@@ -39,12 +39,12 @@ export function totalsOf(partitions: readonly Entry[]): ConsumptionTotals {
 }
 
 /** The number of records that a share group has dropped at its delivery limit. */
-export function droppedCountOf(partitions: readonly Pick<Entry, 'account'>[]): number {
-  return partitions.reduce((sum, { account: consumption }) => sum + (consumption?.dropped?.count ?? 0), 0);
+export function droppedCountOf(partitions: readonly Pick<Entry, 'consumption'>[]): number {
+  return partitions.reduce((sum, { consumption }) => sum + (consumption?.dropped?.count ?? 0), 0);
 }
 
-export function missedIn(partitions: readonly Pick<Entry, 'account'>[]): MissedRecords[] {
-  return partitions.flatMap(({ account: consumption }) => consumption?.missed ?? []);
+export function missedIn(partitions: readonly Pick<Entry, 'consumption'>[]): MissedRecords[] {
+  return partitions.flatMap(({ consumption }) => consumption?.missed ?? []);
 }
 
 /** Joins the drops that several leaders have seen of one group in one partition. Those before the group's last reset do not count. */

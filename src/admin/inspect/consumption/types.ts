@@ -44,11 +44,11 @@ export interface DroppedRecords {
 }
 
 /**
- * Why records are `unknown`. `no-history`: a broker did not report its fetch history. `forgotten`: the history was lost
+ * Why records are `unknown`. `no-history`: a broker did not report its fetch history. `history-lost`: it was lost
  * in a restart or evicted. `uncommitted`: a consumer received them and did not commit them. `ambiguous`: the fetches
  * match several consumers. `deleted`: a share group may have acknowledged records before they were deleted.
  */
-export type UnknownCause = 'no-history' | 'forgotten' | 'uncommitted' | 'ambiguous' | 'deleted';
+export type UnknownCause = 'no-history' | 'history-lost' | 'uncommitted' | 'ambiguous' | 'deleted';
 
 export interface PartitionConsumption {
   readonly counts: RecordCounts;
@@ -58,7 +58,7 @@ export interface PartitionConsumption {
   /** The deleted records after the committed offset that the group did not receive, or may not have. */
   readonly pendingLoss: number;
   /** The part of `counts.unknown` that may be lag, because nothing is committed in the partition. */
-  readonly mayWait: number;
+  readonly possibleLag: number;
   /** Null when no record is unknown. */
   readonly unknownCause: UnknownCause | null;
   /** The unknown records that either this group or another consumer with the same client id has skipped. */

@@ -26,7 +26,7 @@ export interface Query extends Condition {
   /** True when the query names an internal topic. Otherwise internal topics are left out. */
   readonly hasInternalTopics: boolean;
   /** How its times were interpreted, and warnings about ambiguous times, sizes and terms. */
-  readonly remarks: readonly string[];
+  readonly notes: readonly string[];
   /** Names the paths that led to no plain value in any record that `matches` has looked at. They may be misspelled. */
   readonly missedPaths: () => string[];
 }
@@ -120,7 +120,7 @@ class Parser {
       ...condition,
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
-      remarks: this.#notes.filter((note) => note !== undefined),
+      notes: this.#notes.filter((note) => note !== undefined),
       missedPaths: () => this.#paths.flatMap(missText),
     };
   }

@@ -29,7 +29,7 @@ export interface CommitCadence {
 }
 
 function advancesOf(consumer: Consumer, partition: PartitionEvidence, sinceMs: number, nowMs: number): OffsetAdvance[] {
-  const { moves: commits, isCut: isTruncated, ends: endOffsets, log } = partition;
+  const { commitHistory: commits, isHistoryTruncated: isTruncated, endOffsetHistory: endOffsets, log } = partition;
   const start = openFetchHistories(consumer, partition)[0]?.firstOffset ?? log?.startOffset;
   return commits.flatMap(([timeMs, offset], i) => {
     const before = commits[i - 1]?.[1] ?? (isTruncated ? undefined : start);
@@ -46,7 +46,7 @@ export function cadenceOf(consumer: Consumer, sinceMs: number, nowMs: number): C
     .flatMap((partition) => advancesOf(consumer, partition, sinceMs, nowMs))
     .sort((a, b) => a.timeMs - b.timeMs);
   // Before this time some partition's commit history is truncated, so an apparent gap may not be real.
-  const historyStartMs = maxOf(partitions, ({ isCut: isTruncated, moves: [first] }) =>
+  const historyStartMs = maxOf(partitions, ({ isHistoryTruncated: isTruncated, commitHistory: [first] }) =>
     isTruncated ? (first?.[0] ?? 0) : 0,
   );
   const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];

@@ -53,10 +53,7 @@ export function fetchHistoriesOf(
  * The fetch histories of open connections that may be a consumer's. There are several when applications with one client
  * id started together.
  */
-export function openFetchHistories(
-  consumer: Consumer,
-  { readings: fetchHistories }: PartitionEvidence,
-): FetchHistoryView[] {
+export function openFetchHistories(consumer: Consumer, { fetchHistories }: PartitionEvidence): FetchHistoryView[] {
   const open = fetchHistoriesOf(consumer, consumer.session, fetchHistories).filter(({ closedMs }) => closedMs === null);
   // The connection to an earlier leader stays open.
   const newest = open.find(({ lastMs }) => lastMs === maxOf(open, (other) => other.lastMs));
@@ -64,9 +61,9 @@ export function openFetchHistories(
 }
 
 export function consumersOf(evidence: GroupEvidence): Consumer[] {
-  const { members, partitions, account: history } = evidence;
+  const { members, partitions, history } = evidence;
   if (members.length === 0) return standaloneConsumer(evidence);
-  const sessions = sessionsByMemberId(history?.lives);
+  const sessions = sessionsByMemberId(history?.sessions);
   const owned = groupBy(partitions, ({ memberId }) => memberId);
   return members.map(({ memberId, clientId, host }) => {
     return { memberId, clientId, host, session: sessions.get(memberId), partitions: owned.get(memberId) ?? [] };
@@ -77,11 +74,11 @@ export function consumersOf(evidence: GroupEvidence): Consumer[] {
  * A client that commits without joining reads for the group while it fetches from the committed offset. A tool that sets offsets
  * fetches nothing. Offsets in transactions come from the producer, whose client id may be another.
  */
-function standaloneConsumer({ partitions, account: history, nowMs }: GroupEvidence): Consumer[] {
+function standaloneConsumer({ partitions, history, nowMs }: GroupEvidence): Consumer[] {
   if (history === null) return [];
-  const emptyMs = maxOf(history.lives, ({ end }) => end?.timeMs ?? 0);
+  const emptyMs = maxOf(history.sessions, ({ end }) => end?.timeMs ?? 0);
   const committed = partitions.filter((partition) => partition.committed !== null);
-  const [fetchHistory] = committed.flatMap(({ readings: fetchHistories, moves: commits, next }) => {
+  const [fetchHistory] = committed.flatMap(({ fetchHistories, commitHistory: commits, next }) => {
     const isMoving = commits.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - STANDALONE_COMMIT_MS)).length >= 2;
     const lastMs = commits.at(-1)?.[0] ?? 0;
     return fetchHistories.filter((fetchHistory) => {
@@ -95,7 +92,7 @@ function standaloneConsumer({ partitions, account: history, nowMs }: GroupEviden
     });
   });
   if (fetchHistory === undefined) return [];
-  const consumed = committed.filter(({ readings: fetchHistories }) =>
+  const consumed = committed.filter(({ fetchHistories }) =>
     fetchHistories.some((other) => isSameClient(other, fetchHistory)),
   );
   return [

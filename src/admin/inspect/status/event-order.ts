@@ -59,7 +59,7 @@ function byTime(sessions: readonly MemberSession[], rebalancesMs: readonly numbe
   };
 }
 
-export function eventOrderOf({ account: history }: GroupEvidence): EventOrder {
-  const { lives: sessions = [], rebalancesMs = [], rebalanceSequences } = history ?? {};
+export function eventOrderOf({ history }: GroupEvidence): EventOrder {
+  const { sessions = [], rebalancesMs = [], rebalanceSequences } = history ?? {};
   return rebalanceSequences === undefined ? byTime(sessions, rebalancesMs) : bySequence(sessions, rebalanceSequences);
 }

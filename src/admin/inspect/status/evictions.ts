@@ -19,11 +19,11 @@ const TIMED_OUT = /no heartbeat|in time/;
 const CAUSES = {
   poll: 'exceeds max.poll.interval.ms',
   session: 'is busy or frozen, and sends no heartbeat within the session timeout',
-  unsaid: 'leaves while processing records, probably because it exceeds max.poll.interval.ms',
+  unspecified: 'leaves while processing records, probably because it exceeds max.poll.interval.ms',
 } as const;
 
 /**
- * Why the group may have evicted a member. `unsaid` (it left without a reason) counts only when the same process
+ * Why the group may have evicted a member. `unspecified` (it left without a reason) counts only when the same process
  * rejoins.
  */
 function causeOf(
@@ -33,10 +33,12 @@ function causeOf(
   if (end === null || closedMs !== null) return undefined;
   if (POLL_TIMEOUT.test(end.text)) return 'poll';
   if (end.kind === 'expired') return TIMED_OUT.test(end.text) ? 'session' : undefined;
-  const hasJustCommitted = partitions.some(({ moves: commits }) =>
+  const hasJustCommitted = partitions.some(({ commitHistory: commits }) =>
     commits.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < CLOSING_MS),
   );
-  return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted ? 'unsaid' : undefined;
+  return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted
+    ? 'unspecified'
+    : undefined;
 }
 
 /** Assesses an application that the group has removed several times in a row, and that has joined again each time. */
@@ -45,21 +47,21 @@ export function repeatedEvictions(
   lagging: readonly LaggingPartition[],
   prefix: CommandPrefix,
 ): Assessment | undefined {
-  const { nowMs, account: history } = evidence;
+  const { nowMs, history } = evidence;
   const hasRejoined = (session: MemberSession): boolean =>
-    (history?.lives ?? []).some(
+    (history?.sessions ?? []).some(
       (other) => other.clientId === session.clientId && other.connectedMs === session.connectedMs && other !== session,
     );
   const runs = runsOf(evidence, []).flatMap((run) => {
     const cause = run.session && causeOf(run.session, evidence);
-    return run.session && cause && (cause !== 'unsaid' || hasRejoined(run.session)) ? { ...run, cause } : [];
+    return run.session && cause && (cause !== 'unspecified' || hasRejoined(run.session)) ? { ...run, cause } : [];
   });
   const evictions = consecutiveRuns(runs);
   const [first, last] = [evictions[0], evictions.at(-1)];
   if (first === undefined || last === undefined || !isOngoing(evictions, LOOP_PAUSE_MS, nowMs)) return undefined;
   const [next] = lagging.toSorted((a, b) => lastCommitMs(b) - lastCommitMs(a));
   const hasWaited = lagging.some((partition) => firstArrival(partition, nowMs).fromMs <= last.endMs);
-  if (next === undefined || !hasWaited || evictions.length < (last.cause === 'unsaid' ? MIN_LOOP_RUNS : 2))
+  if (next === undefined || !hasWaited || evictions.length < (last.cause === 'unspecified' ? MIN_LOOP_RUNS : 2))
     return undefined;
   const limit = last.cause === 'session' ? 'the session timeout' : 'max.poll.interval.ms';
   return {
@@ -81,13 +83,13 @@ export function evictedWhileBusy(
   lagging: readonly LaggingPartition[],
   prefix: CommandPrefix,
 ): Assessment | undefined {
-  const { nowMs, account: history, partitions } = evidence;
-  const session = history?.lives.at(-1);
+  const { nowMs, history, partitions } = evidence;
+  const session = history?.sessions.at(-1);
   const cause = session && causeOf(session, evidence);
   const endMs = session?.end?.timeMs ?? nowMs;
-  if (session === undefined || cause === undefined || (cause === 'unsaid' && nowMs - endMs < CLOSING_MS))
+  if (session === undefined || cause === undefined || (cause === 'unspecified' && nowMs - endMs < CLOSING_MS))
     return undefined;
-  const inFlight = lagging.filter(({ readings: fetchHistories, next }) =>
+  const inFlight = lagging.filter(({ fetchHistories, next }) =>
     fetchHistories.some(
       (fetchHistory) =>
         fetchHistory.clientId === session.clientId &&

@@ -19,13 +19,13 @@ export function evidenceOf(
   nowMs: number,
 ): GroupEvidence[] {
   const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
-  const fetchHistoriesByPartition = groupBy(diagnostics.readings, nameOfPartition);
-  const ends = new Map(diagnostics.ends.map((entry) => [nameOfPartition(entry), entry.marks]));
+  const fetchHistoriesByPartition = groupBy(diagnostics.fetchHistories, nameOfPartition);
+  const ends = new Map(diagnostics.endOffsetHistories.map((entry) => [nameOfPartition(entry), entry.samples]));
   return groups.map((group) => {
     const { groupId, groupType, state } = group;
     const history = coordinated.get(groupId);
     const {
-      lives: sessions = [],
+      sessions = [],
       rebalancesMs = [],
       committer = null,
       reconnections = [],
@@ -34,8 +34,9 @@ export function evidenceOf(
     const commits = new Map(history?.commits.map((entry) => [nameOfPartition(entry), entry]));
     const clientIds = new Set([...sessions, ...group.members].map(({ clientId }) => clientId));
     const partitions = group.partitions.map((entry): PartitionEvidence => {
-      const { topic, partition, committed, member, log, account: consumption } = entry;
-      const { moves: commitSamples = [], isCut: isTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
+      const { topic, partition, committed, member, log, consumption } = entry;
+      const { commitHistory: commitSamples = [], isHistoryTruncated: isTruncated = false } =
+        commits.get(nameOfPartition(entry)) ?? {};
       const fetchHistories = (
         history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? [])
       )
@@ -50,12 +51,12 @@ export function evidenceOf(
         next: consumption === undefined ? committed : consumption.next,
         lag: entry.lag ?? null,
         ...(entry.isLagEstimate && { isLagEstimate: true }),
-        ...(consumption && { account: consumption }),
+        ...(consumption && { consumption }),
         nextRecordMs: null,
-        moves: commitSamples,
-        isCut: isTruncated,
-        ends: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
-        readings: fetchHistories,
+        commitHistory: commitSamples,
+        isHistoryTruncated: isTruncated,
+        endOffsetHistory: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
+        fetchHistories,
         transaction: null,
       };
     });
@@ -69,11 +70,11 @@ export function evidenceOf(
       members: membersOf(group),
       partitions,
       pendingOffsets: [],
-      account:
+      history:
         history === undefined
           ? null
           : {
-              lives: sessions,
+              sessions,
               rebalancesMs,
               rebalanceSequences: history.rebalanceSequences,
               committer,

@@ -51,8 +51,8 @@ export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): GroupS
     summary: assessed.sentence,
     sentence: [assessed.sentence, ...unconsumedMessages(assessed, evidence)].join(' '),
     place: position,
-    lag: sumOf(uncommitted, ({ account: consumption, lag }) => consumption?.counts.waiting ?? lag),
-    hasHistory: evidence.account !== null,
+    lag: sumOf(uncommitted, ({ consumption, lag }) => consumption?.counts.waiting ?? lag),
+    hasHistory: evidence.history !== null,
     records: totalsOf(evidence.partitions).records,
     missed: missedIn(evidence.partitions),
     lagMs: lagging.length === 0 ? null : maxOf(lagging, (partition) => lagMsOf(partition, evidence.nowMs)),
@@ -71,7 +71,7 @@ function unconsumedMessages({ kind, severity }: Assessment, evidence: GroupEvide
 
 /** Assesses a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */
 function notReady(evidence: GroupEvidence): Assessment {
-  const sinceMs = evidence.watchedSinceMs ?? evidence.account?.rebalancesMs.at(-1) ?? null;
+  const sinceMs = evidence.watchedSinceMs ?? evidence.history?.rebalancesMs.at(-1) ?? null;
   const message = `${messages.groupText(evidence)} is not ready, so its members have no tasks.`;
   const base = { label: 'not ready', rule: null, sinceMs, sentence: message };
   const isLasting = evidence.nowMs - (sinceMs ?? 0) >= MIN_OBSERVATION_MS;
@@ -88,7 +88,7 @@ function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], p
   const consumers = consumersOf(evidence).map((consumer) => {
     const { session, partitions } = consumer;
     const firstFetchMs = Math.min(
-      ...partitions.flatMap(({ readings: fetchHistories }) => fetchHistories.map(({ firstMs }) => firstMs)),
+      ...partitions.flatMap(({ fetchHistories }) => fetchHistories.map(({ firstMs }) => firstMs)),
       nowMs,
     );
     // The first sample of an external cluster is not a commit.
@@ -164,7 +164,7 @@ function unassignedStatus(
   consumers: readonly Consumer[],
   prefix: CommandPrefix,
 ): Assessment | undefined {
-  const { account: history, nowMs, state, members, groupType } = evidence;
+  const { history, nowMs, state, members, groupType } = evidence;
   const preparing = state === 'PreparingRebalance' ? consumers : [];
   // A coordinator that has loaded the group from its log has no history of a member that has not returned.
   const absent = new Set(preparing.flatMap(({ session, memberId }) => (session === undefined ? memberId : [])));
@@ -214,9 +214,9 @@ function emptyGroupStatus(
   lagging: readonly LaggingPartition[],
   prefix: CommandPrefix,
 ): Assessment {
-  const { nowMs, account: history, groupType, partitions, watchedSinceMs } = evidence;
+  const { nowMs, history, groupType, partitions, watchedSinceMs } = evidence;
   const group = messages.groupText(evidence);
-  const ended = (history?.lives ?? []).filter(({ end }) => end !== null);
+  const ended = (history?.sessions ?? []).filter(({ end }) => end !== null);
   const last = ended.at(-1);
   const sinceMs = last === undefined ? null : (last.closedMs ?? last.end?.timeMs ?? null);
   const base = { sinceMs, client: last?.clientId ?? null };
@@ -241,7 +241,7 @@ function emptyGroupStatus(
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
   const isPeriodic = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
   const joinedMs = last?.joinedMs ?? 0;
-  const hasFoundNothing = lagging.every(({ readings: fetchHistories, next }) =>
+  const hasFoundNothing = lagging.every(({ fetchHistories, next }) =>
     fetchHistories.some(
       (fetchHistory) =>
         fetchHistory.clientId === last?.clientId &&
@@ -261,7 +261,7 @@ function emptyGroupStatus(
     const message = `${group} is working: ${messages.clientText(last)} joins, consumes and leaves at intervals. ${lag}.`;
     return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence: message };
   }
-  const recentCommits = partitions.flatMap(({ moves: commits }) =>
+  const recentCommits = partitions.flatMap(({ commitHistory: commits }) =>
     commits.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
   );
   if (recentCommits.length > 0)

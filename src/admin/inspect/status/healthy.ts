@@ -32,7 +32,7 @@ export function healthyStatus(
   lagging: readonly LaggingPartition[],
   consumer: Consumer | undefined,
 ): Assessment {
-  const { nowMs, state, members, partitions, account: history, groupType } = evidence;
+  const { nowMs, state, members, partitions, history, groupType } = evidence;
   const group = messages.groupText(evidence);
   const committedMs = maxOf(partitions, lastCommitMs);
   const hasMoved = committedMs > (evidence.watchedSinceMs ?? 0);

@@ -45,14 +45,16 @@ function growthOf(
   const partitions = consumer.partitions.filter(({ next }) => next !== null);
   const starts = partitions.map(
     (partition) =>
-      (partition.moves.length === 0 ? partition.next : openFetchHistories(consumer, partition)[0]?.firstOffset) ??
-      partition.moves[0]?.[1] ??
+      (partition.commitHistory.length === 0
+        ? partition.next
+        : openFetchHistories(consumer, partition)[0]?.firstOffset) ??
+      partition.commitHistory[0]?.[1] ??
       0,
   );
   const pointAt = (timeMs: number): Point => ({
     timeMs,
     end: sumOf(partitions, (partition) => endOffsetAt(partition, timeMs)),
-    committed: sumOf([...partitions.entries()], ([i, it]) => offsetAt(it.moves, timeMs) ?? starts[i] ?? 0),
+    committed: sumOf([...partitions.entries()], ([i, it]) => offsetAt(it.commitHistory, timeMs) ?? starts[i] ?? 0),
   });
   if (watchedSinceMs !== null && nowMs - watchedSinceMs < 2 * MIN_WINDOW_MS) {
     const [first, last] = [pointAt(watchedSinceMs), pointAt(nowMs)];
@@ -63,14 +65,16 @@ function growthOf(
       ? [first, last]
       : undefined;
   }
-  const historyStartMs = maxOf(partitions, ({ isCut: isTruncated, moves: commits, ends: endOffsets }) =>
-    Math.max(isTruncated ? (commits[0]?.[0] ?? 0) : 0, endOffsets[0]?.[0] ?? 0),
+  const historyStartMs = maxOf(
+    partitions,
+    ({ isHistoryTruncated: isTruncated, commitHistory: commits, endOffsetHistory: endOffsets }) =>
+      Math.max(isTruncated ? (commits[0]?.[0] ?? 0) : 0, endOffsets[0]?.[0] ?? 0),
   );
   const seconds = new Map(cadence.advances.map(({ timeMs }) => [Math.floor(timeMs / 1000), timeMs]));
   const times = [...seconds.values()].filter((timeMs) => timeMs >= historyStartMs);
   const recent = times.filter((timeMs, i) => nowMs - timeMs <= WINDOW_MS || i >= times.length - 3).map(pointAt);
   const isCaughtUp = ({ timeMs, committed }: Point): boolean =>
-    sumOf(partitions, ({ ends: endOffsets }) => offsetAt(endOffsets, timeMs) ?? 0) <= committed;
+    sumOf(partitions, ({ endOffsetHistory: endOffsets }) => offsetAt(endOffsets, timeMs) ?? 0) <= committed;
   const points = recent.slice(Math.max(0, recent.findLastIndex(isCaughtUp)));
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < MIN_WINDOW_MS) return undefined;

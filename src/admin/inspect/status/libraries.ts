@@ -29,7 +29,7 @@ export function committedAhead(
   fetchHistory?: FetchHistoryView,
 ): PartitionEvidence[] {
   if (session === undefined || !COMMITS_ON_TIMER.test(`${fetchHistory?.software} ${clientId}`)) return [];
-  const commitTimes = partitions.flatMap((partition) => partition.moves.map(([timeMs]) => timeMs));
+  const commitTimes = partitions.flatMap((partition) => partition.commitHistory.map(([timeMs]) => timeMs));
   const times = [
     session.connectedMs,
     ...commitTimes.filter((timeMs) => timeMs > session.connectedMs).sort((a, b) => a - b),
@@ -62,6 +62,6 @@ export function isReplaying(partition: LaggingPartition, fetchHistory: FetchHist
   if (fetchHistory === undefined) return false;
   const { repeatCount, repeatedOffset, repeatedMs, firstOffset, firstMs } = fetchHistory;
   const [offset, timeMs] = repeatCount > 0 ? [repeatedOffset, repeatedMs] : [firstOffset, firstMs];
-  const isBehind = offset < (offsetAt(partition.moves, timeMs) ?? 0) - 1;
+  const isBehind = offset < (offsetAt(partition.commitHistory, timeMs) ?? 0) - 1;
   return isBehind && lastCommitMs(partition) < timeMs + AUTO_COMMIT_MS + SLACK_MS;
 }

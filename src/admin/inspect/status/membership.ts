@@ -34,9 +34,9 @@ const REBALANCES_PER_CHANGE = 3;
 function runsEndedAt(
   partition: LaggingPartition,
   runs: readonly ConsumerRun[],
-  { account: history, members, nowMs }: GroupEvidence,
+  { history, members, nowMs }: GroupEvidence,
 ): ConsumerRun[] {
-  const { next, readings: fetchHistories } = partition;
+  const { next, fetchHistories } = partition;
   const sinceMs = Math.max(lastCommitMs(partition), firstArrival(partition, nowMs).fromMs);
   const served = fetchHistories.filter(({ firstOffset, sentOffset }) => firstOffset <= next && next < sentOffset);
   const memberRuns = runs.filter(
@@ -65,7 +65,7 @@ function runsEndedAt(
 }
 
 /** The number of times that an application which has ended had fetched the next record, if it went back to it again and again. */
-function attemptsAt({ readings: fetchHistories, next }: LaggingPartition, { clientId, endMs }: ConsumerRun): number {
+function attemptsAt({ fetchHistories, next }: LaggingPartition, { clientId, endMs }: ConsumerRun): number {
   const ended = fetchHistories.filter(
     (fetchHistory) =>
       fetchHistory.clientId === clientId && Math.abs((fetchHistory.closedMs ?? 0) - endMs) < SAME_EXIT_MS,
@@ -154,8 +154,8 @@ export function crashLoopStatus(
 
 /** Assesses a group that keeps rebalancing, because a member joins and leaves, or because the members ask for it. */
 export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): Assessment | undefined {
-  const { account: history, nowMs } = evidence;
-  const { lives: sessions = [], rebalancesMs = [] } = history ?? {};
+  const { history, nowMs } = evidence;
+  const { sessions = [], rebalancesMs = [] } = history ?? {};
   const order = eventOrderOf(evidence);
   const wasMember = (session: MemberSession, fromMs: number, toMs: number): boolean =>
     (session.joinedMs ?? 0) <= fromMs && (session.end?.timeMs ?? nowMs) > toMs;

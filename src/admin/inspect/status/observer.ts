@@ -41,7 +41,7 @@ function readsTopics({ groupType, protocolType }: GroupInfo): boolean {
 }
 
 const keyOf = (entry: PartitionEvidence): string =>
-  `${nameOfPartition(entry)} ${entry.next} ${entry.moves.at(-1)?.[0]}`;
+  `${nameOfPartition(entry)} ${entry.next} ${entry.commitHistory.at(-1)?.[0]}`;
 
 export class GroupObserver {
   readonly counter: RecordCounter;
@@ -80,7 +80,7 @@ export class GroupObserver {
     const { groups, diagnostics } = await this.#computeConsumption(client, found, { ...options, isForStatus: true });
     const sampled = evidenceOf(groups.filter(readsTopics), diagnostics, nowMs)
       .map((group) => withRejections(group, diagnostics))
-      .map((group) => (group.account === null ? this.#samples.add(group) : group));
+      .map((group) => (group.history === null ? this.#samples.add(group) : group));
     const startMs = clock.monotonicMs();
     const [times, withOpenTransactions = sampled] = await Promise.all([
       ignoreKafkaError(this.#timestampsOf(client, sampled, timeoutMs)),

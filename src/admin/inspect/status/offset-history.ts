@@ -30,7 +30,10 @@ export function arrivalOf(
  * counted back from the end. Its own timestamp is used only when it predates the samples, because producers may set
  * any.
  */
-export function firstArrival({ ends: endOffsets, log, lag, nextRecordMs }: LaggingPartition, nowMs: number) {
+export function firstArrival(
+  { endOffsetHistory: endOffsets, log, lag, nextRecordMs }: LaggingPartition,
+  nowMs: number,
+) {
   const { fromMs, toMs } = arrivalOf(endOffsets, log.endOffset - lag, nowMs);
   return fromMs === 0 && nextRecordMs !== null ? { fromMs, toMs: Math.min(toMs, nextRecordMs) } : { fromMs, toMs };
 }
@@ -47,7 +50,7 @@ export function offsetAt(samples: readonly OffsetSample[], timeMs: number): numb
 }
 
 /** The end offset at a time, interpolated between samples. */
-export function endOffsetAt({ ends: endOffsets, log }: PartitionEvidence, timeMs: number): number {
+export function endOffsetAt({ endOffsetHistory: endOffsets, log }: PartitionEvidence, timeMs: number): number {
   const at = endOffsets.findIndex(([atMs]) => atMs > timeMs);
   const [before, after] = [endOffsets.at(at < 0 ? -1 : Math.max(0, at - 1)), endOffsets[at]];
   if (before === undefined) return log?.endOffset ?? 0;
@@ -55,7 +58,7 @@ export function endOffsetAt({ ends: endOffsets, log }: PartitionEvidence, timeMs
   return before[1] + ((after[1] - before[1]) * (timeMs - before[0])) / (after[0] - before[0]);
 }
 
-export function lastCommitMs({ moves: commits }: PartitionEvidence): number {
+export function lastCommitMs({ commitHistory: commits }: PartitionEvidence): number {
   return commits.at(-1)?.[0] ?? 0;
 }
 

@@ -32,7 +32,7 @@ const LAST_COMMIT_MS = 10_000;
 /** Adds the rejections that name the group, and those of its members for its topics. A fetch does not name its group. */
 export function withRejections(
   evidence: GroupEvidence,
-  diagnostics: Pick<BrokerDiagnostics, 'refusals'>,
+  diagnostics: Pick<BrokerDiagnostics, 'rejections'>,
 ): GroupEvidence {
   const { groupId, members, partitions } = evidence;
   const concernsGroup = ({ group, topic, clientId, host, api }: RejectionSummary): boolean => {
@@ -46,13 +46,13 @@ export function withRejections(
           partitions.some((partition) => partition.topic === topic && partition.memberId === memberId)),
     );
   };
-  const rejections = diagnostics.refusals?.filter(concernsGroup) ?? [];
-  return rejections.length === 0 ? evidence : { ...evidence, refusals: rejections };
+  const rejections = diagnostics.rejections?.filter(concernsGroup) ?? [];
+  return rejections.length === 0 ? evidence : { ...evidence, rejections };
 }
 
 /** Replaces an assessment when a rejection is the cause of the group's state. */
 export function explainedByRejection(assessed: Assessment, evidence: GroupEvidence, prefix: CommandPrefix): Assessment {
-  const { nowMs, refusals: rejections = [], members } = evidence;
+  const { nowMs, rejections = [], members } = evidence;
   const open = unexpectedRejections(rejections, nowMs).filter((rejection) => explains(rejection, assessed, evidence));
   for (const step of STEPS) {
     const rejection = open.findLast(({ api }) => step.apis.test(api));
@@ -95,7 +95,7 @@ function explains(rejection: UnexpectedRejection, assessed: Assessment, { nowMs,
   if (api === 'Metadata') return partitions.every((partition) => partition.topic !== topic);
   // A client of another group may have the same id. If a client with this id does fetch the partition, the group must
   // also show a problem.
-  return partitions.some(({ topic: name, partition, readings: fetchHistories, moves: commits }) => {
+  return partitions.some(({ topic: name, partition, fetchHistories, commitHistory: commits }) => {
     if (name !== topic || !rejection.partitions.includes(partition)) return false;
     const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
     const isRead = fetchHistories.some(
@@ -112,7 +112,7 @@ export async function rejectedMissingGroups(
   existing: readonly { readonly groupId: string }[],
   nowMs: number,
 ): Promise<Map<string, string>> {
-  const { refusals: rejections = [] } = await readDiagnostics(source, { wantsRefusals: true });
+  const { rejections = [] } = await readDiagnostics(source, { includeRejections: true });
   const ids = new Set(existing.map(({ groupId }) => groupId));
   const relevant = rejections.filter(
     ({ group, api }) => group !== null && !ids.has(group) && STEPS.some(({ apis }) => apis.test(api)),

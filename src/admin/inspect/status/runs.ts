@@ -33,8 +33,8 @@ export interface DeadMember {
 }
 
 /** The members whose processes have ended, although the group still counts them. */
-export function deadMembers({ account: history, members, partitions, nowMs }: GroupEvidence): DeadMember[] {
-  const sessions = sessionsByMemberId(history?.lives);
+export function deadMembers({ history, members, partitions, nowMs }: GroupEvidence): DeadMember[] {
+  const sessions = sessionsByMemberId(history?.sessions);
   return members.flatMap((member) => {
     const session = sessions.get(member.memberId);
     const sinceMs = session?.closedMs ?? session?.end?.timeMs;
@@ -44,9 +44,10 @@ export function deadMembers({ account: history, members, partitions, nowMs }: Gr
     const mayBeBack = (): boolean =>
       (history?.reconnections ?? []).some(
         (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,
-      ) && !history?.lives.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
+      ) &&
+      !history?.sessions.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
     const hasEnded = (): boolean =>
-      candidates.some(({ readings: fetchHistories }) =>
+      candidates.some(({ fetchHistories }) =>
         fetchHistoriesOf(member, session, fetchHistories).some(
           ({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < SAME_EXIT_MS,
         ),
@@ -57,8 +58,8 @@ export function deadMembers({ account: history, members, partitions, nowMs }: Gr
 }
 
 /** The runs that have ended in the last ten minutes, with those of dead members. */
-export function runsOf({ account: history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
-  const runs = (history?.lives ?? []).flatMap((session) => {
+export function runsOf({ history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
+  const runs = (history?.sessions ?? []).flatMap((session) => {
     const { clientId, end, closedMs, joinedMs } = session;
     if (end === null && !dead.some((deadMember) => deadMember.session === session)) return [];
     const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);

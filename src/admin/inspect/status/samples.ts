@@ -34,8 +34,8 @@ export class SampledHistory {
     const before = new Map(last?.partitions.map((partition) => [nameOfPartition(partition), partition]));
     const partitions = sample.partitions.map((current): PartitionEvidence => {
       const {
-        moves: commits = [],
-        ends: endOffsets = [],
+        commitHistory: commits = [],
+        endOffsetHistory: endOffsets = [],
         committed = null,
       } = before.get(nameOfPartition(current)) ?? {};
       const newCommits =
@@ -43,7 +43,12 @@ export class SampledHistory {
           ? commits
           : withSample(commits, [nowMs, current.committed]);
       const newEndOffsets = current.log === null ? endOffsets : withSample(endOffsets, [nowMs, current.log.endOffset]);
-      return { ...current, moves: newCommits, isCut: newCommits.length === MAX_SAMPLES, ends: newEndOffsets };
+      return {
+        ...current,
+        commitHistory: newCommits,
+        isHistoryTruncated: newCommits.length === MAX_SAMPLES,
+        endOffsetHistory: newEndOffsets,
+      };
     });
     const evidence = { ...sample, partitions, watchedSinceMs: last?.watchedSinceMs ?? nowMs };
     this.#last.delete(groupId);

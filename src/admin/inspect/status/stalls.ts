@@ -47,10 +47,19 @@ interface Stall {
 }
 
 /**
- * What a consumer does while it does not commit; {@link CAUSES} describes each. `outside` means that no fetch history
+ * What a consumer does while it does not commit; {@link CAUSES} describes each. `no-history` means that no fetch history
  * is available.
  */
-type Cause = 'repeats' | 'replays' | 'pauses' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
+type Cause =
+  | 'retrying'
+  | 'replaying'
+  | 'paused'
+  | 'unresponsive'
+  | 'processing'
+  | 'not-fetching'
+  | 'fetching'
+  | 'ambiguous'
+  | 'no-history';
 
 function stallOf(
   partition: LaggingPartition,
@@ -122,7 +131,7 @@ function assessFetching(stall: Stall, uncommitted: number, { steps }: CommitCade
   const isLong = stall.pauseMs >= RARE_COMMIT_MS;
   if (takesRecords) {
     const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
-    return isOverdue && steps.length > 0 ? 'stalled' : 'reads';
+    return isOverdue && steps.length > 0 ? 'stalled' : 'consuming';
   }
   // A cache reads from the start each time, and never commits.
   if (steps.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'stalled' : 'unclear';
@@ -136,24 +145,28 @@ function causeOf(
   consumer: Consumer,
   cadence: CommitCadence,
   evidence: GroupEvidence,
-): readonly [Cause, 'stalled' | 'unclear' | 'reads'] {
+): readonly [Cause, 'stalled' | 'unclear' | 'consuming'] {
   const { partition, fetchHistory, pauseMs } = stall;
-  const { nowMs, account: history } = evidence;
+  const { nowMs, history } = evidence;
   if (history === null) {
     const isOld = nowMs - firstArrival(partition, nowMs).toMs >= RARE_COMMIT_MS;
     const isOverdue = cadence.steps.length >= 2 && pauseMs >= PAUSE_MS;
-    return ['outside', isOld || isOverdue ? 'stalled' : 'unclear'];
+    return ['no-history', isOld || isOverdue ? 'stalled' : 'unclear'];
   }
-  if (isRetryingRecord(partition, fetchHistory)) return ['repeats', 'stalled'];
-  if (consumer.session !== undefined && nowMs - consumer.session.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayHaveStopped)
-    return ['silent', 'stalled'];
-  if (pauseMs < LONG_PAUSE_MS && isReplaying(partition, fetchHistory)) return ['replays', 'unclear'];
+  if (isRetryingRecord(partition, fetchHistory)) return ['retrying', 'stalled'];
+  if (
+    consumer.session !== undefined &&
+    nowMs - consumer.session.lastHeartbeatMs >= HEARTBEAT_PAUSE_MS &&
+    stall.mayHaveStopped
+  )
+    return ['unresponsive', 'stalled'];
+  if (pauseMs < LONG_PAUSE_MS && isReplaying(partition, fetchHistory)) return ['replaying', 'unclear'];
   if (stall.isFetching) {
     const uncommitted = sumOf(consumer.partitions, ({ lag }) => lag ?? 0);
     // The commits of the other partitions show that this one is left out.
     const isLeftOut = cadence.advances.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
     return [
-      stall.mayHaveStopped ? 'unseen' : 'fetches',
+      stall.mayHaveStopped ? 'ambiguous' : 'fetching',
       isLeftOut ? 'stalled' : assessFetching(stall, uncommitted, cadence, evidence),
     ];
   }
@@ -162,24 +175,24 @@ function causeOf(
     nowMs - stall.sinceMs < PLANNED_PAUSE_MS &&
     pausesOnPurpose(fetchHistory, evidence)
   )
-    return ['pauses', 'unclear'];
+    return ['paused', 'unclear'];
   const holds = (fetchHistory?.sentOffset ?? 0) > partition.next;
-  return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled'];
+  return [holds ? 'processing' : 'not-fetching', pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled'];
 }
 
 const UNSUBSCRIBED =
   'is assigned this partition without subscribing to its topic: two applications probably share the group id.';
 const CAUSES: Readonly<Record<Cause, string>> = {
-  repeats: 'keeps fetching that record again: it is probably a poison record.',
-  replays: 'is replaying older records.',
-  pauses: 'has probably paused the partition.',
-  silent: 'is connected, but sends no fetches or heartbeats: it hangs in a record, or its process is frozen.',
-  holds: 'received the records and stopped fetching: it hangs in one of them, or has paused the partition.',
-  ignores: 'does not fetch the partition: it is busy with other records, or has paused it.',
-  fetches: 'still fetches, which its library may do in the background: it hangs in a record, or does not commit.',
-  unseen:
+  retrying: 'keeps fetching that record again: it is probably a poison record.',
+  replaying: 'is replaying older records.',
+  paused: 'has probably paused the partition.',
+  unresponsive: 'is connected, but sends no fetches or heartbeats: it hangs in a record, or its process is frozen.',
+  processing: 'received the records and stopped fetching: it hangs in one of them, or has paused the partition.',
+  'not-fetching': 'does not fetch the partition: it is busy with other records, or has paused it.',
+  fetching: 'still fetches, which its library may do in the background: it hangs in a record, or does not commit.',
+  ambiguous:
     'hangs in a record, or does not commit. Another application has the same client.id, so its fetches do not show which.',
-  outside: 'hangs in a record, is dead, or does not commit.',
+  'no-history': 'hangs in a record, is dead, or does not commit.',
 };
 
 /** Checks the lagging partitions of one consumer for a stall; undefined when its commits are no later than usual. */
@@ -190,7 +203,7 @@ export function stallStatus(
   evidence: GroupEvidence,
   prefix: CommandPrefix,
 ): Assessment | undefined {
-  const { groupType, assignor, account: history } = evidence;
+  const { groupType, assignor, history } = evidence;
   const minPauseMs =
     groupType === 'streams' || assignor === 'stream'
       ? STREAMS_PAUSE_MS
@@ -205,10 +218,10 @@ export function stallStatus(
     // An application most likely hangs in the partition of its last commit.
     .sort(
       (a, b) =>
-        Number(b.result[0] === 'repeats') - Number(a.result[0] === 'repeats') ||
+        Number(b.result[0] === 'retrying') - Number(a.result[0] === 'retrying') ||
         lastCommitMs(b.stall.partition) - lastCommitMs(a.stall.partition),
     );
-  const worst = ['stalled', 'unclear', 'reads'].flatMap(
+  const worst = ['stalled', 'unclear', 'consuming'].flatMap(
     (level) => found.find(({ result }) => result[1] === level) ?? [],
   )[0];
   if (worst === undefined) return undefined;
@@ -227,13 +240,13 @@ function assessmentOf(
   const { nowMs, partitions } = evidence;
   const position = {
     ...messages.positionOf(partition),
-    ...(cause === 'repeats' && fetchHistory && { offset: fetchHistory.repeatedOffset }),
+    ...(cause === 'retrying' && fetchHistory && { offset: fetchHistory.repeatedOffset }),
   };
   const [group, client] = [messages.groupText(evidence), messages.clientText(consumer)];
-  const bound = cause === 'outside' ? 'at least ' : '';
+  const bound = cause === 'no-history' ? 'at least ' : '';
   const time = `${bound}${durationText(nowMs - sinceMs)}`;
   const otherSuspects =
-    cause === 'repeats' || cause === 'ignores' ? '' : messages.otherSuspectsText(stalled, partition);
+    cause === 'retrying' || cause === 'not-fetching' ? '' : messages.otherSuspectsText(stalled, partition);
   const isAll = partitions.filter(hasLag).length === stalled.length;
   const scope = isAll ? '' : ` in ${formatList(stalled, nameOfPartition)}`;
   const hasCommits = partitions.some(hasCommit);
@@ -245,20 +258,20 @@ function assessmentOf(
     evidence: [`${messages.lagText(stalled, nowMs)}${scope}`, messages.nextRecordText(stalled)],
     ...messages.showRecordCommand(prefix, position),
   };
-  if (result !== 'stalled' && cause === 'fetches' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
+  if (result !== 'stalled' && cause === 'fetching' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
     const message = `${group} has never committed an offset, although ${client} has been fetching for ${time}. Each restart follows auto.offset.reset.`;
-    const kind = result === 'reads' ? 'working' : 'unknown';
+    const kind = result === 'consuming' ? 'working' : 'unknown';
     return { kind, severity: 'note', rule: 'nothing-committed', sentence: message, sinceMs, client: consumer.clientId };
   }
   if (result === 'unclear') {
     const message = `${group} has not committed past ${messages.positionText(position)} for ${time}. Consumer ${client} may be slow, paused or stuck.`;
     return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence: message };
   }
-  const isOneBehind = cause === 'fetches' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
+  const isOneBehind = cause === 'fetching' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
   const offByOne = isOneBehind
     ? ' Committing the offset of a record instead of the next offset also leaves a lag of 1.'
     : '';
-  if (result === 'reads') {
+  if (result === 'consuming') {
     const message = `${group} is working: ${client} is consuming, but has not committed for ${time}.${offByOne}`;
     return {
       kind: 'working',
@@ -275,7 +288,7 @@ function assessmentOf(
   const subscribed = evidence.members.find(({ memberId }) => memberId === partition.memberId)?.topics ?? [];
   const isUnsubscribed =
     evidence.groupType === 'classic' && subscribed.length > 0 && !subscribed.includes(position.topic);
-  const isHanging = cause !== 'repeats' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + PAUSE_MS;
+  const isHanging = cause !== 'retrying' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + PAUSE_MS;
   // A partition without lag comes first: it is quiet, so its last record is the least likely to be a coincidence.
   const suspects = (isHanging ? committedAhead(consumer, fetchHistory) : [])
     .sort((a, b) => (a.lag ?? 0) - (b.lag ?? 0))

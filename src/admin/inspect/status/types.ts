@@ -42,17 +42,16 @@ export interface PartitionEvidence extends TopicPartition {
   readonly lag: number | null;
   readonly isLagEstimate?: true;
   /** The group's consumption of the partition; undefined without `log`. */
-  readonly account?: PartitionConsumption;
-  /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
+  readonly consumption?: PartitionConsumption;
+  /** The timestamp of the record at `next`. It is only read when `endOffsetHistory` does not show its arrival. */
   readonly nextRecordMs: number | null;
   /** The recent changes of the committed offset, oldest first. */
-  readonly moves: readonly OffsetSample[];
-  /** True when that commit history is truncated. */
-  readonly isCut: boolean;
+  readonly commitHistory: readonly OffsetSample[];
+  readonly isHistoryTruncated: boolean;
   /** Samples of the end offset, oldest first. */
-  readonly ends: readonly OffsetSample[];
+  readonly endOffsetHistory: readonly OffsetSample[];
   /** The fetch histories of all clients that may consume for the group. */
-  readonly readings: readonly FetchHistoryView[];
+  readonly fetchHistories: readonly FetchHistoryView[];
   /** The oldest open transaction. */
   readonly transaction: OpenTransaction | null;
 }
@@ -70,11 +69,11 @@ export interface GroupEvidence {
   /** The open transactions that may hold offsets of the group, the oldest first. */
   readonly pendingOffsets: readonly OpenTransaction[];
   /** The coordinator's history of the group; null on an external cluster. */
-  readonly account: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
+  readonly history: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
   /** Without that history: the time of the first observation. Nothing is known about earlier commits. */
   readonly watchedSinceMs: number | null;
   /** True when a share group has finished records in the last seconds. */
   readonly hasShareMoved: boolean;
   /** The rejections that may concern the group; missing when there are none. */
-  readonly refusals?: readonly RejectionSummary[];
+  readonly rejections?: readonly RejectionSummary[];
 }

@@ -94,7 +94,7 @@ export async function parseWhere(searches: readonly string[], io: CommandContext
       for (const text of textsOf(query)) printNote(io, `${option}: ${safeLine(text)}`);
     }
   };
-  warn(({ remarks }) => remarks);
+  warn(({ notes }) => notes);
   return {
     matches: (record) => {
       const adapter = new QueryRecordAdapter(record);

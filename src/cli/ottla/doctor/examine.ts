@@ -208,8 +208,8 @@ async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string
   return second;
 }
 
-function needsSecondSample({ account, members, state, groupType, partitions }: GroupEvidence): boolean {
-  if (account !== null || members.length === 0) return false;
+function needsSecondSample({ history, members, state, groupType, partitions }: GroupEvidence): boolean {
+  if (history !== null || members.length === 0) return false;
   // The only finding about a share group that needs time is a long transaction.
   if (groupType === 'share') return partitions.some(({ transaction }) => transaction !== null);
   return state === 'NotReady' || partitions.some(hasLag);

@@ -1,5 +1,5 @@
 import { nameText } from '../../../admin/inspect/format.ts';
-import { type GroupOverview, groupOverviews } from '../../../admin/inspect/group-overview.ts';
+import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/group-overview.ts';
 import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
@@ -27,7 +27,11 @@ export const describe = defineCommand({
       const groups = await groupOverviews(session.admin, listings, session.initialMetadata, await observerFor(session));
       if (io.output === 'json') io.stderr.write(historyNote(io));
       const view = async () => (await Promise.all(groups.map((group) => groupText(group, io)))).join('\n');
-      return { json: groups, view, notes: () => groupUnavailableNotes(groups, io) + historyNote(io) };
+      return {
+        json: groups.map(groupOverviewJson),
+        view,
+        notes: () => groupUnavailableNotes(groups, io) + historyNote(io),
+      };
     }),
 });
 
@@ -46,7 +50,7 @@ const MEMBER_COLUMNS = [
 ] as const;
 
 async function groupText(overview: GroupOverview, io: CommandContext): Promise<string> {
-  const { group, type, state, lag, verdict: status, partitions } = overview;
+  const { group, type, state, lag, status, partitions } = overview;
   const members = overview.members ?? [];
   const summary = [type, state, ...(overview.members ? [pluralize(members.length, 'member')] : ['members unknown'])];
   if (lag !== null) summary.push(`lag ${lagText(overview)}`);

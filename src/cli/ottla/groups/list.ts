@@ -1,4 +1,4 @@
-import { type GroupOverview, groupOverviews } from '../../../admin/inspect/group-overview.ts';
+import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/group-overview.ts';
 import { groupStateLabel } from '../../../admin/inspect/state-labels.ts';
 import { STATUS_LABELS } from '../../../admin/inspect/status/kinds.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
@@ -27,9 +27,9 @@ const TOPICS_COLUMN = { title: 'Topics', dropOrder: 2, shorten: 'middle' } as co
 const COLUMNS = ['Group', { title: 'Type', dropOrder: 1 }, 'Members', 'Lag', TOPICS_COLUMN, 'Status'];
 
 /** The partition and offset of a problem are in the note below the table. */
-function statusCell({ verdict, state }: GroupOverview, io: CommandContext): Cell {
-  if (verdict === null) return groupStateLabel(state);
-  const { kind, label, place, severity } = verdict;
+function statusCell({ status, state }: GroupOverview, io: CommandContext): Cell {
+  if (status === null) return groupStateLabel(state);
+  const { kind, label, place, severity } = status;
   const text = place !== null && (kind === 'standing' || kind === 'crashing') ? STATUS_LABELS[kind] : label;
   if (!io.terminal.stdout) return text;
   if (severity !== 'note') return { text, colour: severity === 'problem' ? 'red' : 'yellow' };
@@ -42,7 +42,7 @@ async function rejectionNote(session: GroupsSession): Promise<string> {
   return first === undefined ? '' : paragraph(first + more, session.io);
 }
 
-async function listGroups(session: GroupsSession): Promise<CommandResult<GroupOverview[]>> {
+async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnType<typeof groupOverviewJson>[]>> {
   const { admin, incompleteReason, io, initialMetadata, names } = session;
   const listings = names.length === 0 ? session.listings : await requireGroups(session, names);
   const groups = await groupOverviews(admin, listings, initialMetadata, await observerFor(session));
@@ -50,7 +50,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<GroupOv
     incompleteReason === undefined ? '' : paragraph(`${incompleteReason}, so groups and numbers may be missing.`, io);
   if (io.output === 'json') {
     io.stderr.write(incompleteNote + historyNote(io));
-    return { json: groups };
+    return { json: groups.map(groupOverviewJson) };
   }
   if (groups.length === 0 && incompleteReason === undefined) {
     const isLimited = await aclsMayHideTopics(admin);
@@ -62,7 +62,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<GroupOv
     const topics = it.topics.join(', ') || (it.unavailable === undefined ? '' : 'unknown');
     return [it.group, it.type, members, lagText(it), topics, statusCell(it, io)];
   });
-  const statuses = groups.flatMap(({ verdict }) => verdict ?? []);
+  const statuses = groups.flatMap(({ status }) => status ?? []);
   const estimates = groups.some(({ isLagEstimate }) => isLagEstimate) ? estimatesNote(session) : '';
   const rejections = names.length === 0 && incompleteReason === undefined ? await rejectionNote(session) : '';
   return {

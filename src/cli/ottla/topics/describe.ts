@@ -1,4 +1,9 @@
-import { inspectTopics, retentionText, type TopicOverview } from '../../../admin/inspect/topic-overview.ts';
+import {
+  inspectTopics,
+  retentionText,
+  type TopicOverview,
+  topicOverviewJson,
+} from '../../../admin/inspect/topic-overview.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { partitionName } from '../../../client/index.ts';
 import { successfulResults } from '../../../client/results.ts';
@@ -134,7 +139,7 @@ async function describeTopics(session: AdminSession<Options>) {
   });
   const json = described.map(({ overview, topicId, partitions, configs }) => {
     const values = Object.fromEntries(configs.map(({ name, value }) => [name, value]));
-    return { ...overview, topicId, partitions, configs: values };
+    return { ...topicOverviewJson(overview), topicId, partitions, configs: values };
   });
   if (io.output === 'json') return { json };
   const texts = await Promise.all(described.map((it) => topicText(io, it.overview, it.partitions, it.configs)));

@@ -1,6 +1,6 @@
 import { formatList } from '../../../admin/inspect/format.ts';
 import { isMetadataOnly } from '../../../admin/inspect/metadata-only.ts';
-import { type TopicOverview, topicOverviews } from '../../../admin/inspect/topic-overview.ts';
+import { type TopicOverview, topicOverviewJson, topicOverviews } from '../../../admin/inspect/topic-overview.ts';
 import { unavailablePartitions, unresponsiveText } from '../../../admin/inspect/unresponsive-brokers.ts';
 import { noTopicsMessage } from '../../connection/security/hidden-topics.ts';
 import type { CommandResult } from '../../framework/render.ts';
@@ -19,7 +19,7 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
     unresponsiveText(unresponsive) ?? (offline.length > 0 ? `No broker leads ${formatList(offline)}` : undefined);
   // A group that is only stopped is no problem of its topics.
   const statuses = topics
-    .flatMap(({ readBy }) => readBy.flatMap(({ verdict }) => verdict ?? []))
+    .flatMap(({ readBy }) => readBy.flatMap(({ status }) => status ?? []))
     .filter(({ kind }) => kind !== 'stopped');
   const outageNote = outage === undefined ? '' : paragraph(`${outage}, so numbers and groups may be missing.`, io);
   const hasEstimates = topics.some((it) => it.isEstimate || it.readBy.some((group) => group.isLagEstimate));
@@ -34,7 +34,9 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
 }
 
 /** Lists all topics, or the named ones, in one table. */
-export async function listTopics(session: AdminSession): Promise<CommandResult<TopicOverview[]>> {
+export async function listTopics(
+  session: AdminSession,
+): Promise<CommandResult<ReturnType<typeof topicOverviewJson>[]>> {
   const { admin, io, initialMetadata, options } = session;
   const names = expandPatterns(session);
   if (names.length === 0 && session.names.length > 0) return { json: [] };
@@ -46,7 +48,7 @@ export async function listTopics(session: AdminSession): Promise<CommandResult<T
     await observerFor(session),
     initialMetadata,
   );
-  if (io.output === 'json') return { json: topics };
+  if (io.output === 'json') return { json: topics.map(topicOverviewJson) };
   const notes = await topicNotes(session, topics);
   if (topics.length === 0) io.stderr.write(`${await noTopicsMessage(admin, io.name, io.env)}\n`);
   return { view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io))), notes: () => notes };

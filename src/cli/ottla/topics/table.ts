@@ -9,7 +9,7 @@ const MAX_GROUPS = 3;
 const MIN_LAG_MS = 10_000;
 
 /** The partition and offset of a problem are in the note below the table. */
-function problemIn(topic: string, status: TopicGroup['verdict']): string[] {
+function problemIn(topic: string, status: TopicGroup['status']): string[] {
   if (status === undefined || status.severity === 'note') return [];
   const { kind, label, place, topics } = status;
   if (topics.length > 0 && !topics.includes(topic)) return [];
@@ -18,12 +18,12 @@ function problemIn(topic: string, status: TopicGroup['verdict']): string[] {
 
 /** @param isTerminal false for a pipe, where scripts expect only the lag, in the stable format `3 behind` */
 export function groupText(topicGroup: TopicGroup, topic: string, isTerminal: boolean): string {
-  const { group, lag, isLagPartial, verdict } = topicGroup;
-  const lagMs = verdict?.lagMs ?? 0;
+  const { group, lag, isLagPartial, status } = topicGroup;
+  const lagMs = status?.lagMs ?? 0;
   // The time is that of the whole group.
-  const time = !isLagPartial && lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
+  const time = !isLagPartial && lagMs >= MIN_LAG_MS && status?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
   const lagDetail = isTerminal ? `lag ${lagText(topicGroup)}${time}` : `${lagText(topicGroup)} behind`;
-  const details = [...(isTerminal ? problemIn(topic, verdict) : []), ...(lag || isLagPartial ? [lagDetail] : [])];
+  const details = [...(isTerminal ? problemIn(topic, status) : []), ...(lag || isLagPartial ? [lagDetail] : [])];
   return details.length === 0 ? group : `${group} (${details.join(', ')})`;
 }
 

@@ -45,9 +45,9 @@ export interface DiagnosticsRequest {
   /** The topics whose consumers are reported. */
   readonly topics: readonly string[];
   /** The topics whose end offset history is reported. */
-  readonly growingTopics: readonly string[];
+  readonly endOffsetTopics: readonly string[];
   /** True to include the rejected requests of all clients. */
-  readonly wantsRefusals?: boolean;
+  readonly includeRejections?: boolean;
 }
 
 /** An offset at a time. All times in a report are wall-clock times. */
@@ -84,13 +84,10 @@ export interface FetchHistoryView extends Client {
 }
 
 export interface CoordinatedGroup extends GroupHistory {
-  /**
-   * `moves` has the last changes of each committed offset, oldest first. `isCut` is true when earlier ones were
-   * dropped.
-   */
   readonly commits: readonly (TopicPartition & {
-    readonly moves: readonly OffsetSample[];
-    readonly isCut: boolean;
+    /** The last changes of the committed offset, oldest first. */
+    readonly commitHistory: readonly OffsetSample[];
+    readonly isHistoryTruncated: boolean;
     /** The clients that have committed, oldest first. Brokers before release 0.5.0 do not report them. */
     readonly series?: readonly CommitSeries[];
   })[];
@@ -102,7 +99,7 @@ export interface BrokerDiagnostics {
   /** The requested groups that this broker coordinates. */
   readonly groups: readonly CoordinatedGroup[];
   /** The fetch history of each consumer connection and partition. */
-  readonly readings: readonly (FetchHistoryView & TopicPartition)[];
+  readonly fetchHistories: readonly (FetchHistoryView & TopicPartition)[];
   /** One entry for each replica of the topics on this broker. */
   readonly deliveries: readonly ReplicaDeliveriesView[];
   /** The members of any group that have, or have had, partitions of the topics. */
@@ -111,49 +108,49 @@ export interface BrokerDiagnostics {
    * End offset samples of the partitions that this broker leads, oldest first. Interpolate linearly between two
    * samples.
    */
-  readonly ends: readonly (TopicPartition & { readonly marks: readonly OffsetSample[] })[];
+  readonly endOffsetHistories: readonly (TopicPartition & { readonly samples: readonly OffsetSample[] })[];
   /** The partitions in which share groups have a start offset on this broker. */
   readonly shares: readonly (TopicPartition & { readonly groupId: string; readonly hasMoved: boolean })[];
   /** The offset ranges that the share groups have consumed on this broker, including before their last member left. */
-  readonly shareRuns: readonly (TopicPartition & ShareConsumedRange)[];
+  readonly shareRanges: readonly (TopicPartition & ShareConsumedRange)[];
   /** The members of any group that were assigned partitions recently. */
-  readonly newcomers: readonly MemberSession[];
+  readonly recentlyAssigned: readonly MemberSession[];
   /** The clients whose offset requests were hit by an injected fault, and the time at which its effect ends. */
-  readonly hindered: readonly (Client & { readonly untilMs: number })[];
+  readonly blockedClients: readonly (Client & { readonly untilMs: number })[];
   readonly missedSubscriptions: readonly MissedSubscription[];
   /**
    * The rejected requests of the last minutes, except those that are always benign. Missing for brokers of earlier
    * releases.
    */
-  readonly refusals?: readonly RejectionSummary[];
+  readonly rejections?: readonly RejectionSummary[];
 }
 
 export function collectDiagnostics(
   context: NodeContext,
   components: BrokerComponents,
   faults: FaultInjector,
-  { groupIds, topics, growingTopics, wantsRefusals: includeRejections }: DiagnosticsRequest,
+  { groupIds, topics, endOffsetTopics, includeRejections }: DiagnosticsRequest,
 ): BrokerDiagnostics {
   const nowMs = context.clock.nowMs();
   const connections = Array.from(components.listeners.connections(), ({ info }) => info);
   const { histories } = components.groups.coordinator.events;
   return {
     groups: coordinatedGroups(components, groupIds, connections),
-    readings: fetchHistoriesOf(context, topics, connections, components.listeners.closedConsumers.all),
+    fetchHistories: fetchHistoriesOf(context, topics, connections, components.listeners.closedConsumers.all),
     deliveries: deliveriesOf(context, components.replicaManager, topics),
     owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
-    ends: endOffsetHistoryOf(context, components, growingTopics),
+    endOffsetHistories: endOffsetHistoryOf(context, components, endOffsetTopics),
     shares: sharesOf(context, components, groupIds),
-    shareRuns: (components.shareDelivery.ifBuilt?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
+    shareRanges: (components.shareDelivery.ifBuilt?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
       const topic = context.image.topicById(range.topicId)?.name;
       return topic === undefined ? [] : { ...range, topic };
     }),
-    newcomers: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
-    hindered: [...faults.blockedClients.values()],
+    recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
+    blockedClients: [...faults.blockedClients.values()],
     missedSubscriptions: components.missedSubscriptions.all.filter(({ existing }) =>
       existing.some((name) => topics.includes(name)),
     ),
-    refusals: includeRejections
+    rejections: includeRejections
       ? components.rejections.all().filter((summary) => toleranceOf(summary) !== UNLIMITED_TOLERANCE)
       : [],
   };
@@ -178,7 +175,7 @@ function coordinatedGroups(
         series: histories.seriesOf(groupId, topic, partition),
       })),
     );
-    const closed = history.lives.filter(({ closedMs, end }) => closedMs !== null && end === null);
+    const closed = history.sessions.filter(({ closedMs, end }) => closedMs !== null && end === null);
     const clientIds = new Set(closed.map(({ clientId }) => clientId));
     const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
     for (const { clientId, remoteAddress: host, connectedMs: timeMs } of clientIds.size === 0 ? [] : connections) {
@@ -195,7 +192,7 @@ function fetchHistoriesOf(
   topics: readonly string[],
   open: readonly ConnectionInfo[],
   closed: readonly ConsumerConnection[],
-): BrokerDiagnostics['readings'] {
+): BrokerDiagnostics['fetchHistories'] {
   const found: (FetchHistoryView & TopicPartition)[] = [];
   const toWallMs = clock.nowMs() - clock.monotonicMs();
   const toWallClock = (monotonicMs: number): number => Math.floor(monotonicMs + toWallMs);
@@ -255,7 +252,7 @@ function endOffsetHistoryOf(
     const samples = all.flatMap((end, i): OffsetSample[] =>
       end === all[i - 1] && end === all[i + 1] ? [] : [[timeOf(i), end]],
     );
-    return { topic, partition, marks: samples };
+    return { topic, partition, samples };
   });
 }
 

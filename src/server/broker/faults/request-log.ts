@@ -67,14 +67,14 @@ export class RequestLog {
     this.#sizeBytes = 0;
   }
 
-  find(filter: RequestFilter): Pick<RequestReport, 'requests' | 'cutApis'> {
+  find(filter: RequestFilter): Pick<RequestReport, 'requests' | 'truncatedApis'> {
     const logs = [...this.#byApi].filter(([api]) => mayMatch(api, filter));
     const entries = logs
       .flatMap(([, log]) => log.entries.filter(({ request }) => matchesRequest(filter, request, this.#nodeId)))
       .sort((a, b) => a.sequence - b.sequence);
     return {
       requests: entries.slice(-(filter.last ?? entries.length)).map((entry) => this.#toRecordedRequest(entry)),
-      cutApis: logs.flatMap(([api, { isTruncated }]) => (isTruncated ? api : [])),
+      truncatedApis: logs.flatMap(([api, { isTruncated }]) => (isTruncated ? api : [])),
     };
   }
 

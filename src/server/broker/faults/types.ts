@@ -100,7 +100,7 @@ export interface RequestReport {
   readonly node: number;
   readonly requests: RecordedRequest[];
   /** The APIs in the filter whose oldest requests were evicted. */
-  readonly cutApis: string[];
+  readonly truncatedApis: string[];
   /** True when a restart has lost recorded requests. */
   readonly wasRestarted: boolean;
   /** All brokers that may have got requests. */

@@ -38,7 +38,7 @@ export interface CoordinatorOperations {
   groupType(groupId: string): string;
   /** Returns the members. */
   rebalance(groupId: string): Promise<Member[]>;
-  expireMember(input: { readonly groupId: string; readonly choice: MemberSelector }): Promise<Member>;
+  expireMember(input: { readonly groupId: string; readonly selector: MemberSelector }): Promise<Member>;
   /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
@@ -64,7 +64,7 @@ export function coordinatorOperations(
         forceRebalance(shard, group, done);
         return members;
       }),
-    expireMember: ({ groupId, choice: selector }) =>
+    expireMember: ({ groupId, selector }) =>
       changeGroup(groups, groupId, (shard, group, done) => {
         const member = selectMember(groupId, membersOf(group), selector);
         forceExpiry(shard, group, member.memberId, done);

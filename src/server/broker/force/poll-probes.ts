@@ -23,7 +23,7 @@ interface Probe {
   readonly memberIds: readonly string[];
   /** The monotonic time until which a heartbeat begins the probe. */
   readonly armedUntilMs: number;
-  stage: 'armed' | 'asked' | 'answered';
+  stage: 'armed' | 'started' | 'completed';
 }
 
 export class PollProbes {
@@ -48,8 +48,8 @@ export class PollProbes {
     const probe = this.#probes.get(groupId);
     if (probe !== undefined && probe.stage !== 'armed' && memberIds.some((id) => probe.memberIds.includes(id))) {
       // A classic group is stable again only when all its members have joined again.
-      if (type === 'classic' && state === 'Stable') probe.stage = 'answered';
-      return probe.stage === 'answered' ? 'polled' : 'unpolled';
+      if (type === 'classic' && state === 'Stable') probe.stage = 'completed';
+      return probe.stage === 'completed' ? 'polled' : 'unpolled';
     }
     if (!this.#hasRecentHeartbeat(groupId, memberIds)) return 'unpolled';
     // Other members must not be disturbed. With the consumer protocol, only a single member is sure to get partitions again.
@@ -67,9 +67,9 @@ export class PollProbes {
 
   #hasRecentHeartbeat(groupId: string, memberIds: readonly string[]): boolean {
     const sinceMs = this.#clock.nowMs() - MAX_HEARTBEAT_GAP_MS;
-    const { lives: sessions } = this.#coordinator.events.histories.historyOf(groupId);
+    const { sessions } = this.#coordinator.events.histories.historyOf(groupId);
     return sessions.some(
-      ({ memberId, end, closedMs, heardMs: lastHeartbeatMs }) =>
+      ({ memberId, end, closedMs, lastHeartbeatMs }) =>
         memberIds.includes(memberId) && end === null && closedMs === null && lastHeartbeatMs > sinceMs,
     );
   }
@@ -77,15 +77,15 @@ export class PollProbes {
   #beforeHeartbeat({ groupId, memberId, memberEpoch, topicPartitions }: HeartbeatInfo): void {
     const probe = this.#probes.get(groupId);
     if (probe === undefined || !probe.memberIds.includes(memberId)) return;
-    if (probe.stage === 'asked' && topicPartitions?.some(({ partitions }) => partitions.length > 0))
-      probe.stage = 'answered';
+    if (probe.stage === 'started' && topicPartitions?.some(({ partitions }) => partitions.length > 0))
+      probe.stage = 'completed';
     if (probe.stage !== 'armed' || this.#clock.monotonicMs() >= probe.armedUntilMs) return;
-    probe.stage = 'asked';
+    probe.stage = 'started';
     // A rebalance of the consumer protocol leaves a single member as it is. After an expiry it comes back with the same id.
     const trigger =
       memberEpoch === undefined
         ? this.#operations.rebalance(groupId)
-        : this.#operations.expireMember({ groupId, choice: { memberId } });
+        : this.#operations.expireMember({ groupId, selector: { memberId } });
     trigger.catch(() => this.remove(groupId));
   }
 }

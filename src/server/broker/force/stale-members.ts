@@ -20,7 +20,7 @@ export interface GroupMemberIds {
 export interface SuspectMembers {
   readonly memberIds: readonly string[];
   /** Whether an application polls them. */
-  readonly sign: PollStatus;
+  readonly pollStatus: PollStatus;
   /** True when their clients were starting before the test in which they joined. */
   readonly wereStarting: boolean;
 }
@@ -32,7 +32,7 @@ export interface StaleMembersInput extends GroupMemberIds {
    * True when the members are about to be evicted. Their clients then stay stale permanently, even those that are still
    * polled.
    */
-  readonly areExpelled: boolean;
+  readonly areEvicted: boolean;
   /** The topics that the group reads. */
   readonly topics: readonly string[];
   /**
@@ -71,7 +71,7 @@ export class StaleMembers {
   }
 
   /** Throws KafkaError when this broker does not coordinate the group. */
-  track({ groupId, memberIds, startingIds, areExpelled: areEvicted, topics, logs }: StaleMembersInput): void {
+  track({ groupId, memberIds, startingIds, areEvicted, topics, logs }: StaleMembersInput): void {
     const staleIds = this.staleIdsOf(groupId);
     const { evictedIds = [], polledIds = [], startingIds: earlierIds = [] } = this.#groups.get(groupId) ?? {};
     this.#probes.remove(groupId);
@@ -126,7 +126,7 @@ export class StaleMembers {
     const pollStatus = memberIds.every((id) => currentIds.includes(id))
       ? this.#probes.status(groupId, memberIds, armMs)
       : 'unpolled';
-    return { memberIds, sign: pollStatus, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
+    return { memberIds, pollStatus, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
   }
 
   #memberIds(groupId: string): string[] {
@@ -153,7 +153,7 @@ export class StaleMembers {
       const displaced = currentIds.filter((id) => staleIds.includes(id));
       const suspectIds = displaced.filter((id) => !tracked.polledIds.includes(id) && !tracked.startingIds.includes(id));
       tracked.evictedIds = [...tracked.evictedIds, ...suspectIds].slice(-MAX_TRACKED_MEMBERS);
-      for (const other of displaced) this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
+      for (const other of displaced) this.#expireMember({ groupId, selector: { memberId: other } }).catch(() => {});
       return;
     }
     // An evicted client has rejoined, which clients of the newer protocols do even when not polled. Keep it out while

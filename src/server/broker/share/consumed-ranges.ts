@@ -23,7 +23,7 @@ export interface ShareConsumedRange extends SharePartitionKey {
   readonly offset: number;
   readonly logStartOffset: number;
   /** True when the group had no start offset, so that `offset` came from share.auto.offset.reset. */
-  readonly isChosen: boolean;
+  readonly isAutoReset: boolean;
   /** The group's start offset when its last session ended; null while it has one. */
   endOffset: number | null;
   /** The drops since the last reset, including those of earlier ranges. Brokers of earlier releases omit it. */
@@ -38,7 +38,7 @@ export class ShareConsumedRanges {
   begin(loaded: Omit<ShareConsumedRange, 'endOffset'>): ShareConsumedRange {
     const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
     const earlier = this.#ranges.get(key);
-    const isSameState = earlier?.stateEpoch === loaded.stateEpoch && !loaded.isChosen;
+    const isSameState = earlier?.stateEpoch === loaded.stateEpoch && !loaded.isAutoReset;
     const isContinuation =
       isSameState && loaded.logStartOffset <= loaded.offset && loaded.offset <= (earlier.endOffset ?? -1);
     const range = {

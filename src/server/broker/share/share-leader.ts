@@ -127,7 +127,7 @@ export class ShareLeader {
         stateEpoch,
         offset,
         logStartOffset,
-        isChosen: startOffset < 0,
+        isAutoReset: startOffset < 0,
       });
       this.#share = new SharePartition(host, new InFlightWindow(offset, stateBatches));
       this.#changed();

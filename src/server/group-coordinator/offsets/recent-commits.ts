@@ -6,15 +6,15 @@ import type { OffsetSlot } from './offset-store.ts';
 const MAX_CHANGES = 16;
 const MIN_CHANGE_INTERVAL_MS = 2500;
 
-/**
- * `moves`: the last changes of a committed offset as [timestamp, offset], oldest first. `isCut`: the list may be
- * truncated.
- */
-export function recentOffsetChanges({ recentChanges }: OffsetSlot): { moves: [number, number][]; isCut: boolean } {
+/** The last changes of a committed offset as [timestamp, offset], oldest first, and whether earlier ones may be missing. */
+export function recentOffsetChanges({ recentChanges }: OffsetSlot): {
+  commitHistory: [number, number][];
+  isHistoryTruncated: boolean;
+} {
   const pairs = recentChanges.flatMap((timeMs, i): [number, number][] =>
     i % 2 === 0 ? [[timeMs, recentChanges[i + 1] ?? 0]] : [],
   );
-  return { moves: pairs, isCut: pairs.length === MAX_CHANGES };
+  return { commitHistory: pairs, isHistoryTruncated: pairs.length === MAX_CHANGES };
 }
 
 function recordChange(changes: number[], timeMs: number, offset: number): void {

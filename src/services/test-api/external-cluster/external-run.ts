@@ -63,7 +63,7 @@ function accessOf({ properties }: ExternalClusterSettings): ListenerSecurity {
 /** The TestCluster of a run. Its worker processes use this too. */
 export function externalTestCluster(
   settings: ExternalClusterSettings,
-  run: Pick<ExternalCluster, 'mark' | 'directory' | 'warn'>,
+  run: Pick<ExternalCluster, 'runMarker' | 'directory' | 'warn'>,
 ): TestCluster {
   const external = { ...run, ...settings };
   return {
@@ -123,8 +123,8 @@ export async function startExternalRun(
   warn: ExternalCluster['warn'],
   onOpened: (end: () => void) => void = () => {},
 ): Promise<ExternalRun> {
-  const { mark, directory, end } = beginRun(settings.address);
-  const external = { ...settings, mark, directory, warn };
+  const { runMarker, directory, end } = beginRun(settings.address);
+  const external = { ...settings, runMarker, directory, warn };
   const target = externalTestCluster(settings, external);
   const session = new Session(target);
   onOpened(session.end);

@@ -30,9 +30,9 @@ export function withRunMarker(
   { external }: TestCluster,
   configs: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
-  if (external === undefined || [...configs.values()].includes(external.mark)) return configs;
+  if (external === undefined || [...configs.values()].includes(external.runMarker)) return configs;
   const free = MARKER_CONFIGS.find((name) => !configs.has(name));
-  if (free !== undefined) return new Map([...configs, [free, external.mark]]);
+  if (free !== undefined) return new Map([...configs, [free, external.runMarker]]);
   const problem = `with OTTLA_USE a topic cannot have both ${MARKER_CONFIGS.join(' and ')}; one of them marks it as a test's`;
   throw new KafkaError('INVALID_CONFIG', problem);
 }

@@ -61,7 +61,7 @@ export class RunJournal {
 
 export interface RunDirectory {
   readonly directory: string;
-  readonly mark: string;
+  readonly runMarker: string;
   /** Ends the run. Its journal is kept for the next run, unless it cleaned up everything. */
   end(isClean: boolean): void;
 }
@@ -77,7 +77,7 @@ export function beginRun(address: string): RunDirectory {
     lock.release();
     if (isClean) removeRunDirectory(directory);
   };
-  return { directory, mark: runMarker, end };
+  return { directory, runMarker, end };
 }
 
 export function removeRunDirectory(directory: string): void {

@@ -17,13 +17,13 @@ export async function recordedRequests(session: Session, filter: RequestFilter):
 /** Describes which requests that may match the filter are missing; undefined when none are. */
 function describeGap(reports: readonly RequestReport[], filter: RequestFilter): string | undefined {
   const matchesNode = (node: number): boolean => node === (filter.node ?? node);
-  for (const { node, cutApis, wasRestarted, receivers } of reports) {
+  for (const { node, truncatedApis, wasRestarted, receivers } of reports) {
     const absent = receivers.find((id) => matchesNode(id) && reports.every((report) => report.node !== id));
     if (absent !== undefined) return `broker ${absent} is unreachable, and only it has its recorded requests`;
     if (!matchesNode(node)) continue;
     if (wasRestarted) return `broker ${node} was restarted since the last clear, and has lost its requests`;
-    if (cutApis.length > 0)
-      return `broker ${node} could not retain all ${cutApis.join(' and ')} requests since the last clear; other APIs are complete`;
+    if (truncatedApis.length > 0)
+      return `broker ${node} could not retain all ${truncatedApis.join(' and ')} requests since the last clear; other APIs are complete`;
   }
   return undefined;
 }

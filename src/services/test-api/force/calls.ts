@@ -82,7 +82,7 @@ export const FORCE_CALLS = {
     },
     output: member,
     run: (session, { group: groupId, ...selector }) =>
-      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, choice: selector })),
+      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, selector })),
   }),
 
   expireLocks: defineCall({

@@ -73,9 +73,9 @@ export async function readGroup(client: KafkaClient, groupId: string): Promise<G
  * when an end offset is unknown.
  */
 function lagOf(partitions: readonly GroupPartitionInfo[]): number | undefined {
-  const consumptions = partitions.flatMap(({ account }) => account ?? []);
+  const consumptions = partitions.flatMap(({ consumption }) => consumption ?? []);
   if (consumptions.length === 0 || consumptions.length < partitions.length) return undefined;
-  return consumptions.reduce((sum, { counts, mayWait }) => sum + counts.waiting + mayWait, 0);
+  return consumptions.reduce((sum, { counts, possibleLag }) => sum + counts.waiting + possibleLag, 0);
 }
 
 /**
@@ -141,7 +141,7 @@ export async function awaitsApplication(
   { group, diagnostics }: GroupPollResult,
 ): Promise<boolean> {
   const history = diagnostics?.groups[0];
-  if (group === undefined || history === undefined || group.members.length + history.lives.length > 0) return false;
+  if (group === undefined || history === undefined || group.members.length + history.sessions.length > 0) return false;
   if (!history.commits.every(({ series }) => series?.at(-1)?.clientId === TEST_API_CLIENT_ID)) return false;
   const groupTopics = new Set(group.partitions.map(({ topic }) => topic));
   const others = [...(await readAllTopics(client)).values()].filter(

@@ -7,10 +7,11 @@ import type { TestApiPermission } from '../../../local/cluster/test-api-permissi
 import type { BrokerOperations } from '../../../server/broker/operations.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
-import { OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
+import { OPERATION_NAMES, OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { uploadRoute } from '../seeds/upload-route.ts';
 import { Session } from '../session.ts';
 import type { TestCluster } from '../test-cluster.ts';
+import { fromWire, toWire, wireNameOf } from '../wire-names.ts';
 import { toHttpResult } from './errors.ts';
 import { inputOf } from './input.ts';
 import { openApi } from './openapi.ts';
@@ -85,8 +86,13 @@ export function operationRoute(operationsFor: (name: string, request: RouteReque
 }
 
 export function brokerOperationRoute(operations: BrokerOperations, permission: () => TestApiPermission): Route {
-  return operationRoute(async (name, request) => {
-    if (OPERATIONS[name as keyof BrokerOperations] !== 'open') checkPermission(permission(), request, name);
-    return operations;
+  return operationRoute(async (wireName, request) => {
+    const name = OPERATION_NAMES.find((operation) => wireNameOf(operation) === wireName);
+    if (name === undefined || OPERATIONS[name] !== 'open') checkPermission(permission(), request, wireName);
+    if (name === undefined) return {};
+    return {
+      [wireName]: async (input: unknown) =>
+        toWire(name, 'output', await Reflect.apply(operations[name], operations, [fromWire(name, 'input', input)])),
+    };
   });
 }

@@ -24,10 +24,10 @@ export interface FullDisk extends BrokerHandle {
 /** Includes fenced brokers, which clients cannot query. */
 export async function findFullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
   const found = brokers.map(async (broker) => {
-    const condition = await callBroker(session, () => broker.operations.condition(), RESPONSE_TIMEOUT_MS).catch(
+    const health = await callBroker(session, () => broker.operations.health(), RESPONSE_TIMEOUT_MS).catch(
       () => undefined,
     );
-    return condition?.fullFolder ? [{ ...broker, directory: condition.fullFolder }] : [];
+    return health?.fullDataDir ? [{ ...broker, directory: health.fullDataDir }] : [];
   });
   return (await Promise.all(found)).flat();
 }

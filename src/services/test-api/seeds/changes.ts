@@ -7,7 +7,7 @@ import { RECORDS_PER_CHUNK, recordsOf } from './parse/records-file.ts';
 import type { SeedResources } from './store/seed-store.ts';
 
 const contentOf = (resource: unknown): string =>
-  JSON.stringify(resource, (name, value) => (['place', 'file', 'records'].includes(name) ? undefined : value));
+  JSON.stringify(resource, (name, value) => (['location', 'file', 'records'].includes(name) ? undefined : value));
 
 async function digestOfRecords(topic: ParsedTopic): Promise<string> {
   const hash = createHash('sha256');

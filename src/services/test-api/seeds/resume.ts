@@ -52,7 +52,7 @@ async function reasonNotToResume(
   const { kind, nodes, idleSinceMs = Infinity, brokers } = session.target;
   const reason = `the ${kind} has run on since, and later changes would be lost`;
   if (nodes !== undefined) return contentDigest === undefined && idleSinceMs <= untilMs ? undefined : reason;
-  if (!(await brokers()[0]?.operations.condition())?.isAlone) return 'other brokers may have run on since';
+  if (!(await brokers()[0]?.operations.health())?.isOnlyBroker) return 'other brokers may have run on since';
   // With a single broker the operation runs in the broker's process, so both ended together.
   if (contentDigest === undefined) return undefined;
   if (contentDigest === null) return reason;

@@ -35,11 +35,14 @@ async function checkReplaceable(client: KafkaClient, before: ParsedSeed | undefi
     client,
     topics.map(({ name }) => name),
   );
-  for (const { name, place } of topics) {
+  for (const { name, location } of topics) {
     const topic = found.get(name);
     const ranges = topic === undefined ? [] : [...(await readOffsetRanges(client, [topic])).values()];
     if (ranges.some(({ first, end }) => end > first))
-      throw seedError(place, `: the seed has changed for the topic ${name}, which has records; clear, and seed again`);
+      throw seedError(
+        location,
+        `: the seed has changed for the topic ${name}, which has records; clear, and seed again`,
+      );
   }
 }
 

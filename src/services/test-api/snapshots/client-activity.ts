@@ -175,8 +175,8 @@ export async function readActivity(
   // A group that has caught up since the view has written records that the view lacks.
   const progress = progressOf(hasQueried ? await context.refresh() : view);
   // A stale consumer never completes its rebalance.
-  const isStale = ({ members, trustedIds }: GroupView): boolean =>
-    trustedIds.length === 0 && members.every(({ yields }) => yields);
+  const isStale = ({ members, polledIds }: GroupView): boolean =>
+    polledIds.length === 0 && members.every(({ yields }) => yields);
   const busy = groups.filter(({ groupId }) => lags.has(groupId));
   return {
     lags,
@@ -195,8 +195,8 @@ async function findProcessingGroups(
   groups: readonly GroupView[],
 ): Promise<ProcessingGroup[]> {
   const topics = [...new Set(groups.flatMap((group) => group.topics))];
-  const diagnostics = await diagnosticsSourceOf(view.brokers)({ groupIds: [], topics, growingTopics: [] });
-  const histories = diagnostics.flatMap((broker) => broker.readings).filter(({ closedMs }) => closedMs === null);
+  const diagnostics = await diagnosticsSourceOf(view.brokers)({ groupIds: [], topics, endOffsetTopics: [] });
+  const histories = diagnostics.flatMap((broker) => broker.fetchHistories).filter(({ closedMs }) => closedMs === null);
   return groups.flatMap((group) => {
     const members = longLivedMembers(group, snapshot);
     const memberHistories = histories.filter((history) =>

@@ -50,7 +50,7 @@ export class SnapshotContext {
 
   /** The result of the last {@link refresh}. */
   get view(): ClusterView {
-    if (this.#view === undefined) throw new RangeError('look must have resolved before the view is read');
+    if (this.#view === undefined) throw new RangeError('refresh must have resolved before the view is read');
     return this.#view;
   }
 

@@ -31,7 +31,7 @@ function newMembers({ members }: GroupView, saved: GroupSnapshot | undefined): M
 export function longLivedMembers(group: GroupView, snapshot: ClusterSnapshot): Members {
   const added = newMembers(group, snapshot.groups.get(group.groupId));
   return group.members.filter(
-    (member) => group.trustedIds.includes(member.memberId) || (!member.yields && !added.includes(member)),
+    (member) => group.polledIds.includes(member.memberId) || (!member.yields && !added.includes(member)),
   );
 }
 
@@ -64,7 +64,7 @@ export async function expireNewMembers(context: SnapshotContext, snapshot: Clust
   await markNewMembersStale(context, snapshot, true);
   for (const { operations, group, members } of found) {
     for (const { memberId } of members) {
-      await operations.expireMember({ groupId: group.groupId, choice: { memberId } }).catch((error: unknown) => {
+      await operations.expireMember({ groupId: group.groupId, selector: { memberId } }).catch((error: unknown) => {
         // It has left by itself.
         if (!(error instanceof KafkaError) || error.errorName !== 'UNKNOWN_MEMBER_ID') throw error;
       });
@@ -82,17 +82,17 @@ export async function expireNewMembers(context: SnapshotContext, snapshot: Clust
 export async function markNewMembersStale(
   { view, session }: SnapshotContext,
   snapshot: ClusterSnapshot,
-  areExpelled = false,
+  areEvicted = false,
 ): Promise<void> {
   for (const { operations, group, members } of joinedSince(view, snapshot)) {
     const starting = startingClients(session.target);
     const logs = view.logs.filter(({ topic }) => group.topics.includes(topic));
     const { groupId, topics } = group;
-    await operations.letMembersYield({
+    await operations.markMembersStale({
       groupId,
       memberIds: members.map(({ memberId }) => memberId),
       startingIds: members.flatMap(({ memberId, clientId }) => (starting.includes(clientId) ? memberId : [])),
-      areExpelled,
+      areEvicted,
       topics,
       logs,
     });

@@ -202,7 +202,7 @@ export function resumeRestore(session: Session, operation: PendingRestore): Prom
  */
 async function setFaults({ brokers }: ClusterView, faults: readonly FaultSnapshot[]): Promise<void> {
   for (const { operations, view } of brokers)
-    await operations.forget(
+    await operations.resetTestState(
       faults.flatMap(({ brokerId, rule }) => ((brokerId ?? view.nodeId) === view.nodeId ? rule : [])),
     );
 }
@@ -226,7 +226,7 @@ async function restoreContent(
   };
   restoreSeedStore(target, snapshot);
   // A connected consumer gets the seeds again in each test, whatever the last test has done.
-  const hasConsumers = context.view.brokers.some(({ view }) => view.hasReaders);
+  const hasConsumers = context.view.brokers.some(({ view }) => view.hasConsumers);
   if (
     seeds.length > 0 &&
     only === undefined &&

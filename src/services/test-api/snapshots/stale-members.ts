@@ -62,15 +62,16 @@ export class StaleMemberGuard {
         clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_MS &&
         !this.#isFinalPoll()
       );
-    const query = (armMs: number) => this.#atCoordinator(group, (it) => it.doubtMembers({ groupId, memberIds, armMs }));
+    const query = (armMs: number) =>
+      this.#atCoordinator(group, (it) => it.findSuspectMembers({ groupId, memberIds, armMs }));
     const suspects = await query(0);
     if (suspects === undefined || suspects.memberIds.length < (needsExactCount ? 1 : memberIds.length)) return false;
     const nowMs = clock.monotonicMs();
     this.#suspected = { firstMs: this.#suspected?.firstMs ?? nowMs, lastMs: nowMs };
     const waitedMs = nowMs - this.#suspected.firstMs;
-    const mayProbe = suspects.sign === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
-    if (suspects.sign !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
-      if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.trustMembers({ groupId, memberIds }));
+    const mayProbe = suspects.pollStatus === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
+    if (suspects.pollStatus !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
+      if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.markMembersPolled({ groupId, memberIds }));
       return false;
     }
     if (mayProbe) await query(Math.min(ARM_MS, this.#deadlineMs - clock.monotonicMs() - PROBE_RESULT_MS));
@@ -113,7 +114,7 @@ export class StaleMemberGuard {
 }
 
 /** How long until suspected members count, unless a probe shows that they are not polled. */
-function gracePeriodMs({ sign, wereStarting }: SuspectMembers, mayProbe: boolean): number {
-  if (sign === 'polled' || wereStarting) return GRACE_MS;
+function gracePeriodMs({ pollStatus, wereStarting }: SuspectMembers, mayProbe: boolean): number {
+  if (pollStatus === 'polled' || wereStarting) return GRACE_MS;
   return mayProbe ? Number.POSITIVE_INFINITY : UNPROBED_GRACE_MS;
 }

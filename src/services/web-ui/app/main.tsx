@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { messageOf } from '../../../common/base/errors.ts';
-import type { Diagnosis, ServerInfo } from '../api.ts';
+import type { Diagnosis, ServerInfo, ServerInfoJson } from '../api.ts';
 import { Dialog } from './components/basics.tsx';
 import { useDialog } from './components/hooks.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
@@ -116,7 +116,7 @@ function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
             </a>
           ))}
         </nav>
-        {serverInfo.isInside && <FaultBadge />}
+        {serverInfo.isEmbedded && <FaultBadge />}
 
         <p class="where" title={`Bootstrap servers: ${serverInfo.bootstrapServers}`}>
           {serverInfo.bootstrapServers}
@@ -140,9 +140,10 @@ async function start(): Promise<void> {
   );
   for (;;) {
     try {
-      const serverInfo = await request<ServerInfo>('GET', '/_/hello');
+      const json = await request<ServerInfoJson>('GET', '/_/hello');
+      const serverInfo: ServerInfo = { ...json, isEmbedded: json.isInside, otherWebUis: json.otherPages };
       clearTimeout(connectingTimer);
-      otherWebUis.value = serverInfo.otherPages;
+      otherWebUis.value = serverInfo.otherWebUis;
       if (serverInfo.readOnlyProfile !== null)
         readOnlyReason.value = `The profile ${serverInfo.readOnlyProfile} is read-only.`;
       if (!serverInfo.allowsControl) testApiDisabledReason.value = 'Requires --allow-control at broker start.';

@@ -26,7 +26,7 @@ export const SCREENS: readonly Screen[] = [
   { path: 'records', title: 'Records', key: 'r', component: Records, isShown: () => true },
   { path: 'flow', title: 'Flow', key: 'w', component: Flow, isShown: () => true },
   { path: 'groups', title: 'Groups', key: 'g', component: Groups, isShown: () => true },
-  { path: 'clients', title: 'Clients', key: 'c', component: Clients, isShown: ({ isInside }) => isInside },
+  { path: 'clients', title: 'Clients', key: 'c', component: Clients, isShown: ({ isEmbedded }) => isEmbedded },
   { path: 'topics', title: 'Topics', key: 't', component: Topics, isShown: () => true },
   { path: 'cluster', title: 'Cluster', key: 'l', component: Cluster, isShown: () => true },
   {
@@ -36,7 +36,7 @@ export const SCREENS: readonly Screen[] = [
     component: Schemas,
     isShown: ({ hasSchemas }) => hasSchemas,
   },
-  { path: 'faults', title: 'Faults', key: 'f', component: Faults, isShown: ({ isInside }) => isInside },
+  { path: 'faults', title: 'Faults', key: 'f', component: Faults, isShown: ({ isEmbedded }) => isEmbedded },
   { path: 'doctor', title: 'Doctor', key: 'd', component: Doctor, isShown: () => true },
 ];
 

@@ -12,7 +12,7 @@ export const faults = signal<readonly FaultState[] | undefined>(undefined);
 export const openStreamPaths = signal<readonly string[]>([]);
 
 /** The web UIs of the other brokers, offered when this broker is unreachable. */
-export const otherWebUis = signal<ServerInfo['otherPages']>([]);
+export const otherWebUis = signal<ServerInfo['otherWebUis']>([]);
 /** The reason why all changes are disabled; undefined unless the profile is read-only. It is set before the first screen is drawn. */
 export const readOnlyReason = signal<string | undefined>(undefined);
 /** The reason why fault injection and forced actions are disabled; undefined when the broker allows them. */

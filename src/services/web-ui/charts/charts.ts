@@ -16,7 +16,7 @@ import { ESTIMATE_NOTE, SampledCharts } from './sampled.ts';
 /** The limit of topics and of groups in one query. */
 const MAX_NAMES = 100;
 
-const emptyChart = (note: string): ChartData => ({ timesMs: [], values: {}, marks: [], notes: [note] });
+const emptyChart = (note: string): ChartData => ({ timesMs: [], values: {}, markers: [], notes: [note] });
 const valueAt = ({ past, present: current }: TimeSeries, index: number): number => past[index] ?? current;
 
 /** The charts of the last 15 minutes, for a topic and for a group. */
@@ -141,7 +141,7 @@ async function topicCharts(
   return {
     timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
     values: { recordsIn, bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
-    marks: markersOf(histories, query),
+    markers: markersOf(histories, query),
     notes: [
       ...[...missing].map(
         (id) =>
@@ -211,7 +211,7 @@ async function lagChart(context: WebUiContext, broker: BrokerView, groupId: stri
   }
   const coordinator = histories.find(({ nodeId }) => nodeId === group.coordinator?.id);
   const firstKnownStep = coordinator?.positions[0]?.firstKnownStep ?? Number.POSITIVE_INFINITY;
-  const sources = consumed.map(({ topic, partition, committed, shareLag, account: consumption }) => {
+  const sources = consumed.map(({ topic, partition, committed, shareLag, consumption }) => {
     const logs = replicas.get(`${topic} ${partition}`) ?? [];
     const finished = shareLag === undefined ? 0 : Math.max(...logs.map(({ end }) => end.present)) - shareLag;
     const current = Math.max(committed ?? consumption?.next ?? 0, finished);
@@ -251,5 +251,5 @@ async function lagChart(context: WebUiContext, broker: BrokerView, groupId: stri
   });
   const timesMs = lag.map((_, index) => Math.min((steps[0] + index) * STEP_MS, context.clock.nowMs()));
   const notes = [...missingRebalanceNotes(broker, histories, steps), ...(isEstimate ? [ESTIMATE_NOTE] : [])];
-  return { timesMs, values: { lag }, marks: markersOf(histories, query), notes };
+  return { timesMs, values: { lag }, markers: markersOf(histories, query), notes };
 }

@@ -46,9 +46,9 @@ export interface FlowEdge {
   /** The status label that explains why the consumer makes no progress; null when it is not stuck. */
   readonly stuck: string | null;
   /** The status of its group, unless that concerns only the group's other topics. */
-  readonly verdict?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
+  readonly status?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
   /** Set for a producer whose open transaction blocks a read_committed group. */
-  readonly holdsReaders?: true | undefined;
+  readonly blocksConsumers?: true | undefined;
   /** The ids of the faults that can hit its requests. */
   readonly faults: readonly number[];
 }
@@ -61,7 +61,7 @@ export interface FlowEvent {
   /** The active faults that do more than count. */
   readonly faults: readonly { readonly id: number; readonly description: string }[];
   /** The brokers that did not respond with their clients. */
-  readonly silentBrokers: readonly number[];
+  readonly unresponsiveBrokers: readonly number[];
   /** True when topics and groups could not be refreshed, and so are stale. */
   readonly isOutdated: boolean;
 }

@@ -108,7 +108,7 @@ export async function readGroupDetail(
  * caps it.
  */
 function offsetLagOf({ partitions }: GroupInfo): number {
-  const lags = partitions.map(({ log, account: consumption, shareLag = Number.POSITIVE_INFINITY }) =>
+  const lags = partitions.map(({ log, consumption, shareLag = Number.POSITIVE_INFINITY }) =>
     log === undefined ? 0 : Math.min(shareLag, Math.max(0, log.endOffset - (consumption?.next ?? log.endOffset))),
   );
   return lags.reduce((sum, lag) => sum + lag, 0);

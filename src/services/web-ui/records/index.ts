@@ -85,7 +85,7 @@ class RecordRoutes {
   #follow(request: RouteRequest): Promise<HttpResult> {
     return this.#withQuery(request, (query, text) => ({
       events: (stream) => {
-        if (query.remarks.length > 0) stream.send('remarks', query.remarks);
+        if (query.notes.length > 0) stream.send('notes', query.notes);
         return this.#live.open(text, query, stream);
       },
     }));

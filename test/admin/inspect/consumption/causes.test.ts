@@ -197,7 +197,7 @@ test.each([
   ['end', AT_END, [[0, 9]]],
   ['start', { endOffset: 9 }, [[0, 4]]],
 ])('after a restart, a fetch from the %s does not show where a member without a commit began', (_, fetch, unknown) => {
-  expect(ledgerOfLiveMember(0, null, [fetch], RESTARTED)).toMatchObject({ unknown, mayWait: unknown });
+  expect(ledgerOfLiveMember(0, null, [fetch], RESTARTED)).toMatchObject({ unknown, possibleLag: unknown });
 });
 
 test('a fetch from the end does not make a skip of the records that a member may have read before a restart', () => {

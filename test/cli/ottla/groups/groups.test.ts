@@ -1,6 +1,6 @@
 /** Goal: `ottla groups` shows each group with its lag and verdict; a reset or a deletion does what was asked, or fails and does nothing. */
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { GroupOverview } from '../../../../src/admin/inspect/group-overview.ts';
+import type { groupOverviewJson } from '../../../../src/admin/inspect/group-overview.ts';
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
@@ -21,7 +21,7 @@ afterAll(() => bench.close());
 
 const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 
-const overviews = async (line = 'list'): Promise<GroupOverview[]> =>
+const overviews = async (line = 'list'): Promise<ReturnType<typeof groupOverviewJson>[]> =>
   JSON.parse((await ottla(`groups ${line} --output json`)).stdout);
 const offsets = async (line: string) =>
   (await overviews(line)).flatMap(({ partitions }) => partitions.flatMap(({ committed }) => committed ?? []));

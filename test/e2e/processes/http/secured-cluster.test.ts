@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { startCluster } from '../../../../src/index.ts';
-import type { ClientsEvent, Diagnosis, ServerInfo } from '../../../../src/services/web-ui/api.ts';
+import type { ClientsEvent, Diagnosis, ServerInfoJson } from '../../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../../services/web-ui/event-reader.ts';
 import { freePort, serve } from '../../../support/processes.ts';
 import { http, open } from '../../../support/secured-http.ts';
@@ -25,7 +25,7 @@ test('each node changes schemas and topics, whichever node leads', { timeout: 18
         const { checked = [] }: Partial<Diagnosis> = JSON.parse((await ask('/_/doctor?now')).text);
         return checked.includes('all brokers answer') && checked.includes('a controller leads the cluster');
       });
-      const { otherPages, connectOptions }: ServerInfo = JSON.parse((await ask('/_/hello')).text);
+      const { otherPages, connectOptions }: ServerInfoJson = JSON.parse((await ask('/_/hello')).text);
       expect(otherPages).toMatchObject([{ url: expect.stringMatching(/^https:/) }]);
       expect(readFileSync(connectOptions.split(' ').at(-1) ?? '', 'utf8')).toContain('SASL_SSL');
       expect((await http(`https://${address}/subjects`, { user: 'eve', ca })).status).toBe(403);

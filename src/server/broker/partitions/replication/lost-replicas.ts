@@ -37,8 +37,8 @@ export interface ReplicaLoss {
 }
 
 interface Recovery {
-  /** `doubtful`: it is empty after an unclean stop, and may always have been. After `lost` it may lead again. */
-  phase: 'doubtful' | 'lost' | 'restored' | 'gone';
+  /** `suspect`: it is empty after an unclean stop, and may always have been. After `lost` it may lead again. */
+  phase: 'suspect' | 'lost' | 'restored' | 'gone';
   /** True for a newly detected loss; false for a LOST directory assignment left by an earlier recovery. */
   isReported: boolean;
   readonly formerEndOffset: number | undefined;
@@ -102,7 +102,7 @@ export class LostReplicas {
       this.#startRecovery(partition, 'lost', wasMissing);
     } else if (registration.replicas.length > 1 && logManager.previousBrokerEpoch < 0) {
       // The checkpoints are some seconds behind, so they may not know the first records.
-      this.#startRecovery(partition, 'doubtful', true);
+      this.#startRecovery(partition, 'suspect', true);
     }
   }
 
@@ -117,7 +117,7 @@ export class LostReplicas {
   /** True while the replica must not lead, whatever the metadata says. */
   blocksLeadership(partition: Partition): boolean {
     const phase = this.#recoveries.get(partition)?.phase;
-    return phase === 'lost' || phase === 'doubtful';
+    return phase === 'lost' || phase === 'suspect';
   }
 
   /** True while this class decides which data dir is reported to the controller. */
@@ -134,7 +134,7 @@ export class LostReplicas {
     const { nodeId } = this.#options;
     const { leader, isr, replicas } = partition.registration;
     const hasOtherLeader = leader >= 0 && leader !== nodeId;
-    if (recovery.phase === 'doubtful') {
+    if (recovery.phase === 'suspect') {
       if (isMarked) Object.assign(recovery, { phase: 'lost', isReported: false });
       else if (hasOtherLeader) this.#recoveries.delete(partition);
       else if (leader === nodeId) this.#scheduleQuery(0);
@@ -146,7 +146,7 @@ export class LostReplicas {
       else if (replicas.length === 1) this.#release(partition, recovery, false);
       else if (!hasOtherLeader && recovery.hasResigned && this.#isLastCandidate(partition)) this.#scheduleQuery(0);
       else if (!hasOtherLeader || isr.includes(nodeId)) this.#assign(partition, LOST_DIRECTORY);
-    } else if (recovery.phase !== 'doubtful') this.#finishRecovery(partition, recovery);
+    } else if (recovery.phase !== 'suspect') this.#finishRecovery(partition, recovery);
   }
 
   #directoryOf({ registration: { directories, replicas } }: Partition): Uuid {
@@ -216,7 +216,7 @@ export class LostReplicas {
   }
 
   #needsLogEnds(partition: Partition, { phase, hasResigned }: Recovery): boolean {
-    if (phase === 'doubtful') return partition.registration.leader === this.#options.nodeId;
+    if (phase === 'suspect') return partition.registration.leader === this.#options.nodeId;
     return phase === 'lost' && hasResigned && this.#isLastCandidate(partition);
   }
 
@@ -275,7 +275,7 @@ export class LostReplicas {
     const endOf = (id: number): ReplicaLogEnd | undefined => logEnds.get(id)?.ends.get(partition);
     const others = this.#otherReplicas(partition);
     const awaited = others.filter((id) => endOf(id) === undefined);
-    if (recovery.phase === 'doubtful') {
+    if (recovery.phase === 'suspect') {
       recovery.verifyDeadlineMs ??= clock.monotonicMs() + timeoutMs;
       const holder = others.find((id) => (endOf(id)?.endOffset ?? 0) > 0);
       if (holder !== undefined) {
@@ -327,7 +327,7 @@ export class LostReplicas {
   list(): ReplicaLoss[] {
     return [...this.#finished, ...this.#recoveries].flatMap(
       ([replica, { phase, isReported, formerEndOffset, awaited }]) => {
-        if (phase === 'doubtful' || (!isReported && phase !== 'lost')) return [];
+        if (phase === 'suspect' || (!isReported && phase !== 'lost')) return [];
         const { topic, partition, registration } = replica;
         const follows = registration.leader >= 0 && registration.leader !== this.#options.nodeId;
         const state = phase !== 'lost' ? phase : follows ? 'copying' : 'waiting';

@@ -28,12 +28,13 @@ export interface GroupCommit {
 export async function checkNoMembers(client: KafkaClient, groups: readonly ParsedGroup[]): Promise<Set<string>> {
   if (groups.length === 0) return new Set();
   const listings = new Map((await listGroups(client)).groups.map((group) => [group.groupId, group]));
-  for (const { id, place } of groups) {
+  for (const { id, location } of groups) {
     const { groupState = 'Empty', groupType = '' } = listings.get(id) ?? {};
-    if (groupType.toLowerCase() === 'share') throw seedError(place, `: ${id} is a share group, not a consumer group`);
+    if (groupType.toLowerCase() === 'share')
+      throw seedError(location, `: ${id} is a share group, not a consumer group`);
     if (groupState === 'Empty' || groupState === 'Dead') continue;
     const problem = `: the group ${id} has members, and Kafka lets only them commit; close its consumers first`;
-    throw seedError(place, problem, 'NON_EMPTY_GROUP');
+    throw seedError(location, problem, 'NON_EMPTY_GROUP');
   }
   return new Set(listings.keys());
 }
@@ -48,10 +49,10 @@ export function resolveOffsets(
   ranges: ReadonlyMap<string, OffsetRange>,
 ): GroupCommit {
   const offsets = group.offsets.flatMap((seedOffset) => {
-    const { place, topic, offset } = seedOffset;
+    const { location, topic, offset } = seedOffset;
     const known = topics.get(topic);
     if (known === undefined)
-      throw seedError(place, `: there is no topic ${topic}${hintFor(topic, [...topics.keys()])}`);
+      throw seedError(location, `: there is no topic ${topic}${hintFor(topic, [...topics.keys()])}`);
     checkPartition(topic, seedOffset, known.partitions);
     const partitions =
       seedOffset.partition === undefined ? [...Array(known.partitions).keys()] : [seedOffset.partition];
@@ -61,7 +62,7 @@ export function resolveOffsets(
       if (absolute <= end) return { topic, partition, offset: absolute };
       const countText = pluralize(end - first, 'record');
       throw seedError(
-        place,
+        location,
         `: the partition ${partition} of ${topic} has ${countText}, received the offset ${offset}`,
       );
     });
@@ -76,5 +77,5 @@ export async function commitOffsets(client: KafkaClient, { group, offsets }: Gro
     failure.outcome === 'refused'
       ? `the offsets of ${group.id} cannot be set: ${failure.cause.message}`
       : failure.message;
-  throw seedError(group.place, `: ${problem}`, failure.errorName);
+  throw seedError(group.location, `: ${problem}`, failure.errorName);
 }

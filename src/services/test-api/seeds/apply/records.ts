@@ -86,13 +86,13 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => 
   const timeProblem = (record: ParsedRecord): string | undefined => {
     const timestampMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
     // Every exported line has a timestamp, also when nobody cares about it.
-    if (timestampMs === undefined || (usesLogAppendTime && record.isFromLine)) return undefined;
+    if (timestampMs === undefined || (usesLogAppendTime && record.isFromFile)) return undefined;
     if (timestampMs < 0) return 'the time is before 1970';
     if (usesLogAppendTime) return 'the topic has message.timestamp.type LogAppendTime, so the timestamp would be lost';
     const side = timestampMs > nowMs ? 'after' : 'before';
     if (Math.abs(timestampMs - nowMs) <= limitsMs[side]) return undefined;
     const limit = `message.timestamp.${side}.max.ms of its topic is ${limitsMs[side]}`;
-    const hint = record.hasOddDigits ? unitHint(String(timestampMs)) : '';
+    const hint = record.hasSuspectUnit ? unitHint(String(timestampMs)) : '';
     return `the time is too far in the ${side === 'after' ? 'future' : 'past'}: ${limit}${hint}`;
   };
   return (record) => {
@@ -134,10 +134,10 @@ export async function checkRecords(
     for (const record of records) {
       checkPartition(topic.name, record, topic.partitions);
       const problem = problemOf(record);
-      if (problem !== undefined) throw seedError(record.place, `: ${problem}`);
-      if (record.hasOddDigits) warnOfUnit(record, warnings);
+      if (problem !== undefined) throw seedError(record.location, `: ${problem}`);
+      if (record.hasSuspectUnit) warnOfUnit(record, warnings);
       if (record.timeWarning !== undefined && warnings.accepts(`time ${topic.name}`))
-        warnings.add(messageAt(record.place, `: ${record.timeWarning}`), `time ${topic.name}`);
+        warnings.add(messageAt(record.location, `: ${record.timeWarning}`), `time ${topic.name}`);
       const partition = partitionOf(record);
       counts[partition] = (counts[partition] ?? 0) + 1;
     }
@@ -145,18 +145,18 @@ export async function checkRecords(
   const problem = counts.some((count) => count > 0) ? replicaProblem(topic) : undefined;
   if (problem !== undefined)
     warnings.add(
-      messageAt(parsed.place, `: ${problem}, so a write waits only for these; an older Kafka rejects it`),
+      messageAt(parsed.location, `: ${problem}, so a write waits only for these; an older Kafka rejects it`),
       'replicas',
     );
   return counts;
 }
 
-function warnOfUnit({ timestampMs = 0, place }: ParsedRecord, warnings: Warnings): void {
+function warnOfUnit({ timestampMs = 0, location }: ParsedRecord, warnings: Warnings): void {
   const unit = guessTimestampUnit(String(timestampMs));
-  const kind = `${unit} ${place.topic}`;
+  const kind = `${unit} ${location.topic}`;
   if (unit === undefined || !warnings.accepts(kind)) return;
   warnings.add(
-    messageAt(place, `: ${timestampUnitWarning(timestampMs)}; write a date such as 2026-12-17T06:00Z`),
+    messageAt(location, `: ${timestampUnitWarning(timestampMs)}; write a date such as 2026-12-17T06:00Z`),
     kind,
   );
 }
@@ -189,7 +189,7 @@ class Sender {
     if (write === undefined || !(error instanceof KafkaError)) throw error;
     const cause = (error.errorName === 'NOT_ENOUGH_REPLICAS' && replicaProblem(write.topic)) || error.message;
     const problem = `: the broker rejects the records from here on: ${cause}`;
-    throw seedError({ ...(location ?? write.parsed.place), topic: name }, problem, error.errorName);
+    throw seedError({ ...(location ?? write.parsed.location), topic: name }, problem, error.errorName);
   }
 
   async sendAll(producer: Producer, source: RecordSource, nowMs: number): Promise<void> {
@@ -223,7 +223,7 @@ class Sender {
     let nextMs = nowMs - counts.reduce((sum, count) => sum + count, 0);
     for await (const records of source(parsed, { isChecked: true })) {
       for (const record of records) {
-        const { key, value, headers, relativeMs, place } = record;
+        const { key, value, headers, relativeMs, location } = record;
         const partition = partitionOf(record);
         const defaultTimestampMs = Math.max(earliestMs, nextMs++);
         const skip = skips[partition] ?? 0;
@@ -236,9 +236,9 @@ class Sender {
         try {
           producer.send(topic.name, { key, value, headers, partition, timestampMs });
         } catch (error) {
-          await this.#failAt(topic.name, place, error);
+          await this.#failAt(topic.name, location, error);
         }
-        inFlight[partition]?.push(place);
+        inFlight[partition]?.push(location);
         this.#inFlightBytes += contentBytes(record) + RECORD_OVERHEAD_BYTES;
         if (this.#inFlightBytes > MAX_IN_FLIGHT_BYTES) await this.#flush(producer);
       }

@@ -43,7 +43,7 @@ async function register(
 ): Promise<number[]> {
   const versions = new Map<string, number>();
   const ids: number[] = [];
-  for (const { place, subject, type, legacyType, text, references, compatibility } of schemas) {
+  for (const { location, subject, type, legacyType, text, references, compatibility } of schemas) {
     // A dry-run registry does no I/O, so yield to the event loop explicitly.
     if (ids.length > 0) await sleep(clock, 0);
     const send = async (method: string, path: string, body?: object) => {
@@ -55,7 +55,7 @@ async function register(
       const { status, json } = await send(method, path, body);
       if (status === 200) return json;
       const errorName = status >= 500 ? 'BROKER_NOT_AVAILABLE' : 'INVALID_REQUEST';
-      throw seedError(place, `: the registry rejects the schema of ${subject}: ${json['message']}`, errorName);
+      throw seedError(location, `: the registry rejects the schema of ${subject}: ${json['message']}`, errorName);
     };
     const name = encodeURIComponent(subject);
     const level = compatibility && (await send('GET', `/config/${name}`)).json['compatibilityLevel'];
@@ -102,12 +102,12 @@ async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopi
     const encoded: ParsedRecord[] = [];
     for (const record of records) {
       try {
-        const { needsSchema, isFromLine: isFromJson } = record;
+        const { needsSchema, isFromFile: isFromJson } = record;
         if (needsSchema && !encoders.has(isFromJson))
           encoders.set(isFromJson, await TopicEncoder.create(registry.decoder, name, { schema, message, isFromJson }));
         encoded.push((needsSchema && (await encoders.get(isFromJson)?.encode(record))) || record);
       } catch (error) {
-        throw error instanceof KafkaError ? error : seedError(record.place, `: ${messageOf(error)}`);
+        throw error instanceof KafkaError ? error : seedError(record.location, `: ${messageOf(error)}`);
       }
     }
     return encoded;

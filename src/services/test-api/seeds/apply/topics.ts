@@ -77,13 +77,13 @@ export function checkTopicMatches(topic: ParsedTopic, found: KnownTopic): void {
   });
   const [difference] = [...counts, ...configs];
   if (difference !== undefined)
-    throw seedError(topic.place, `: the topic ${topic.name} exists with ${difference}`, 'TOPIC_ALREADY_EXISTS');
+    throw seedError(topic.location, `: the topic ${topic.name} exists with ${difference}`, 'TOPIC_ALREADY_EXISTS');
 }
 
-type NewTopic = Pick<ParsedTopic, 'name' | 'place' | 'partitions' | 'replicationFactor' | 'configs'>;
+type NewTopic = Pick<ParsedTopic, 'name' | 'location' | 'partitions' | 'replicationFactor' | 'configs'>;
 
-function creationError({ name, place }: NewTopic, { message, errorName }: KafkaError): KafkaError {
-  return seedError(place, `: ${name} cannot be created: ${message}`, errorName);
+function creationError({ name, location }: NewTopic, { message, errorName }: KafkaError): KafkaError {
+  return seedError(location, `: ${name} cannot be created: ${message}`, errorName);
 }
 
 /**
@@ -132,7 +132,7 @@ export async function validateTopicSpecs(
   found: ReadonlyMap<string, KnownTopic>,
   parsed: readonly ParsedTopic[],
 ): Promise<KnownTopic[]> {
-  const locations = new Map(parsed.map(({ name, place }) => [name, place]));
+  const locations = new Map(parsed.map(({ name, location }) => [name, location]));
   const retainedReplication = new Map<string, number>();
   const changing = specs.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewTopic[] => {
     const [topic, location] = [found.get(name), locations.get(name)];
@@ -148,7 +148,7 @@ export async function validateTopicSpecs(
     return [
       {
         name,
-        place: location,
+        location,
         partitions,
         configs,
         replicationFactor: isRetained ? 1 : replicas === -1 ? undefined : replicas,

@@ -23,16 +23,16 @@ export function hintFor(input: string, known: readonly string[]): string {
  */
 export class SeedField {
   readonly #tree: Tree;
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
 
   constructor(tree: Tree, location: SourceLocation) {
     this.#tree = tree;
-    this.place = location;
+    this.location = location;
   }
 
   /** A copy whose errors, and those of its children, name the topic. */
   inTopic(topic: string): SeedField {
-    return new SeedField(this.#tree, { ...this.place, topic });
+    return new SeedField(this.#tree, { ...this.location, topic });
   }
 
   get kind(): Tree['kind'] {
@@ -49,7 +49,7 @@ export class SeedField {
   }
 
   error(problem: string): KafkaError {
-    return seedError(this.place, problem);
+    return seedError(this.location, problem);
   }
 
   mustBe(expected: string, hint = ''): KafkaError {
@@ -67,7 +67,7 @@ export class SeedField {
 
   *eachItem(expected = 'a list'): Generator<SeedField, void> {
     if (this.#tree.kind !== 'list') throw this.mustBe(expected);
-    const { file, field, topic } = this.place;
+    const { file, field, topic } = this.location;
     for (const [i, item] of this.#tree.items.entries())
       yield new SeedField(item, { file, line: item.line, field: `${field}[${i}]`, topic });
   }
@@ -75,7 +75,7 @@ export class SeedField {
   /** The members of an object with any names. */
   members(expected = 'an object'): Map<string, SeedField> {
     if (this.#tree.kind !== 'map') throw this.mustBe(expected);
-    const { file, field, topic } = this.place;
+    const { file, field, topic } = this.location;
     const members = new Map<string, SeedField>();
     for (const [name, { key, value }] of this.#tree.members)
       members.set(
@@ -96,7 +96,7 @@ export class SeedField {
       if (isIgnored(name)) continue;
       if (!known.includes(name))
         throw seedError(
-          { ...this.place, line: member.place.line },
+          { ...this.location, line: member.location.line },
           `has no field ${formatInput(name)}${hintFor(name, known)}`,
         );
       if (!member.isNull) fields[name] = member;

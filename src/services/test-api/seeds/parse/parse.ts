@@ -37,7 +37,7 @@ const OFFSET_FORMS = 'earliest, latest, or the number of records that the group 
 const OFFSET = v.pipe(v.number(OFFSET_FORMS), v.minValue(0, OFFSET_FORMS), v.maxValue(0x7fffffff, OFFSET_FORMS));
 
 export interface ParsedTopic {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly name: string;
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
@@ -50,7 +50,7 @@ export interface ParsedTopic {
 }
 
 export interface ParsedSchema {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly subject: string;
   readonly type: string;
   /**
@@ -64,7 +64,7 @@ export interface ParsedSchema {
 }
 
 interface ParsedOffset {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly topic: string;
   /** Undefined for all partitions. */
   readonly partition: number | undefined;
@@ -72,7 +72,7 @@ interface ParsedOffset {
 }
 
 export interface ParsedGroup {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly id: string;
   readonly offsets: readonly ParsedOffset[];
 }
@@ -93,7 +93,7 @@ export interface SeedFileResolver {
 
 function fileOf<T>(field: SeedField, open: (name: string, displayName: string) => T): { name: string; content: T } {
   const rawName = field.name();
-  const { file } = field.place;
+  const { file } = field.location;
   const name = file === undefined || isAbsolute(rawName) ? rawName : join(dirname(file), rawName);
   try {
     return { name, content: open(rawName, name) };
@@ -124,7 +124,7 @@ function configOf(name: string, field: SeedField, warnings: Warnings): [string, 
   const isList = definition.type === 'LIST' && field.kind === 'list';
   const text = isList ? field.items().map((item) => item.text()) : field.text('a string, a number, true or false');
   try {
-    const warn = (warning: string): void => warnings.add(messageAt(field.place, `: ${warning}`));
+    const warn = (warning: string): void => warnings.add(messageAt(field.location, `: ${warning}`));
     const { [name]: plain = '' } = normalizeConfigs({ [name]: text }, warn);
     readConfig(definition, plain);
     return [name, plain];
@@ -174,7 +174,7 @@ function* readTopic(
     if (pace.shouldYield(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_PER_ITEM)) yield;
   }
   return {
-    ...{ place: topic.place, name, partitions, file, records },
+    ...{ location: topic.location, name, partitions, file, records },
     replicationFactor: countOf(fields.replicationFactor, MAX_REPLICAS),
     configs: Object.fromEntries(
       Array.from(fields.configs?.members() ?? [], ([config, value]) => configOf(config, value, warnings)),
@@ -186,12 +186,12 @@ function* readTopic(
 /** Throws for a record or an offset in a partition that its topic does not have. */
 export function checkPartition(
   topic: string,
-  { place, partition = 0 }: Pick<ParsedRecord, 'place' | 'partition'>,
+  { location, partition = 0 }: Pick<ParsedRecord, 'location' | 'partition'>,
   partitions: number,
 ): void {
   if (partition < partitions) return;
   const available = partitions === 1 ? 'only the partition 0' : `the partitions 0 to ${partitions - 1}`;
-  throw seedError({ ...place, topic: undefined }, `: ${topic} has ${available}, received partition ${partition}`);
+  throw seedError({ ...location, topic: undefined }, `: ${topic} has ${available}, received partition ${partition}`);
 }
 
 function guessedType(entry: SeedField, fileName: string, text: string, warnings: Warnings): string {
@@ -203,7 +203,7 @@ function guessedType(entry: SeedField, fileName: string, text: string, warnings:
   if (type !== 'either') return type;
   warnings.add(
     messageAt(
-      entry.place,
+      entry.location,
       `: ${subject} fits both Avro and JSON Schema, and is taken for Avro; add type: AVRO or type: JSON`,
     ),
   );
@@ -222,7 +222,7 @@ function readSchema(entry: SeedField, files: SeedFileResolver, warnings: Warning
   if (type && !SCHEMA_TYPES.some((known) => known === typeName)) throw type.mustBe(`one of ${SCHEMA_TYPES.join(', ')}`);
   const legacyType = type === undefined ? legacyTypeOf(name, text) : undefined;
   return {
-    place: entry.place,
+    location: entry.location,
     ...(legacyType !== undefined && legacyType !== typeName && { legacyType }),
     subject: entry.require('subject', subject).name(),
     type: typeName,
@@ -244,7 +244,12 @@ function readOffset(field: SeedField, topic: string, partition?: string): Parsed
     throw field.error(`: a partition is a number, received ${formatInput(partition)}`);
   const text = field.text(OFFSET_FORMS);
   const offset = text === 'earliest' || text === 'latest' ? text : field.as(OFFSET);
-  return { place: field.place, topic, partition: partition === undefined ? undefined : Number(partition), offset };
+  return {
+    location: field.location,
+    topic,
+    partition: partition === undefined ? undefined : Number(partition),
+    offset,
+  };
 }
 
 function readGroup(group: SeedField): ParsedGroup {
@@ -257,17 +262,17 @@ function readGroup(group: SeedField): ParsedGroup {
       : readOffset(field, topic),
   );
   if (offsets.length === 0) throw group.error('needs at least one offset');
-  return { place: group.place, id, offsets };
+  return { location: group.location, id, offsets };
 }
 
-function checkUnique<T extends { readonly place: SourceLocation }>(
+function checkUnique<T extends { readonly location: SourceLocation }>(
   items: readonly T[],
   nameOf: (item: T) => string,
 ): void {
   const seen = new Map<string, T>();
   for (const item of items) {
     const first = seen.get(nameOf(item));
-    if (first !== undefined) throw seedError(item.place, `: ${nameOf(item)} is also ${first.place.field}`);
+    if (first !== undefined) throw seedError(item.location, `: ${nameOf(item)} is also ${first.location.field}`);
     seen.set(nameOf(item), item);
   }
 }
@@ -276,10 +281,10 @@ function checkUnique<T extends { readonly place: SourceLocation }>(
 export function checkCollisions(topics: readonly ParsedTopic[], others: readonly string[] = []): void {
   const unified = (name: string): string => name.replaceAll('.', '_');
   const seen = new Map(others.map((name) => [unified(name), name]));
-  for (const { name, place } of topics) {
+  for (const { name, location } of topics) {
     const other = seen.get(unified(name)) ?? name;
     const problem = `: ${name} collides with the topic ${other}, because Kafka treats . and _ as the same`;
-    if (other !== name) throw seedError(place, problem, 'INVALID_TOPIC_EXCEPTION');
+    if (other !== name) throw seedError(location, problem, 'INVALID_TOPIC_EXCEPTION');
     seen.set(unified(name), name);
   }
 }

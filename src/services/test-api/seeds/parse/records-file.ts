@@ -119,13 +119,13 @@ function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { 
         timestampMs,
         keyEncodingInfo,
         valueEncodingInfo,
-        place: location,
+        location,
         needsSchema,
-        isFromLine: true,
+        isFromFile: true,
         relativeMs: parsedTime?.relativeMs,
         timeWarning: parsedTime?.timeWarning,
-        hasOddDigits: parsedTime
-          ? parsedTime.hasOddDigits
+        hasSuspectUnit: parsedTime
+          ? parsedTime.hasSuspectUnit
           : timestampMs !== undefined && isImplausibleTimestamp(timestampMs),
       };
     } catch (error) {

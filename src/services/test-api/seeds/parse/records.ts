@@ -16,9 +16,9 @@ const RECORD_FIELDS = Object.keys(RECORD.entries);
 const FIELD_WITHOUT_SPACE = new RegExp(`^(?:${RECORD_FIELDS.join('|')}):(${INVISIBLE.source})`);
 
 export interface ParsedRecord extends Omit<RecordFromJson, 'topic'>, SeedTimestamp {
-  readonly place: SourceLocation;
+  readonly location: SourceLocation;
   readonly needsSchema: boolean;
-  readonly isFromLine: boolean;
+  readonly isFromFile: boolean;
 }
 
 function headerOf(header: SeedField): object {
@@ -59,5 +59,5 @@ export function readRecord(record: SeedField, needsSchema: boolean): ParsedRecor
     schema: fields.schema?.literal ?? needsSchema,
   });
   const { partition, ...content } = producerRecord(checked);
-  return { ...content, partition, ...timeOf(fields.timestamp), place: record.place, isFromLine: false };
+  return { ...content, partition, ...timeOf(fields.timestamp), location: record.location, isFromFile: false };
 }

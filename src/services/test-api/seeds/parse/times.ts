@@ -11,7 +11,7 @@ export interface SeedTimestamp {
   /** An offset from the time of seeding, instead of a timestamp. Negative for the past. */
   readonly relativeMs?: number | undefined;
   /** True when a numeric timestamp is implausible as milliseconds, so it may be in another unit. */
-  readonly hasOddDigits?: boolean | undefined;
+  readonly hasSuspectUnit?: boolean | undefined;
   /** A warning about ambiguous input. */
   readonly timeWarning?: string | undefined;
 }
@@ -22,7 +22,7 @@ export function timeOf(field: SeedField | undefined): SeedTimestamp {
   if (/^\d+(?:\.\d+)?$/.test(text)) {
     const { literal } = field;
     if (typeof literal !== 'number' || !Number.isSafeInteger(literal)) throw field.mustBe(TIME_FORMS, unitHint(text));
-    return { timestampMs: literal, hasOddDigits: isImplausibleTimestamp(literal) };
+    return { timestampMs: literal, hasSuspectUnit: isImplausibleTimestamp(literal) };
   }
   const { timeMs = -1, relativeMs, warning: timeWarning } = parseTimestampInput(text, 0) ?? {};
   if (relativeMs !== undefined) return { timestampMs: undefined, relativeMs, timeWarning };

@@ -105,7 +105,7 @@ export function markBrokerContinued(target: TestCluster, contentDigest: string |
  */
 export async function markOperationFailed(target: TestCluster): Promise<void> {
   const [broker] = target.kind === 'broker' ? target.brokers() : [];
-  if ((await broker?.operations.condition().catch(() => undefined))?.isStopping) return;
+  if ((await broker?.operations.health().catch(() => undefined))?.isStopping) return;
   const view = await broker?.operations.viewState().catch(() => undefined);
   markBrokerContinued(target, null);
   if (view !== undefined) markBrokerContinued(target, (await import('./content.ts')).brokerContentDigest(view) ?? null);

@@ -61,7 +61,7 @@ function Content({
   const text = filterText().trim();
   const view = { text, withInternal: query.value.has('internal'), expandedIds: query.value.getAll('open') };
   const { subgraphs, unused } = buildFlowGraph(flow, view);
-  const { silentBrokers: unresponsiveBrokers } = flow;
+  const { unresponsiveBrokers } = flow;
   const edges = subgraphs.flatMap(({ arrows }) => arrows.flatMap((arrow) => arrow.edges));
   return (
     <>
@@ -73,10 +73,10 @@ function Content({
       {unused.length > 0 && (
         <UnusedTopics
           topics={unused}
-          title={serverInfo.isInside ? 'Topics without clients' : 'Topics without groups'}
+          title={serverInfo.isEmbedded ? 'Topics without clients' : 'Topics without groups'}
         />
       )}
-      {!serverInfo.isInside && (
+      {!serverInfo.isEmbedded && (
         <p class="faint">
           Producers and consumers without a group are shown only in the built-in web UI of an ottla broker. Rates are
           derived from offsets.
@@ -96,11 +96,11 @@ function Content({
 
 /** One line that names the problem. Its height is fixed, so that the graph does not shift. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
-  const isStopped = ({ verdict: status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
+  const isStopped = ({ status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
   const stuck = flow.edges
     .filter((edge) => edge.stuck !== null)
     .sort((a, b) => isStopped(a) - isStopped(b) || a.recordsPerSecond - b.recordsPerSecond);
-  const slow = flow.edges.filter(({ verdict: status }) => status?.kind === 'falling-behind');
+  const slow = flow.edges.filter(({ status }) => status?.kind === 'falling-behind');
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
   const stuckCount = new Set(stuck.map(({ group, application }) => group ?? application)).size;
@@ -129,7 +129,7 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
       )}
       {slow[0]?.group != null && (
         <a class="problem" href={slow.length > 1 ? '/flow?table=1' : pathTo('groups', slow[0].group)}>
-          {slow[0].group}: {slow[0].verdict?.label}
+          {slow[0].group}: {slow[0].status?.label}
           {slow.length > 1 && `, and ${formatCount(slow.length - 1)} more`}
         </a>
       )}
@@ -231,12 +231,12 @@ function UnusedTopics({
 function NoFlow({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   return (
     <div class="empty">
-      <h1>{serverInfo.isInside ? 'No producers or consumers yet' : 'No consumer groups'}</h1>
+      <h1>{serverInfo.isEmbedded ? 'No producers or consumers yet' : 'No consumer groups'}</h1>
       <p>
         Applications and their topics appear here as a graph, with rates and lag.
-        {serverInfo.isInside && ' Try it:'}
+        {serverInfo.isEmbedded && ' Try it:'}
       </p>
-      {serverInfo.isInside && serverInfo.firstCommands.map((text) => <CopyableCommand key={text} text={text} />)}
+      {serverInfo.isEmbedded && serverInfo.firstCommands.map((text) => <CopyableCommand key={text} text={text} />)}
     </div>
   );
 }

@@ -89,14 +89,15 @@ export function Group({
     );
   }
   const findings = detail?.findings ?? [];
-  const hasRemoteCoordinator = detail != null && serverInfo.isInside && !detail.hasTimeline && detail.coordinator >= 0;
+  const hasRemoteCoordinator =
+    detail != null && serverInfo.isEmbedded && !detail.hasTimeline && detail.coordinator >= 0;
   return (
     <>
       <ConnectionLostBanner connection={connection.value} />
       <div class="tools">
         <h1>{groupId}</h1>
         <span class="space" />
-        {serverInfo.isInside && detail != null && <ForceButtons group={detail} />}
+        {serverInfo.isEmbedded && detail != null && <ForceButtons group={detail} />}
         {detail != null && <Actions group={detail} />}
       </div>
       {detail === null && <p class="panel">This group was deleted.</p>}
@@ -129,8 +130,8 @@ export function Group({
       {detail != null &&
         detail.partitions.length > 0 &&
         (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}
-      {detail != null && detail.members.length > 0 && <Members group={detail} isEmbedded={serverInfo.isInside} />}
-      {serverInfo.isInside && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
+      {detail != null && detail.members.length > 0 && <Members group={detail} isEmbedded={serverInfo.isEmbedded} />}
+      {serverInfo.isEmbedded && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
       {hasRemoteCoordinator && (
         <p class="faint">
           For the events of this group, see the web UI of <BrokerLink nodeId={detail.coordinator} />, its coordinator.

@@ -15,7 +15,7 @@ import { formatOf, type SchemaVersion, Subject, topicOf, useTopics } from './sub
 export function Schemas({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const subject = pathSegments.value[1];
   // Only the registry that keeps the schemas can change them.
-  const canChange = serverInfo.isInside;
+  const canChange = serverInfo.isEmbedded;
   return subject === undefined || subject === '' ? (
     <Subjects canChange={canChange} />
   ) : (

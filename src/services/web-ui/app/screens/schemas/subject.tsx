@@ -162,12 +162,12 @@ function CompatibilitySelect({ path }: { readonly path: string }): JSX.Element |
     load: async () => {
       // A subject without a level of its own has no config.
       const subjectLevel = await fetchCompatibility(path).catch(() => '');
-      return { own: subjectLevel, global: await fetchCompatibility('/config') };
+      return { subjectLevel, global: await fetchCompatibility('/config') };
     },
     keepPrevious: true,
   }).value;
   if (levels === undefined) return null;
-  const { own: subjectLevel, global } = levels;
+  const { subjectLevel, global } = levels;
   const change = async (next: string): Promise<void> => {
     await run(() => (next === '' ? request('DELETE', path) : request('PUT', path, { compatibility: next })));
     reloadCount.value++;

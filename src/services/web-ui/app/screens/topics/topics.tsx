@@ -25,7 +25,7 @@ export function Topics({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX
   return name === '' ? (
     <TopicList serverInfo={serverInfo} />
   ) : (
-    <Topic key={name} name={name} isEmbedded={serverInfo.isInside} />
+    <Topic key={name} name={name} isEmbedded={serverInfo.isEmbedded} />
   );
 }
 

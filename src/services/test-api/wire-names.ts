@@ -1,0 +1,75 @@
+/**
+ * The names that broker operations and their fields have over HTTP, where these differ from the names in the code. The
+ * other process may run another release, so wire names never change. Only the fields listed here are converted.
+ */
+import type { BrokerOperations } from '../../server/broker/operations.ts';
+
+export type OperationName = keyof BrokerOperations;
+
+/** For each field: its wire name, the names inside its value, or both. An array is described by its elements. */
+type FieldNames<T> = T extends readonly (infer Element)[]
+  ? FieldNames<Element>
+  : { readonly [Field in keyof T]?: string | FieldNames<T[Field]> | [string, FieldNames<T[Field]>] };
+
+type WireNames = {
+  readonly [Name in OperationName]?: {
+    readonly name?: string;
+    readonly input?: FieldNames<Parameters<BrokerOperations[Name]>[0]>;
+    readonly output?: FieldNames<Awaited<ReturnType<BrokerOperations[Name]>>>;
+  };
+};
+
+const MEMBER_SESSION = { lastHeartbeatMs: 'heardMs' };
+
+const WIRE_NAMES: WireNames = {
+  diagnostics: {
+    name: 'account',
+    input: { endOffsetTopics: 'growingTopics', includeRejections: 'wantsRefusals' },
+    output: {
+      groups: { sessions: ['lives', MEMBER_SESSION], commits: { commitHistory: 'moves', isHistoryTruncated: 'isCut' } },
+      fetchHistories: 'readings',
+      endOffsetHistories: ['ends', { samples: 'marks' }],
+      shareRanges: ['shareRuns', { isAutoReset: 'isChosen' }],
+      recentlyAssigned: ['newcomers', MEMBER_SESSION],
+      blockedClients: 'hindered',
+      rejections: 'refusals',
+    },
+  },
+  health: { name: 'condition', output: { fullDataDir: 'fullFolder', isOnlyBroker: 'isAlone' } },
+  resetTestState: { name: 'forget' },
+  markMembersStale: { name: 'letMembersYield', input: { areEvicted: 'areExpelled' } },
+  findSuspectMembers: { name: 'doubtMembers', output: { pollStatus: 'sign' } },
+  markMembersPolled: { name: 'trustMembers' },
+  expireMember: { input: { selector: 'choice' } },
+  requests: { output: { truncatedApis: 'cutApis' } },
+  viewState: {
+    output: { groups: { polledIds: 'trustedIds' }, hasConsumers: 'hasReaders' },
+  },
+};
+
+function renameFields(value: unknown, names: unknown, isToWire: boolean): unknown {
+  if (!names || typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((element) => renameFields(element, names, isToWire));
+  const renames = Object.entries(names).map(([name, entry]) => {
+    const [wireName, inner] = typeof entry === 'string' ? [entry] : Array.isArray(entry) ? entry : [name, entry];
+    return isToWire ? { from: name, to: wireName, inner } : { from: wireName, to: name, inner };
+  });
+  return Object.fromEntries(
+    Object.entries(value).map(([key, field]) => {
+      const rename = renames.find(({ from }) => from === key);
+      return [rename?.to ?? key, renameFields(field, rename?.inner, isToWire)];
+    }),
+  );
+}
+
+export function wireNameOf(operation: OperationName): string {
+  return WIRE_NAMES[operation]?.name ?? operation;
+}
+
+export function toWire(operation: OperationName, part: 'input' | 'output', value: unknown): unknown {
+  return renameFields(value, WIRE_NAMES[operation]?.[part], true);
+}
+
+export function fromWire(operation: OperationName, part: 'input' | 'output', value: unknown): unknown {
+  return renameFields(value, WIRE_NAMES[operation]?.[part], false);
+}
