@@ -45,7 +45,7 @@ export function portInUseError(
  */
 export function rethrowWithPortOwner(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
   if (!(error instanceof PortError)) throw error;
-  const { port, message, hint: remedy } = error;
+  const { port, message, remedy } = error;
   const canChoose = !hasFixedPorts && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
   const hint = canChoose ? 'Choose other ports with --port, or free ones with --port 0.' : 'The node needs it.';
   const inUseError = portInUseError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);

@@ -82,11 +82,12 @@ export type PlanErrorReason =
 
 /** An invalid request; nothing was changed. The message is a fragment, for the caller to embed. */
 export class PlanError extends KafkaError {
-  readonly reason: PlanErrorReason;
+  /** The reason code. Callers of the library see this field, so it keeps its released name. */
+  readonly mistake: PlanErrorReason;
 
   constructor(errorName: string, reason: PlanErrorReason, message: string) {
     super(errorName, message);
-    this.reason = reason;
+    this.mistake = reason;
   }
 }
 

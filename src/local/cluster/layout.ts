@@ -157,13 +157,13 @@ export class NotFoundError extends ClusterError {}
 /** A port that another process uses, or that this user may not use. */
 export class PortError extends ClusterError {
   readonly port: number;
-  /** The way to choose another port, when that is not `--port`. The message has it too. */
-  readonly hint: string | undefined;
+  /** A hint on how to choose another port, when that is not `--port`. The message has it too. */
+  readonly remedy: string | undefined;
 
   constructor(port: number, message: string, hint?: string) {
     super(message);
     this.port = port;
-    this.hint = hint;
+    this.remedy = hint;
   }
 }
 

@@ -32,7 +32,7 @@ const HINTS: Partial<Record<PlanErrorReason, string>> = {
 
 async function errorResponseOf(client: KafkaClient, error: KafkaError): Promise<ErrorResponse> {
   if (error instanceof ChangeFailure) return { error: error.message, outcome: error.outcome };
-  const hint = error instanceof PlanError ? HINTS[error.reason] : undefined;
+  const hint = error instanceof PlanError ? HINTS[error.mistake] : undefined;
   const text =
     error.errorName === 'REQUEST_TIMED_OUT' ? `nothing was changed: ${await causeOf(client, error)}` : error.message;
   return { error: hint === undefined ? text : `${text}; ${hint}`, outcome: 'refused' };

@@ -6,7 +6,7 @@ import { readEntireFile } from './batch-reader.ts';
 import { startOffsetOf } from './log-file.ts';
 
 const TRANSACTION_ENTRY_BYTES = 34;
-/** A producer snapshot has a version, a CRC of all later bytes and a number of producers (`server/log/producer-snapshot.ts`). */
+/** A producer snapshot has a version, a CRC of all later bytes and a number of producers (`producer-snapshot.ts`). */
 const SNAPSHOT_VERSION = 1;
 const VERSION_BYTES = 2;
 const SNAPSHOT_COUNT_AT = 6;

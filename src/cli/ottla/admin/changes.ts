@@ -48,7 +48,7 @@ export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | '
 export function addHints(hints: Partial<Record<PlanErrorReason, string>>): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof PlanError)) throw error;
-    throw new CommandError(error.errorName as ErrorCode, error.message, { hint: hints[error.reason] });
+    throw new CommandError(error.errorName as ErrorCode, error.message, { hint: hints[error.mistake] });
   };
 }
 

@@ -68,7 +68,7 @@ export function defineSubcommand<Options = object, Json = never>(
         if (lines !== undefined) throw new CommandError('INVALID_INPUT', lines.map(safeLine).join('\n  '));
         const portInUseError =
           error instanceof PortError &&
-          (await import('../../../instances/ports.ts')).portInUseError(error.port, error.hint, io.env);
+          (await import('../../../instances/ports.ts')).portInUseError(error.port, error.remedy, io.env);
         const { code, message, details } = await classifyError(portInUseError || error);
         throw new CommandError(code, message.replaceAll('\n', '\n  '), details);
       }
