@@ -266,7 +266,7 @@ export class SchemaRegistry {
       const { offset, records, warnings, body } = this.#writeCount === writesBefore ? first : await prepare();
       if (records.length === 0) return respond(body);
       try {
-        if ((await this.#topic.append(records, offset)) === 'refused') return undefined;
+        if ((await this.#topic.append(records, offset)) === 'rejected') return undefined;
       } finally {
         this.#writeCount++;
       }

@@ -19,9 +19,9 @@ export interface ReferencedSchema {
 }
 
 /**
- * Validation level for new schemas. `usual` accepts whatever some version of Confluent's registry accepts by default.
+ * Validation level for new schemas. `default` accepts whatever some version of Confluent's registry accepts by default.
  */
-export type Strictness = 'usual' | 'strict';
+export type Strictness = 'default' | 'strict';
 
 export interface ComparisonOptions {
   /** True for the policy LENIENT, with which a JSON Schema may gain and lose optional properties. */

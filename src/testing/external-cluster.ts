@@ -24,7 +24,7 @@ export async function useExternalCluster(
 ): Promise<unknown> {
   const settings = externalClusterSettings(process.env, workingDirectory());
   const unsupportedError = (feature: string): KafkaError => needsOttlaBrokerError(settings, feature);
-  const [rejected] = unsupportedOnExternalCluster(options, 'refused');
+  const [rejected] = unsupportedOnExternalCluster(options, 'rejected');
   if (rejected !== undefined)
     throw new KafkaError('INVALID_CONFIG', unsupportedError(`the option ${rejected[0]}`).message);
   const ignored = unsupportedOnExternalCluster(options, 'ignored').map(([name]) => name);

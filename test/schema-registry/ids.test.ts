@@ -71,8 +71,8 @@ describe('ids', () => {
     const properties = new Map([['bootstrap.servers', broker.bootstrapServers]]);
     const topic = closedLater(new SchemasTopic({ properties, environment: {} }));
     await topic.catchUp();
-    expect(await topic.append([stored('payments', 1, PAYMENT)], 0)).toBe('refused');
-    expect(await topic.append([stored('payments', 2, PAYMENT)], 2)).toBe('refused');
+    expect(await topic.append([stored('payments', 1, PAYMENT)], 0)).toBe('rejected');
+    expect(await topic.append([stored('payments', 2, PAYMENT)], 2)).toBe('rejected');
     expect(await topic.append([stored('payments', 2, PAYMENT)], 1)).toBe('written');
     expect(await recordsOf(broker)).toEqual([stored('orders', 1, ORDER), stored('payments', 2, PAYMENT)]);
   });

@@ -22,7 +22,7 @@ function codeOf(error: unknown): ErrorCode {
   if (isUnreachable(error)) return 'BROKER_UNREACHABLE';
   const fileError = causesOf(error).find((cause) => cause instanceof TextError);
   if (fileError !== undefined)
-    return ['missing', 'folder', 'unreadable'].includes(fileError.problem) ? 'FILE_ERROR' : 'INVALID_INPUT';
+    return ['missing', 'directory', 'unreadable'].includes(fileError.problem) ? 'FILE_ERROR' : 'INVALID_INPUT';
   if (error instanceof NotFoundError) return 'NOT_FOUND';
   if (error instanceof KafkaError) return error.errorName as ErrorCode;
   if (error instanceof ClusterError) return error instanceof PortError ? 'PORT_IN_USE' : 'INSTANCE_ERROR';

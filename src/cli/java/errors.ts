@@ -70,7 +70,7 @@ export function javaClassOf(error: unknown): string {
 
 /** The message that Kafka's tools would print for a thrown value: the error's own text, or the path of a file. */
 export function javaMessageOf(error: unknown): string {
-  if (error instanceof TextError && error.problem === 'folder') return 'Is a directory';
+  if (error instanceof TextError && error.problem === 'directory') return 'Is a directory';
   if (error instanceof TextError && isNodeError(error.cause) && error.cause.code in CLASS_BY_NODE_CODE)
     return error.source;
   if (isNodeError(error) && error.path !== undefined) {

@@ -2,7 +2,7 @@ import type { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Connection, Node } from '../../common/network/connection.ts';
 import type { NodeAddress } from '../environment.ts';
 
-export type SuspectedCause = 'TLS' | 'login' | 'certificate';
+export type SuspectedCause = 'TLS' | 'SASL' | 'certificate';
 
 /** The state of the connection to one node. */
 export interface NodeConnectionState {

@@ -363,7 +363,7 @@ export class Network {
     if (connection.hasServed || hasReason(error, 'other-cluster')) state.unresponsiveSinceMs = undefined;
     else {
       this.#report(state.node, 'failed', { error, isBroker: true });
-      this.#suspect(state, 'login', error);
+      this.#suspect(state, 'SASL', error);
     }
     this.#backOff(state, error);
   }
@@ -400,7 +400,7 @@ export class Network {
 
   #report({ id, host, port }: Node, state: ConnectionEvent['state'], more: Partial<ConnectionEvent> = {}): void {
     if (this.#isClosed) return;
-    if (state === 'serving') this.#ruledOut.add('TLS').add('login').add('certificate');
+    if (state === 'serving') this.#ruledOut.add('TLS').add('SASL').add('certificate');
     if (state === 'serving' && id < 0) this.#guard.addresses?.onBootstrapServed({ host, port });
     const isTls = this.#config.securityProtocol.endsWith('SSL');
     this.#environment.logger.onConnectionEvent?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });

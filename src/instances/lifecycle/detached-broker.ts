@@ -106,12 +106,12 @@ export class DetachedBroker extends Launch<StartupInfo> {
   }
 
   /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
-  async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'ended' | 'waiting' | 'starting'> {
+  async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'exited' | 'waiting' | 'starting'> {
     const { clock, env } = this.#context;
     let nextCheckMs = clock.monotonicMs() + REGISTRY_POLL_MS;
     let registeredAtMs: number | undefined;
     const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
-      if (this.exitDescription !== undefined) return 'ended';
+      if (this.exitDescription !== undefined) return 'exited';
       if (this.announcement !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
       if (registeredAtMs !== undefined && nowMs > registeredAtMs + QUORUM_MS) return 'waiting';

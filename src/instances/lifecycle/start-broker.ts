@@ -59,7 +59,7 @@ async function findRunningBroker(plan: BrokerPlan): Promise<StartedBroker | unde
   const { nodeId, clusterId, bootstrapServers, dataDir = '', url, pid } = entry;
   const exists = (): boolean => findProcess(entry) !== undefined;
   const liveness = node.state === 'paused' ? 'hung' : await livenessOf(bootstrapServers, exists, context.clock);
-  if (liveness === 'ended') return undefined;
+  if (liveness === 'exited') return undefined;
   if (liveness === 'hung')
     throw rejectionError(
       `broker "${name}" (process ${pid}) does not respond on ${bootstrapServers}`,

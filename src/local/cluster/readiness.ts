@@ -69,7 +69,7 @@ export async function isNodeResponsive(cluster: Cluster, id: number): Promise<bo
   if (state === 'paused') throw new ClusterError(`node ${id} is paused; resume it, or restart it`);
   const address = launcherAddress(cluster.node(id));
   const liveness = await livenessOf(address, () => process.state() !== 'stopped', cluster.clock);
-  if (liveness !== 'hung') return liveness === 'working';
+  if (liveness !== 'hung') return liveness === 'responsive';
   throw new ClusterError(
     `node ${id} (process ${process.identity()?.pid}) does not respond on ${address}; kill it, and start it again`,
   );

@@ -55,7 +55,7 @@ export class HttpApp {
   readonly #mounts: readonly Mount[];
   readonly #unknownPaths: Mount;
   readonly #closeCallbacks: (() => void)[] = [];
-  readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
+  readonly #clients = new Map<'admin' | 'fetch', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
   #externalRegistry: Promise<HttpSource> | undefined;
   #diagnoses: DiagnosisCache | undefined;
@@ -95,7 +95,7 @@ export class HttpApp {
       name: () => options.name?.(),
       clusterDirectory: options.clusterDirectory,
       admin: () => this.#sharedClient(),
-      fetchClient: () => this.#sharedClient('reader'),
+      fetchClient: () => this.#sharedClient('fetch'),
       permissions: async () =>
         broker === undefined ? getAuthorizedOperations(await this.#sharedClient()) : ALL_ALLOWED,
       controller: () => this.#controllerClient(),
@@ -122,7 +122,7 @@ export class HttpApp {
       opened?.then((it) => it.close()).catch(() => {});
   }
 
-  #sharedClient(purpose: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
+  #sharedClient(purpose: 'admin' | 'fetch' = 'admin'): Promise<KafkaClient> {
     const { clientProperties, clientEnvironment, broker } = this.#context;
     const timeoutMs = String(broker === undefined ? EXTERNAL_TIMEOUT_MS : TIMEOUT_MS);
     const timeouts = { 'request.timeout.ms': timeoutMs, 'default.api.timeout.ms': timeoutMs };

@@ -66,7 +66,7 @@ interface Details {
   /** True when a cluster persists the option, and passes it to each node's `ottla serve`. */
   readonly isForNodes?: true;
   /** With OTTLA_USE, an option that a test relies on is rejected. One that does not change its result is ignored with a warning. */
-  readonly onExternalCluster?: 'refused' | 'ignored';
+  readonly onExternalCluster?: 'rejected' | 'ignored';
   /** True when errors must not echo an invalid value, because it may hold a password or a key. */
   readonly mayBeSecret?: true;
   /** Appended to the library's error for an invalid value. */
@@ -112,21 +112,21 @@ const TABLE = {
       serve: 'Port to listen on; 0 picks a free one (default: 9092)',
       cluster: 'Port of the first broker; 0 picks free ones (default: 9092)',
     },
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
   }),
   host: option('text', '--host <host>', ['serve', 'startBroker'], {
     help: 'Address to listen on; 0.0.0.0 for all (default: 127.0.0.1)',
     onExternalCluster: 'ignored',
   }),
   // `ottla cluster` and `ottla compose` have a --data-dir of their own, for all their subcommands.
-  dataDir: option('text', '--data-dir <dir>', ['serve', ...LIBRARY], { onExternalCluster: 'refused' }),
+  dataDir: option('text', '--data-dir <dir>', ['serve', ...LIBRARY], { onExternalCluster: 'rejected' }),
   ephemeral: option('switch', '--ephemeral', ['serve', ...LIBRARY], {
     help: 'Use a temporary data directory, deleted on exit',
   }),
   configFile: option('text', '--config <file>', ['serve'], { help: 'Read broker configs from a server.properties' }),
   config: option('properties', '--override <broker-config>', ALL_BUT_COMPOSE, {
     help: 'Set a broker config as KEY=VALUE; repeatable',
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
   }),
   topics: option('topics', '--topic <name>', ['serve', 'exec', ...LIBRARY], {
     help: 'Create a topic at startup, as NAME[:PARTITIONS[:RF[:KEY=VALUE,...]]]; repeatable',
@@ -136,7 +136,7 @@ const TABLE = {
   }),
   faults: option('faults', '--fault <json>', ['serve', 'cluster', 'exec'], {
     help: 'Inject a fault, such as {"api":"Produce","delayMs":2000}; repeatable',
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
   }),
   allowControl: option('switch', '--allow-control', ['serve', 'cluster', 'compose', ...LIBRARY], {
     help: 'Let tests clear data, inject faults and force actions on persistent data',
@@ -150,7 +150,7 @@ const TABLE = {
 
   users: option('users', '--user <name[:password]>', ALL_BUT_COMPOSE, {
     help: 'Require SASL authentication and add this user; repeatable. Asks for a missing password (default: OTTLA_USERS=name:password,...)',
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
   noUsers: option('switch', '--no-users', ['serve', 'cluster', 'compose', ...LIBRARY], {
@@ -164,7 +164,7 @@ const TABLE = {
   tls: option('switch', '--tls', ALL_BUT_COMPOSE, {
     help: 'Require TLS, with a generated certificate that is kept with the data',
     off: { serve: 'Turn off TLS', cluster: 'Turn off TLS' },
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
   acls: option('acls', '--acls', ALL_BUT_COMPOSE, {
@@ -174,14 +174,14 @@ const TABLE = {
       cluster: 'Turn off ACLs',
       compose: 'Start although the data had ACLs, and the file has no authorizer',
     },
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
 
   containers: option('switch', '--containers', ALL, {
     help: 'Accept clients in containers, at host.docker.internal',
     off: { cluster: 'Turn off --containers', compose: 'Turn off --containers' },
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
   }),
   containersPort: option('port', '--containers-port <port>', ['serve', 'cluster', 'exec'], {
     help: 'Port for containers; 0 picks a free one (default: a fixed broker port + 20000, else 0)',
@@ -206,13 +206,13 @@ const TABLE = {
     preset: '8081',
   }),
   schemaRegistry: option('switch', '', ['startBroker'], {
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
     hint: 'the registry is served on the broker port',
   }),
 
   clusterId: option('text', '--cluster-id <id>', ['serve', 'startBroker'], {
     help: 'Cluster ID of a new data directory (default: random)',
-    onExternalCluster: 'refused',
+    onExternalCluster: 'rejected',
   }),
   directoryId: option('text', '--directory-id <id>', ['serve'], {
     help: 'Directory ID of a new data directory, which identifies a quorum voter (default: random)',
@@ -283,7 +283,7 @@ export function flagOf({ flag }: StartOption): string {
  */
 export function unsupportedOnExternalCluster(
   options: StartOptions,
-  handling: 'refused' | 'ignored',
+  handling: 'rejected' | 'ignored',
 ): [OptionName, StartOption][] {
   const isSet = (value: unknown): boolean =>
     Boolean(typeof value === 'object' ? Object.keys(value ?? {}).length : value);

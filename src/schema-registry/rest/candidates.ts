@@ -131,7 +131,7 @@ function toRegistryError(
 export async function validateNewSchema(call: RestCall, candidate: CandidateSchema): Promise<void> {
   const { state } = call;
   const { validateNewSchemas, validateFields } = state.effectiveConfig(candidate.subject);
-  const strictness: Strictness = validateNewSchemas === true ? 'strict' : 'usual';
+  const strictness: Strictness = validateNewSchemas === true ? 'strict' : 'default';
   try {
     if (validateNewSchemas !== false)
       await call.memoize(`${strictness} ${candidate.key}`, () =>

@@ -58,7 +58,7 @@ class AvroFiles {
         try {
           const root = parser.parseTogether(json, others);
           // An invalid default only fails a record that needs it, as in the registry.
-          validateTypes(parser.defined, 'usual');
+          validateTypes(parser.defined, 'default');
           return { json, root, defined: parser.defined, dependencies };
         } catch (error) {
           if (!(error instanceof UndefinedTypeError)) throw error;

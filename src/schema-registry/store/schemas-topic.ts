@@ -37,8 +37,8 @@ export interface SchemasTopicOptions {
   readonly metadata?: MetadataResponse | undefined;
 }
 
-/** `refused`: the log end offset was not the expected one, or the partition had no leader. */
-export type AppendOutcome = 'written' | 'refused';
+/** `rejected`: the log end offset was not the expected one, or the partition had no leader. */
+export type AppendOutcome = 'written' | 'rejected';
 
 /** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
 const MAX_UNCOMPRESSED_BYTES = 500_000;
@@ -299,13 +299,13 @@ export class SchemasTopic {
     }
     const codec = batch.sizeBytes > MAX_UNCOMPRESSED_BYTES ? 'gzip' : 'none';
     const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
-    if (this.leaderId === undefined) return 'refused';
+    if (this.leaderId === undefined) return 'rejected';
     try {
       await produce(await this.#connectTo(this.leaderId, client), bytes, client.config.requestTimeoutMs);
       return 'written';
     } catch (error) {
       if (isStaleMetadata(error) || (error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE'))
-        return 'refused';
+        return 'rejected';
       throw error;
     }
   }

@@ -19,10 +19,10 @@ import { SegmentList } from './segments/segment-list.ts';
 import { validationRules } from './validation-rules.ts';
 
 /**
- * A log's directory: `found` on disk, `new`, `deferred` until the first write, or `partial` after a disk error during
+ * A log's directory: `existing` on disk, `new`, `deferred` until the first write, or `partial` after a disk error during
  * creation.
  */
-type DirectoryState = 'found' | 'new' | 'deferred' | 'partial';
+type DirectoryState = 'existing' | 'new' | 'deferred' | 'partial';
 
 /** The state that a log's components (append, truncate, read) share: its files, offsets and I/O error handling. */
 export class LogCore {
@@ -103,7 +103,7 @@ export class LogCore {
     this.flusher = new LogFlusher(this, loaded.recoveryPoint);
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
-    if (directory === 'found') this.epochs.validateLazily((entries) => this.#correctEpochs(entries));
+    if (directory === 'existing') this.epochs.validateLazily((entries) => this.#correctEpochs(entries));
     this.replication = { topicPartition: this.topicPartition, origin: 'replication', transactionVersion: 0 };
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
@@ -202,7 +202,7 @@ export class LogCore {
   }
 
   get #hasFiles(): boolean {
-    return this.#directoryState === 'found' || this.#directoryState === 'new';
+    return this.#directoryState === 'existing' || this.#directoryState === 'new';
   }
 
   /** Creates a deferred directory and its files. Must be called before an empty log writes anything. */

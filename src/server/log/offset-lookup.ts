@@ -67,7 +67,7 @@ function findMaxTimestamp(segments: readonly LogSegment[]): TimestampAndOffset |
   if (latest === undefined) return undefined;
   for (const segment of segments) if (segment.maxTimestamp > latest.maxTimestamp) latest = segment;
   const { maxTimestamp } = latest;
-  const scanner = latest.seek(latest.offsetOfMaxTimestamp, 'whole');
+  const scanner = latest.seek(latest.offsetOfMaxTimestamp, 'full');
   while (scanner.next()) {
     if (batch.maxTimestamp(scanner.buffer, scanner.at) !== maxTimestamp) continue;
     const found = findRecord(scanner.buffer, scanner.at, () => cursor.timestamp === maxTimestamp);

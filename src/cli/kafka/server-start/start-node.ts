@@ -24,10 +24,10 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
   // A node that waits for other nodes does not hold the script up, because the same script may start them next.
   const state = await launch.next(START_TIMEOUT_MS);
   launch.disconnect();
-  if (state === 'ended') await reportError(io, launch.error());
+  if (state === 'exited') await reportError(io, launch.error());
   const { ready, wrongAddress = [] } = launch.announcement ?? {};
   for (const message of launch.messages.concat(wrongAddress)) context.report(message);
-  if (state !== 'ended') {
+  if (state !== 'exited') {
     const notReady =
       state === 'waiting'
         ? 'the node runs, and waits for its controllers; a broker gives up after a minute'
@@ -40,7 +40,7 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
     io.stderr.write(`${io.name}: ${text}\n${stopHint}\n`);
   }
   io.stderr.write(`Its log: ${launch.logPath}\n`);
-  return state === 'ended' ? 1 : 0;
+  return state === 'exited' ? 1 : 0;
 }
 
 /** Returns the exit code. */

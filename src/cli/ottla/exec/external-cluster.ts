@@ -17,7 +17,7 @@ import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
 export async function useExternalCluster(options: StartOptions, io: CommandContext): Promise<PrivateCluster> {
   const { topics = [], seed } = options;
   const settings = externalClusterSettings(io.env, io.cwd);
-  const [unsupported] = unsupportedOnExternalCluster(options, 'refused');
+  const [unsupported] = unsupportedOnExternalCluster(options, 'rejected');
   if (unsupported !== undefined) throw needsOttlaBrokerError(settings, flagOf(unsupported[1]));
   const warn = (text: string): void => report(io, text);
   // No warning for `--brokers 1`: it is the default, and the Java package passes it explicitly.

@@ -70,7 +70,7 @@ function isBound(address: Address): Promise<boolean> {
   }, isInUseError);
 }
 
-function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence'> {
+function tryToConnect(address: Address): Promise<'accepted' | 'refused' | 'inconclusive'> {
   return new Promise((resolve) => {
     const socket = connect({ ...address, timeout: CONNECT_TIMEOUT_MS });
     socket.once('connect', () => {
@@ -78,21 +78,23 @@ function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence
       const isSelf = socket.localPort === address.port;
       if (isSelf) socket.resetAndDestroy();
       else socket.destroy();
-      socket.once('close', () => resolve(isSelf ? 'refusal' : 'answer'));
+      socket.once('close', () => resolve(isSelf ? 'refused' : 'accepted'));
     });
     socket.once('timeout', () => {
       socket.destroy();
-      resolve('silence');
+      resolve('inconclusive');
     });
     // macOS resets the connection when the backlog is full.
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNRESET' ? 'silence' : 'refusal'));
+    socket.on('error', ({ code }: NodeJS.ErrnoException) =>
+      resolve(code === 'ECONNRESET' ? 'inconclusive' : 'refused'),
+    );
   });
 }
 
 /** Also true for a paused process, because the OS accepts its connections. */
 async function hasListener(address: Address, hasExclusiveBinds: boolean): Promise<boolean> {
   const outcome = await tryToConnect(address);
-  if (outcome !== 'silence') return outcome === 'answer';
+  if (outcome !== 'inconclusive') return outcome === 'accepted';
   if (await isBound(address)) return true;
   return !hasExclusiveBinds && isBound({ ...address, host: address.host === '::1' ? '::' : '0.0.0.0' });
 }

@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 const MAX_TEXT_FILE_BYTES = 16 * MIB;
 
 export type TextEncoding = 'UTF-8' | Utf16 | 'Latin-1';
-export type TextProblem = 'missing' | 'folder' | 'unreadable' | 'too large' | 'not text' | 'malformed';
+export type TextProblem = 'missing' | 'directory' | 'unreadable' | 'too large' | 'not text' | 'malformed';
 
 /** A file or stream that cannot be read as text. The message is the name, then the cause, without a trailing period. */
 export class TextError extends Error {
@@ -35,7 +35,7 @@ export interface DecodeOptions {
   /** The name of the input in errors. */
   readonly name?: string | undefined;
   /** The treatment of bytes that are not UTF-8: an error that names the line (the default), or such lines are Latin-1. */
-  readonly invalidUtf8?: 'refuse' | 'latin1' | undefined;
+  readonly invalidUtf8?: 'reject' | 'latin1' | undefined;
 }
 
 export interface ReadOptions extends DecodeOptions {
@@ -142,7 +142,7 @@ function decodeUtf16(bytes: Buffer, encoding: Utf16, name: string, firstLine: nu
 
 /** Does the same as {@link decodeText}, and also tells how the text was stored. */
 export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions = {}): DecodedText {
-  const { name = 'The input', invalidUtf8 = 'refuse' } = options;
+  const { name = 'The input', invalidUtf8 = 'reject' } = options;
   const detected = detect(asBuffer(bytes), name);
   const body = asBuffer(bytes).subarray(detected.bomBytes);
   const encoding = detected.encoding === 'UTF-8' && !isUtf8(body) ? 'Latin-1' : detected.encoding;
@@ -155,7 +155,7 @@ export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions
     const line = 1 + countLineFeeds(raw, nul);
     throw new TextError(name, 'not text', `is not text, or mixes encodings: line ${line} has a NUL byte`);
   }
-  if (encoding === 'Latin-1' && invalidUtf8 === 'refuse')
+  if (encoding === 'Latin-1' && invalidUtf8 === 'reject')
     throw new TextError(name, 'not text', `is not UTF-8 in line ${firstLineThatIsNotUtf8(body)}; save it as UTF-8`);
   const withBoms = encoding === 'Latin-1' ? raw.replace(/[^\r\n]+/g, asUtf8IfValid) : raw;
   const text = withBoms.replace(BOMS_AT_LINE_STARTS, '');
@@ -192,7 +192,7 @@ export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
   } catch (error) {
     throw unreadable(name, error);
   }
-  if (isDirectory) throw new TextError(name, 'folder', 'is a directory, not a file');
+  if (isDirectory) throw new TextError(name, 'directory', 'is a directory, not a file');
   if (bytes !== undefined && bytes.length <= maxBytes) return bytes;
   const limit = maxBytes % MIB === 0 ? `${maxBytes / MIB} MiB` : `${maxBytes} bytes`;
   throw new TextError(name, 'too large', `is larger than the limit of ${limit}`);
@@ -210,7 +210,7 @@ export function isRegularFile(path: string, { name = path, cwd = '' }: ReadOptio
   } catch (error) {
     throw unreadable(name, error);
   }
-  throw new TextError(name, 'folder', 'is a directory, not a file');
+  throw new TextError(name, 'directory', 'is a directory, not a file');
 }
 
 /** Reads a user's file as text: {@link readUserFile}, then {@link decodeText}. Throws TextError. */

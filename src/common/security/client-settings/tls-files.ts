@@ -49,7 +49,7 @@ function pemOf(setting: Setting, cwd: string): string {
     return readPem(text, cwd);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
-    if (error.problem === 'folder' && setting.name === 'ssl.ca.location')
+    if (error.problem === 'directory' && setting.name === 'ssl.ca.location')
       return certificatesInDirectory(resolve(cwd, text));
     throw invalid(setting, `cannot be used: ${error.message}`);
   }

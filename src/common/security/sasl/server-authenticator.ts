@@ -23,8 +23,8 @@ export interface AuthenticationProblem {
   readonly reason: string;
 }
 
-/** The message that a client must send next. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
-export type SaslState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
+/** The message that a client must send next. `versions`: ApiVersions or SaslHandshake. `raw-token`: no request header. */
+export type SaslState = 'versions' | 'handshake' | 'token' | 'raw-token' | 'complete' | 'failed';
 
 /** Kafka lets a connection re-authenticate once a second (KafkaChannel.maybeBeginServerReauthentication). */
 const MIN_REAUTH_INTERVAL_MS = 1000;
@@ -108,7 +108,7 @@ export class SaslServerAuthenticator {
       return;
     }
     if (isReauthentication) this.#lastReauthMs = this.#clock.monotonicMs();
-    this.#state = usesRawTokens ? 'bare token' : 'token';
+    this.#state = usesRawTokens ? 'raw-token' : 'token';
     this.#mechanismName = mechanismName;
     this.#exchange = enabled.mechanism.begin();
   }
@@ -135,7 +135,7 @@ export class SaslServerAuthenticator {
    * their token.
    */
   fail(problem: AuthenticationProblem): void {
-    this.#state = 'refused';
+    this.#state = 'failed';
     this.#exchange = undefined;
     this.#problem ??= problem;
   }

@@ -7,18 +7,18 @@ import type { NodeSpec } from '../layout.ts';
  * The unavailable nodes, each with the reason: it is paused, or a network partition has cut it off from the majority of
  * the controllers. Launchers do not wait for these nodes.
  */
-export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut off'> {
+export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'isolated'> {
   const { nodes } = cluster;
   const paused = new Set(nodes.filter(({ id }) => cluster.process(id).state() === 'paused').map(({ id }) => id));
   const blockedPeers = new Map(nodes.map(({ id }) => [id, cluster.isolatedFrom(id)]));
   const isPartitioned = (a: number, b: number): boolean =>
     blockedPeers.get(a)?.includes(b) === true || blockedPeers.get(b)?.includes(a) === true;
   const controllers = nodes.filter((node) => node.controllerPort !== undefined).map(({ id }) => id);
-  const unavailable = new Map<number, 'paused' | 'cut off'>();
+  const unavailable = new Map<number, 'paused' | 'isolated'>();
   for (const { id } of nodes) {
     const reachable = controllers.filter((other) => other === id || !(paused.has(other) || isPartitioned(id, other)));
     if (paused.has(id)) unavailable.set(id, 'paused');
-    else if (reachable.length <= controllers.length / 2) unavailable.set(id, 'cut off');
+    else if (reachable.length <= controllers.length / 2) unavailable.set(id, 'isolated');
   }
   return unavailable;
 }
@@ -44,7 +44,7 @@ export function recoveryHint(cluster: Cluster): string | undefined {
   const unavailable = unavailableNodes(cluster);
   if (unavailable.size === 0) return undefined;
   const paused = [...unavailable].flatMap(([id, reason]) => (reason === 'paused' ? [id] : []));
-  const isolated = [...unavailable].flatMap(([id, reason]) => (reason === 'cut off' ? [id] : []));
+  const isolated = [...unavailable].flatMap(([id, reason]) => (reason === 'isolated' ? [id] : []));
   const isPartitioned = cluster.nodes.some(({ id }) => cluster.isolatedFrom(id).length > 0);
   const reasons = [
     ...(paused.length === 0 ? [] : [`${nodesText(paused)} ${plural(paused.length, 'is', 'are')} paused`]),

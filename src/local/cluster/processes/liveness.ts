@@ -38,11 +38,11 @@ export async function livenessOf(
   address: string,
   isAlive: () => boolean,
   clock: Clock,
-): Promise<'working' | 'ended' | 'hung'> {
+): Promise<'responsive' | 'exited' | 'hung'> {
   const polling = { clock, timeoutMs: RESPONSE_TIMEOUT_MS, pauseMs: POLL_MS };
   const found = await pollUntil(polling, async (remainingMs) => {
     const hasResponded = await closesConnection(address, remainingMs);
-    return isAlive() ? hasResponded && 'working' : 'ended';
+    return isAlive() ? hasResponded && 'responsive' : 'exited';
   });
   return found ?? 'hung';
 }

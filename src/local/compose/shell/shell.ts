@@ -174,7 +174,7 @@ class ShellInterpreter implements Scope {
     switch (kind) {
       case 'literal':
         return new InputLines(text);
-      case 'document':
+      case 'heredoc':
         return new InputLines(expandText(`"${text.replaceAll('"', '\\"')}"`, this));
       case 'word':
         return new InputLines(`${expandText(text, this)}\n`);

@@ -6,7 +6,7 @@
 /** An input redirection. */
 export interface Input {
   /** `<<< word`, a here-document with or without variables, `< file`, or `< <(script)`. */
-  readonly kind: 'word' | 'document' | 'literal' | 'file' | 'script';
+  readonly kind: 'word' | 'heredoc' | 'literal' | 'file' | 'script';
   text: string;
 }
 
@@ -119,7 +119,7 @@ class Scanner {
   #input(operator: string): Input {
     if (operator === '<<' || operator === '<<-') {
       const end = this.#word();
-      const input: Input = { kind: /['"\\]/.test(end) ? 'literal' : 'document', text: '' };
+      const input: Input = { kind: /['"\\]/.test(end) ? 'literal' : 'heredoc', text: '' };
       this.#pending.push({ input, delimiter: end.replaceAll(/['"\\]/g, ''), stripsTabs: operator === '<<-' });
       return input;
     }

@@ -4,7 +4,7 @@ import type { NamedType } from './types.ts';
 
 /** Java takes letters and digits of all scripts, if they have 16 bits. Avro's specification has only those of ASCII. */
 const ILLEGAL: Readonly<Record<Strictness, { readonly first: RegExp; readonly any: RegExp }>> = {
-  usual: { first: /^[^\p{L}_]/u, any: /[^\p{L}\p{Nd}_]|[\u{10000}-\u{10ffff}]/u },
+  default: { first: /^[^\p{L}_]/u, any: /[^\p{L}\p{Nd}_]|[\u{10000}-\u{10ffff}]/u },
   strict: { first: /^[^A-Za-z_]/, any: /[^A-Za-z0-9_]/ },
 };
 

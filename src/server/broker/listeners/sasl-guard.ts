@@ -61,7 +61,7 @@ export class SaslGuard {
       if (session.hasExpired && !(apiKey === SASL_HANDSHAKE && session.mayReauthenticate)) return this.#expire();
       if (apiKey !== SASL_HANDSHAKE) return this.#options.handleFrame(frame, info, sink, link);
     }
-    if (this.#connection !== undefined && session.state !== 'refused')
+    if (this.#connection !== undefined && session.state !== 'failed')
       this.#handleAuthentication(this.#connection, frame, apiKey, sink);
   };
 
@@ -74,7 +74,7 @@ export class SaslGuard {
     const session = this.#session;
     const { state } = session;
     const sink = { ...originalSink, send: (chunks: Uint8Array[]) => this.#send(connection, chunks, originalSink) };
-    if (state === 'bare token') {
+    if (state === 'raw-token') {
       // Such a frame is the password itself. It never reaches the dispatcher, or those who observe the requests.
       session.authenticate(frame, (result) =>
         sink.send(result instanceof KafkaError ? [] : rawTokenFrame(result.authBytes)),
@@ -104,7 +104,7 @@ export class SaslGuard {
   #send(connection: Connection, chunks: Uint8Array[], sink: ResponseSink): void {
     if (!connection.isConnected()) return;
     const { state, principal } = this.#session;
-    if (state === 'refused') {
+    if (state === 'failed') {
       this.#report(connection);
       this.#timer?.cancel();
       this.#timer = this.#options.clock.schedule(this.#settings.failureDelayMs, () => {

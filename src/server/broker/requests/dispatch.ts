@@ -131,7 +131,7 @@ export class Dispatcher {
     );
     const trackingSink = new TrackingResponseSink(this.#services, handler.response, context, sink);
     try {
-      if (connection.saslSession?.state === 'refused') {
+      if (connection.saslSession?.state === 'failed') {
         handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), trackingSink);
       } else this.serve(handler, this.#services, reader, context, trackingSink);
     } catch (error) {

@@ -252,7 +252,7 @@ function endpointsOf(ctx: ShardContext, transition: HeartbeatTransition) {
     const { userEndpoint } = member;
     if (userEndpoint === null) return [];
     const activePartitions = partitionsOf(ctx, transition, member, 'active');
-    return { userEndpoint, activePartitions, standbyPartitions: partitionsOf(ctx, transition, member, 'copies') };
+    return { userEndpoint, activePartitions, standbyPartitions: partitionsOf(ctx, transition, member, 'standby') };
   });
 }
 
@@ -261,7 +261,7 @@ function partitionsOf(
   ctx: ShardContext,
   { resolvedTopology }: HeartbeatTransition,
   member: StreamsGroupMember,
-  kind: 'active' | 'copies',
+  kind: 'active' | 'standby',
 ) {
   const selected = [...member.tasks.values()].filter(({ role }) => (role === 'activeTasks') === (kind === 'active'));
   return [...bySubtopology(selected)].flatMap(([subtopologyId, tasks]) => {

@@ -128,8 +128,8 @@ export function nextLagEndMs({ segments, config }: CleanableLog, firstDirtyOffse
   return nextMs;
 }
 
-/** The reason for a pause: other work may run ('turn'), or the compaction waits for the disk. */
-export type CompactionPause = 'turn' | 'disk';
+/** The reason for a pause: other work may run ('event-loop'), or the compaction waits for the disk. */
+export type CompactionPause = 'event-loop' | 'disk';
 
 /**
  * Compacts a log in steps. It yields often, so that the caller can return to the event loop. Returns the first offset that
@@ -150,7 +150,7 @@ export function* compact(
   // A start removes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
   for (let offset = log.checkOutcomes(0); offset < range.endOffset; offset = log.checkOutcomes(offset)) {
-    yield 'turn';
+    yield 'event-loop';
     if (!log.isValid()) return undefined;
   }
   const offsets = new OffsetMap(maxMapBytes);
@@ -189,7 +189,7 @@ function* buildMap(
     const nextBase = log.segments[i + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
     if (nextBase <= range.firstDirtyOffset) continue;
     if (segment.baseOffset >= range.endOffset || offsets.isFull) return;
-    const scanner = segment.findBatch(range.firstDirtyOffset, 'whole');
+    const scanner = segment.findBatch(range.firstDirtyOffset, 'full');
     if (scanner === undefined) continue;
     do {
       const { buffer, at } = scanner;
@@ -200,7 +200,7 @@ function* buildMap(
       bytes += scanner.sizeBytes;
       if (bytes >= BYTES_PER_STEP) {
         bytes = 0;
-        yield 'turn';
+        yield 'event-loop';
         if (!log.isValid()) return;
       }
     } while (scanner.next());
@@ -275,7 +275,7 @@ function* cleanGroup(
     const writer = new CleanedWriter(cleaned, log.config.indexIntervalBytes);
     let bytes = 0;
     for (const segment of group) {
-      const scanner = segment.scan(0, 'whole');
+      const scanner = segment.scan(0, 'full');
       for (;;) {
         const hasBatch = scanner.next();
         // Damaged bytes are kept: they may be repaired later, and nobody can tell which keys they hold.
@@ -287,7 +287,7 @@ function* cleanGroup(
         bytes += scanner.sizeBytes;
         if (bytes < BYTES_PER_STEP) continue;
         bytes = 0;
-        yield 'turn';
+        yield 'event-loop';
         if (!log.isValid()) return false;
       }
     }

@@ -286,7 +286,7 @@ export class LogCleaner {
       for (;;) {
         const step = steps.next();
         if (step.done === true) break;
-        if (step.value === 'turn' && pauseMs === 0 && clock.monotonicMs() < end) continue;
+        if (step.value === 'event-loop' && pauseMs === 0 && clock.monotonicMs() < end) continue;
         this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(candidate, steps));
         return;
       }

@@ -24,7 +24,7 @@ function* batchesOf({ segments, logStartOffset }: Log): Generator<[SegmentScanne
 
 /** The offsets and timestamps of the records in the batch that contains `offset`. */
 function recordsOfBatch(segment: LogSegment, offset: number): { offset: number; timestamp: number }[] {
-  const scanner = segment.findBatch(offset, 'whole');
+  const scanner = segment.findBatch(offset, 'full');
   if (scanner === undefined) return [];
   const records = [];
   cursor.open(scanner.buffer, scanner.at);

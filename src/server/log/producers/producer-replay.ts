@@ -62,7 +62,7 @@ export function replayUpTo(
   for (const [i, segment] of segments.entries()) {
     const from = Math.max(producers.mapEndOffset, segment.baseOffset);
     if (from >= Math.min(endOffset, segments[i + 1]?.baseOffset ?? endOffset)) continue;
-    const scanner = segment.findBatch(from, 'whole');
+    const scanner = segment.findBatch(from, 'full');
     if (scanner === undefined) continue;
     do {
       if (batch.baseOffset(scanner.buffer, scanner.at) >= endOffset) break;

@@ -147,7 +147,7 @@ export class LogRepairer {
     try {
       const writer = new CleanedWriter(repaired, config.indexIntervalBytes);
       const next = segments.all[segments.all.indexOf(segment) + 1]?.baseOffset ?? this.#core.logEndOffset;
-      const scanner = segment.scan(0, 'whole');
+      const scanner = segment.scan(0, 'full');
       for (;;) {
         const hasBatch = scanner.next();
         for (const skipped of scanner.skipped) {

@@ -37,7 +37,7 @@ export function openLogCore(options: OpenLogOptions): LogCore {
         ? PartitionMetadata.unwritten(fileSystem, directory, topicId).write()
         : PartitionMetadata.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
-    const core = new LogCore(options, loaded, isNew ? 'new' : 'found', metadata);
+    const core = new LogCore(options, loaded, isNew ? 'new' : 'existing', metadata);
     recheckRecordedDamage(core);
     // Apache Kafka's recovery truncates a segment at the first bad bytes. New records go to a new segment, so they are
     // not lost.

@@ -234,7 +234,7 @@ export class LogSegment implements ScannedSegment {
     if (unverifiedOffset === undefined || isBatchAt(this, position, unverifiedOffset))
       return this.scan(position, depth);
     // Either the entry is wrong, or its batch is damaged.
-    const scanner = this.scan(0, 'whole');
+    const scanner = this.scan(0, 'full');
     while (scanner.position <= position && scanner.next());
     if (this.health.damageAtPosition(position) === undefined) this.#rebuildIndexes(this.offsetIndex.entries.file.path);
     return this.scan(0, depth);
@@ -246,7 +246,7 @@ export class LogSegment implements ScannedSegment {
     const { unverifiedTimestamp } = this.timeIndex;
     const isValid = unverifiedTimestamp === undefined || hasTimestampAt(this, offset, unverifiedTimestamp);
     if (!isValid) this.#rebuildIndexes(this.timeIndex.entries.file.path);
-    return this.seek(Math.max(isValid ? offset : this.timeIndex.lookup(timestamp), startOffset), 'whole');
+    return this.seek(Math.max(isValid ? offset : this.timeIndex.lookup(timestamp), startOffset), 'full');
   }
 
   /** Returns a scanner at the first batch whose last offset is at or above `offset`; undefined when there is none. */
@@ -334,7 +334,7 @@ export class LogSegment implements ScannedSegment {
     this.#offsetOfMaxTimestamp = this.baseOffset;
     this.#firstTimestamp = undefined;
     this.#bytesSinceIndexEntry = 0;
-    const scanner = this.scan(0, 'whole');
+    const scanner = this.scan(0, 'full');
     while (scanner.next()) {
       const { buffer, at, position, sizeBytes } = scanner;
       const lastOffset = batch.lastOffset(buffer, at);

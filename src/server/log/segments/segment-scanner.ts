@@ -13,7 +13,7 @@ import {
 import type { DamagedRange, SegmentHealth } from './segment-health.ts';
 
 /** The part of each batch that a scan needs: only its header, or all of its bytes. */
-export type ScanDepth = 'headers' | 'whole';
+export type ScanDepth = 'headers' | 'full';
 
 /** The parts of a segment that a scan needs. */
 export interface ScannedSegment extends SearchRange {
@@ -111,7 +111,7 @@ export class SegmentScanner {
     if (remainingBytes < batch.BATCH_HEADER_SIZE || !this.#ensureLoaded(batch.BATCH_HEADER_SIZE)) return false;
     const size = batch.batchSizeBytes(this.buffer, this.position - this.#chunkPosition);
     if (size < batch.BATCH_HEADER_SIZE || size > remainingBytes) return false;
-    if (this.#depth === 'whole' && !this.#ensureLoaded(size)) return false;
+    if (this.#depth === 'full' && !this.#ensureLoaded(size)) return false;
     this.at = this.position - this.#chunkPosition;
     if (batch.magic(this.buffer, this.at) !== batch.CURRENT_MAGIC) return false;
     this.sizeBytes = size;

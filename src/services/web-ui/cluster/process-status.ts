@@ -21,7 +21,7 @@ export function nodeProcessStatus(context: WebUiContext): NodeProcessStatus | un
       const stopped = ids.filter((id) => !running.has(id));
       const paused = ids.filter((id) => unavailableReasons.get(id) === 'paused');
       const isPartitioned = ids.some(
-        (id) => unavailableReasons.get(id) === 'cut off' && cluster.isolatedFrom(id).length > 0,
+        (id) => unavailableReasons.get(id) === 'isolated' && cluster.isolatedFrom(id).length > 0,
       );
       const commands = [
         ...(stopped.length === 0

@@ -29,7 +29,7 @@ export const REGISTRY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the registry answers with an id whose record was refused',
     file: 'src/schema-registry/store/schemas-topic.ts',
-    from: "return 'refused';\n      throw error;",
+    from: "return 'rejected';\n      throw error;",
     to: "return 'written';\n      throw error;",
   },
   {

@@ -283,8 +283,8 @@ const REFUSALS: readonly { readonly text: string; readonly message: string }[] =
 ];
 
 test.each(REFUSALS)('refused: $message', ({ text, message }) => {
-  expect(() => protobufFormat.parse(text, []).validate?.('usual')).toThrow(InvalidSchemaError);
-  expect(() => protobufFormat.parse(text, []).validate?.('usual')).toThrow(message);
+  expect(() => protobufFormat.parse(text, []).validate?.('default')).toThrow(InvalidSchemaError);
+  expect(() => protobufFormat.parse(text, []).validate?.('default')).toThrow(message);
 });
 
 test.each(['2024', '2026'])(

@@ -62,7 +62,7 @@ function parseMessage(tokens: Tokenizer, end: string, depth: number): OptionValu
     const name = parseEntryName(tokens);
     const hasColon = tokens.takeIf(':');
     const { text, kind } = tokens.next;
-    if (!hasColon && (kind !== 'sign' || !'{<['.includes(text))) tokens.fail('expected ":"');
+    if (!hasColon && (kind !== 'symbol' || !'{<['.includes(text))) tokens.fail('expected ":"');
     const value = parseValue(tokens, depth + 1);
     const key = name.isExtension ? `[${name.name}]` : name.name;
     const entry = entries.get(key) ?? { name, isList: value.kind === 'list', values: [] };
@@ -95,7 +95,7 @@ function parseList(tokens: Tokenizer, depth: number): OptionValue {
   const values: OptionValue[] = [];
   if (tokens.takeIf(']')) return { kind: 'list', values };
   do values.push(parseValue(tokens, depth + 1));
-  while (tokens.takeIf(',') && (tokens.next.kind !== 'sign' || tokens.next.text !== ']'));
+  while (tokens.takeIf(',') && (tokens.next.kind !== 'symbol' || tokens.next.text !== ']'));
   tokens.expect(']');
   return { kind: 'list', values };
 }

@@ -4,7 +4,7 @@ import { InvalidSchemaError } from '../../../types.ts';
 import { bytesOfText } from './model.ts';
 
 export interface Token {
-  readonly kind: 'name' | 'number' | 'string' | 'sign' | 'end';
+  readonly kind: 'name' | 'number' | 'string' | 'symbol' | 'end';
   /** A string's text holds one character for each byte. */
   readonly text: string;
   readonly position: number;
@@ -162,7 +162,7 @@ export class Tokenizer {
     const character = this.#text.charAt(this.#position++);
     if (character === '"' || character === "'")
       return { kind: 'string', text: this.#readString(character, position), position };
-    return { kind: 'sign', text: character, position };
+    return { kind: 'symbol', text: character, position };
   }
 
   #readString(quote: string, start: number): string {
