@@ -80,7 +80,11 @@ cpSync(join(root, 'scripts/build/entries'), dist, { recursive: true });
 const built = await Promise.all([
   bundle({ 'commands-bundle': 'src/cli/main.ts', 'library-bundle': 'src/library.ts' }),
   bundle({ 'client-bundle': 'src/cli/main.ts' }, [onlyClientCommands]),
-  build({ ...common, entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [`packages/${name}`, name])) }),
+  build({
+    ...common,
+    entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [`packages/${name}`, name])),
+    alias: { '@inquirer/external-editor': './scripts/build/no-editor.mjs' },
+  }),
   buildPage(),
 ]);
 writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));
