@@ -10,7 +10,7 @@ import { type AuthorizedOperations, getAuthorizedOperations } from '../../client
 import { type KafkaClient, nameOfPartition, type TopicPartition } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { type Backlog, endsWithMarker, fetchCommitted, findGaps, offsetCount, type RecordCount } from './backlog.ts';
+import { type Backlog, endsWithMarker, offsetCount, type RecordCount } from './backlog.ts';
 import type { LogMetadata } from './log-metadata.ts';
 import { firstRecentOffsets, isMetadataOnly } from './metadata-only.ts';
 import { OffsetSet } from './offset-set.ts';
@@ -190,6 +190,7 @@ export class RecordCounter {
       .filter((scan) => scan.isDense === false && hasUnscanned(scan))
       .sort((a, b) => offsetCount(a.unscanned()) - offsetCount(b.unscanned()));
     while (active.length > 0 && this.#budget.bytes > 0 && clock.monotonicMs() - startMs < MAX_SCAN_MS) {
+      const { fetchCommitted, findGaps } = await loadOffsetGaps();
       const backlogs = active.map((scan) => scan.unscanned());
       const results = await fetchCommitted(client, backlogs, { ...FETCH_BYTES, ...shortTimeout(client) });
       let hasMoved = false;
@@ -276,8 +277,13 @@ async function findTransactions(
   return singleProducer;
 }
 
+/** Most commands fetch no batch, and need no compression codecs. */
+const loadOffsetGaps = () => import('./offset-gaps.ts');
+
 /** For each log whose fetch succeeds, whether it ends with a record. */
 async function denseByLastBatch(client: KafkaClient, logs: readonly CountedLog[]): Promise<Map<string, boolean>> {
+  if (logs.length === 0) return new Map();
+  const { fetchCommitted, findGaps } = await loadOffsetGaps();
   const lastOffsets = logs.map((log) => ({ ...log, offset: log.endOffset - 1 }));
   const lastBatches = await fetchCommitted(client, lastOffsets, { ...MARKER_BYTES, ...shortTimeout(client) });
   const isDenseByPartition = new Map<string, boolean>();
