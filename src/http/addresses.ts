@@ -1,7 +1,3 @@
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
-}
-
 /** The scheme of the addresses on a listener. */
 export function schemeOf(listener: { readonly securityProtocol: string } | undefined): 'http' | 'https' {
   return listener?.securityProtocol.endsWith('SSL') === true ? 'https' : 'http';

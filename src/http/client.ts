@@ -4,13 +4,13 @@ import type { KafkaClient } from '../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
 import { USER_AGENT } from '../common/base/client-ids.ts';
 import type { Clock } from '../common/base/clock.ts';
+import { isLoopback } from '../common/base/hosts.ts';
 import { connectError } from '../common/network/addresses.ts';
 import { type Connector, tcpConnector } from '../common/network/connector.ts';
 import type { NodeRoute } from '../common/network/node-network.ts';
 import type { Settings } from '../common/network/settings.ts';
 import { tlsWhenConnected } from '../common/network/tls/pending-stream.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../common/network/tunnels.ts';
-import { isLoopback } from './addresses.ts';
 import { REJECTION_HEADER, type RejectionKind } from './route.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;

@@ -6,8 +6,8 @@
 import { resolveHost } from '../client/connections/bootstrap.ts';
 import { withTimeout } from '../common/base/async/deadline.ts';
 import type { Clock } from '../common/base/clock.ts';
+import { hostAndPort, isThisMachine } from '../common/base/hosts.ts';
 import { listOf } from '../common/configs/properties.ts';
-import { isThisMachine } from '../common/network/this-machine.ts';
 
 export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_TIMEOUT_MS = 2000;
@@ -32,10 +32,6 @@ export async function resolvesToThisMachine(name: string, clock: Clock): Promise
     resolveHost(name).catch(() => []),
   );
   return addresses?.some(isThisMachine) === true;
-}
-
-export function hostAndPort(host: string, port: number | string): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 /** The canonical form of an address. */

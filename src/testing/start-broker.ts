@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock, type Timer } from '../common/base/clock.ts';
 import { messageOf } from '../common/base/errors.ts';
+import { hostAndPort } from '../common/base/hosts.ts';
 import { KafkaError } from '../common/base/kafka-error.ts';
 import { type Logger, silentLogger } from '../common/base/logger.ts';
 import { warnOfMissingNatives } from '../common/base/system/native-packages.ts';
@@ -268,7 +269,7 @@ function embeddedBroker(
 
 function brokerProperties(options: StartOptions): Map<string, string> {
   const { host = 'localhost', port = 0, config = {} } = options;
-  const properties = new Map([['listeners', `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`]]);
+  const properties = new Map([['listeners', `PLAINTEXT://${hostAndPort(host, port)}`]]);
   // The first group or transaction waits until these partitions exist, so a temporary broker has only one. A permanent directory needs
   // the full number, because the partition of a group's offsets depends on it.
   if (options.dataDir === undefined) {

@@ -1,12 +1,11 @@
 /** Probes the advertised addresses of a broker. Its own clients cannot notice a wrong one, because they connect in-process. */
 import dns from 'node:dns/promises';
 import { connect } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { withTimeout } from '../../common/base/async/deadline.ts';
 import { PROBE_ID } from '../../common/base/client-ids.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { hostAndPort, isLoopback, isThisMachine, isWildcard } from '../../common/base/hosts.ts';
 import { silentLogger } from '../../common/base/logger.ts';
-import { isLoopback } from '../../http/addresses.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../../server/broker/broker-view.ts';
 import { findingOf } from './rule.ts';
 import { withoutFailedChecks } from './rules/index.ts';
@@ -49,18 +48,13 @@ export function otherClusterFinding(addresses: string, clusterIds: string[], adv
   return findingOf('other-cluster', { severity: 'problem', sentence: message, evidence });
 }
 
-function isOfThisMachine(ip: string): boolean {
-  if (isLoopback(ip) || ip === '0.0.0.0' || ip === '::') return true;
-  return Object.values(networkInterfaces()).some((addresses = []) => addresses.some(({ address }) => address === ip));
-}
-
 async function probeAddress({ host, port }: Address, clock: Clock, probe: ProbeOptions): Promise<Reachability> {
   const { timeoutMs = PROBE_TIMEOUT_MS, isLocalOnly } = probe;
   const lookUp = dns.lookup(host, { all: true }).catch(() => []);
   const found = await withTimeout(clock, timeoutMs, lookUp, true);
   if (found === undefined) return 'unknown';
   if (found.length === 0) return 'unknown-name';
-  const ips = found.map(({ address }) => address).filter((ip) => !isLocalOnly || isOfThisMachine(ip));
+  const ips = found.map(({ address }) => address).filter((ip) => !isLocalOnly || isThisMachine(ip));
   if (ips.length === 0) return 'elsewhere';
   const attempts = ips.map((ip) => {
     const socket = connect({ host: ip, port });
@@ -70,7 +64,7 @@ async function probeAddress({ host, port }: Address, clock: Clock, probe: ProbeO
     return withTimeout(clock, timeoutMs, isAccepted, true).finally(() => socket.destroy());
   });
   const ip = ips[(await Promise.all(attempts)).indexOf(true)];
-  return ip === undefined ? 'unreachable' : { at: textOf({ host: ip.includes(':') ? `[${ip}]` : ip, port }) };
+  return ip === undefined ? 'unreachable' : { at: hostAndPort(ip, port) };
 }
 
 /** The cluster id at a PLAINTEXT address. */
@@ -100,7 +94,7 @@ export class AddressCheck {
     if (type !== 'broker' || !advertised?.host) return undefined;
     const ownPort = this.#broker.port(name);
     const address = { host: advertised.host, port: advertised.port || ownPort };
-    const isOnLoopback = ['', '0.0.0.0', '::', 'localhost', '127.0.0.1'].includes(boundHost);
+    const isOnLoopback = isWildcard(boundHost) || ['localhost', '127.0.0.1'].includes(boundHost);
     const isBound = address.host === boundHost || (isOnLoopback && ['localhost', '127.0.0.1'].includes(address.host));
     if (isBound && address.port === ownPort) return undefined;
     const reachability = await probeAddress(address, this.#clock, probe);

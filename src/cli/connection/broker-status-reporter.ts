@@ -1,12 +1,12 @@
 import type { ConnectionEvent } from '../../client/environment.ts';
 import type { Timer } from '../../common/base/clock.ts';
+import { connectsToLoopback } from '../../common/base/hosts.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { ClientError, hasReason, PeerError } from '../../common/network/errors.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { authenticationErrorText } from '../framework/authentication-errors.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { explainNoBroker, offlineNodeAt } from '../instances/offline-nodes.ts';
-import { LOCAL_HOST } from '../targeting/local-broker.ts';
 import { commandConfigExportLine } from './security/local-settings.ts';
 
 /** No status is shown for a broker that responds within this time. */
@@ -135,7 +135,7 @@ export class BrokerStatusReporter {
       isPiped &&
       !shouldGiveUp &&
       elapsedMs < REMOTE_STATUS_DELAY_MS &&
-      pending.some(({ host }) => !LOCAL_HOST.test(host))
+      pending.some(({ host }) => !connectsToLoopback(host))
     ) {
       this.#scheduleUpdate();
       return;
@@ -223,7 +223,7 @@ interface Diagnosis {
 
 /** Returns `host:port`. Brokers advertise 127.0.0.1 where users type localhost, so both get the same name. */
 function nameOf({ host, port }: ConnectionEvent): string {
-  return `${LOCAL_HOST.test(host) ? 'localhost' : host}:${port}`;
+  return `${connectsToLoopback(host) ? 'localhost' : host}:${port}`;
 }
 
 /** The non-Kafka protocol that the client detected in a response. The client does not retry such a port. */
@@ -261,7 +261,7 @@ function diagnose(address: AddressState, { env }: CommandContext): Diagnosis {
       : { text, recoveryChance: 'little' };
   }
   if (state === 'connecting') return { text: `${name} does not answer`, recoveryChance: 'little' };
-  if (LOCAL_HOST.test(host) && nodeOnPort(port, env)?.isStarting === true)
+  if (connectsToLoopback(host) && nodeOnPort(port, env)?.isStarting === true)
     return { text: `the broker at ${name} is starting, and needs its controllers`, recoveryChance: 'some' };
   return { text: `${name} accepts connections and does not answer`, recoveryChance: 'some' };
 }

@@ -4,6 +4,7 @@ import { parseHostPort, resolveHost } from '../../client/connections/bootstrap.t
 import { KafkaClient } from '../../client/index.ts';
 import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { attempt } from '../../common/base/errors.ts';
+import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { silentLogger } from '../../common/base/logger.ts';
 import { quotedAddress } from '../../common/base/text/secret-names.ts';
 import type { Properties } from '../../common/configs/properties.ts';
@@ -13,7 +14,7 @@ import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import type { Target } from '../framework/target-state.ts';
 import { resolveAndAnnounceTarget, type TargetUsage } from '../targeting/announce.ts';
-import { isListening, LOCAL_HOST } from '../targeting/local-broker.ts';
+import { isListening } from '../targeting/local-broker.ts';
 import { settingsOf } from '../targeting/target.ts';
 import { TargetError } from '../targeting/target-options.ts';
 import { clientLogger } from './client-logger.ts';
@@ -48,7 +49,7 @@ export async function mayBeListening(addresses: string, io: CommandContext, hasC
   const endpoints = endpointsOf(addresses, io);
   const { resolved } = io.target;
   const addressGuard = resolved?.guard.addresses;
-  if (hasClient && addressGuard !== undefined && !endpoints.every(({ host }) => LOCAL_HOST.test(host))) {
+  if (hasClient && addressGuard !== undefined && !endpoints.every(({ host }) => connectsToLoopback(host))) {
     addressGuard.failsOnConnectionRefused = true;
     return anyHostResolves(endpoints, io);
   }

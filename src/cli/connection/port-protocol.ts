@@ -2,11 +2,11 @@ import { connect as connectTcp } from 'node:net';
 import { probeSocket, probeTls } from '../../client/diagnostics/listener-probe.ts';
 import { USER_AGENT } from '../../common/base/client-ids.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { TRY_ALL_ADDRESSES } from '../../common/network/addresses.ts';
 import { tunnelTo } from '../../common/network/tunnels.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_HOST } from '../targeting/local-broker.ts';
 
 const LOCAL_TIMEOUT_MS = 1000;
 const REMOTE_TIMEOUT_MS = 5000;
@@ -19,14 +19,14 @@ export async function detectPortProtocol(
 ): Promise<'TLS' | 'HTTP' | undefined> {
   const address = { host: targetHost, port: targetPort };
   const { host, port } = tunnelTo(target?.resolved?.tunnels ?? [], address) ?? address;
-  const timeoutMs = LOCAL_HOST.test(targetHost) ? LOCAL_TIMEOUT_MS : REMOTE_TIMEOUT_MS;
+  const timeoutMs = connectsToLoopback(targetHost) ? LOCAL_TIMEOUT_MS : REMOTE_TIMEOUT_MS;
   const [isTls, isHttp] = await Promise.all([
     probeTls({ host, port }, clock, timeoutMs),
     probeHttp(host, port, clock, timeoutMs),
   ]);
   if (isTls) return 'TLS';
   // An ottla node serves HTTP too, and at the end of its startup the HTTP response can arrive first.
-  const isNode = isHttp && LOCAL_HOST.test(host) && nodeOnPort(port, env) !== undefined;
+  const isNode = isHttp && connectsToLoopback(host) && nodeOnPort(port, env) !== undefined;
   return isHttp && !isNode ? 'HTTP' : undefined;
 }
 

@@ -8,8 +8,8 @@ import { getAuthorizedOperations } from '../../client/diagnostics/authorized-ope
 import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError, resultOf } from '../../client/results.ts';
 import { SERVES_HTTP_CONFIG } from '../../common/base/client-ids.ts';
+import { isLoopback } from '../../common/base/hosts.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { isLoopback } from '../../http/addresses.ts';
 import { type HttpTarget, routeOf } from '../../http/client.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';

@@ -1,5 +1,6 @@
 /** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
 import type { ControllerCount } from '../../client/environment.ts';
+import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
 import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
@@ -7,7 +8,7 @@ import { localInstances } from '../../instances/instances.ts';
 import { nodeStartCommand } from '../../instances/ports.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { countControllers } from '../../local/cluster/faults/unavailable-nodes.ts';
-import { LOCAL_HOST, securityOptionsHint, serveCommand } from '../targeting/local-broker.ts';
+import { securityOptionsHint, serveCommand } from '../targeting/local-broker.ts';
 
 export interface OfflineNode {
   /** `stopped`: this node is stopped while others run. */
@@ -66,7 +67,7 @@ function describeOfflineNode(
 
 /** Looks among the clusters that have a running node, and then in the default cluster. Never throws. */
 export function offlineNodeAt({ host, port }: Endpoint, env: NodeJS.ProcessEnv): OfflineNode | undefined {
-  for (const instance of LOCAL_HOST.test(host) ? managedClusters(env) : []) {
+  for (const instance of connectsToLoopback(host) ? managedClusters(env) : []) {
     const node = instance.nodes.find((each) => portsByKind(each).includes(port));
     const isRelevant =
       instance.isRunning || instance.name === DEFAULT_CLUSTER || instance.dataDirs[0] === env[EXEC_DIRECTORY_VARIABLE];
@@ -103,7 +104,7 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
     text: hint ? `${message}. ${hint}` : message,
   });
   const baseMessage = `no broker at ${name}`;
-  if (!LOCAL_HOST.test(endpoint.host)) return toResult(baseMessage);
+  if (!connectsToLoopback(endpoint.host)) return toResult(baseMessage);
   const reminder = securityOptionsHint(env);
   const serve = `Start one with: ${serveCommand(endpoint.port)}${reminder === undefined ? '' : ` (${reminder})`}`;
   const hadPort = ({ kind, isRunning, bootstrapServers }: LocalInstance): boolean =>

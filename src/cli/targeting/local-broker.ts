@@ -6,8 +6,6 @@ const PORT = 9092;
 /** The default of `socket.connection.setup.timeout.ms`. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
-export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
-
 /** The default address of a broker. */
 export const LOCAL_BROKER = `${HOST}:${PORT}`;
 

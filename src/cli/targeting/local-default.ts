@@ -1,9 +1,9 @@
 /** Chooses among the brokers that run on this machine, for a command that names none. */
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
+import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { type RunningNode, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_HOST } from './local-broker.ts';
 
 /** The running brokers of one cluster, by node id. */
 export type LocalCluster = readonly RunningNode[];
@@ -37,7 +37,7 @@ export function canonicalAddresses(addresses: string): string[] {
     .split(',')
     .map((address) => {
       const { host = address, port = '' } = parseHostPort(address) ?? {};
-      return `${LOCAL_HOST.test(host.toLowerCase()) ? 'localhost' : host.toLowerCase()}:${port}`;
+      return `${connectsToLoopback(host.toLowerCase()) ? 'localhost' : host.toLowerCase()}:${port}`;
     });
 }
 

@@ -1,5 +1,4 @@
 /** Extends the selected read-only profile to every address of its cluster. */
-import { hostname, networkInterfaces } from 'node:os';
 import type { ClientConfig } from '../../client/client-config.ts';
 import {
   CLUSTER_CHECK_SETTING,
@@ -11,6 +10,7 @@ import { KafkaClient } from '../../client/index.ts';
 import { readOnlyError } from '../../client/read-only.ts';
 import { withTimeout } from '../../common/base/async/deadline.ts';
 import { attempt } from '../../common/base/errors.ts';
+import { isLocalhost, isOwnHost } from '../../common/base/hosts.ts';
 import type { Properties } from '../../common/configs/properties.ts';
 import type { Connection } from '../../common/network/connection.ts';
 import { hostPortText } from '../../common/network/tunnels.ts';
@@ -28,13 +28,11 @@ const PROBE_TIMEOUT_MS = 5000;
 /** The timeout for a local port, which may be a tunnel to a cluster that is down. */
 const LOCAL_PROBE_TIMEOUT_MS = 1000;
 
-/** True when each address names this machine. It uses no DNS, which may be slow. */
+/** True when each address surely names this machine. Stricter than `isThisMachine`, because it can permit a write. */
 export function isOnThisMachine(addresses: string): boolean {
-  const interfaces = Object.values(attempt(networkInterfaces) ?? {}).flatMap((list = []) => list);
-  const localHosts = ['localhost', hostname().toLowerCase(), ...interfaces.map(({ address }) => address)];
   return canonicalAddresses(addresses).every((endpoint) => {
     const host = endpoint.slice(0, endpoint.lastIndexOf(':'));
-    return localHosts.includes(host) || host.endsWith('.localhost');
+    return isLocalhost(host) || isOwnHost(host) || host.endsWith('.localhost');
   });
 }
 

@@ -7,6 +7,7 @@
 import { connect } from 'node:net';
 import { withTimeout } from '../../common/base/async/deadline.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { connectsToLoopback, isLocalhost } from '../../common/base/hosts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { connectError } from '../../common/network/addresses.ts';
 import { asNonRetriable, type ClientError, disconnectError, withReason } from '../../common/network/errors.ts';
@@ -24,7 +25,6 @@ const SETUP_TIME_MULTIPLIER = 3;
 const DNS_CACHE_TTL_MS = 30_000;
 /** A command that has done its work waits this long for the lookup of a name that it did not need. */
 const FINAL_LOOKUP_TIMEOUT_MS = 500;
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/i;
 const MAX_SHOWN = 6;
 export const CONNECTION_REFUSED = 'connection refused';
 export const UNKNOWN_HOST = 'unknown host';
@@ -165,7 +165,9 @@ export class ReachabilityTracker {
       FINAL_LOOKUP_TIMEOUT_MS,
       lookups.then(Boolean, () => false),
     );
-    const isLocal = [bootstrapAddress, ...brokers].some((address) => LOOPBACK.test(dialed(address).host));
+    const isLocal = [bootstrapAddress, ...brokers].some((address) =>
+      connectsToLoopback(dialed(address).host.toLowerCase()),
+    );
     if (isResolved === undefined || (isResolved && !isLocal)) return;
     const done = new AbortController();
     const { signal } = done;
@@ -273,7 +275,7 @@ function tryConnect(address: NodeAddress, signal: AbortSignal): Promise<void> {
 
 /** Brokers advertise 127.0.0.1 where people type localhost. */
 function canonicalAddress({ host, port }: NodeAddress): string {
-  return `${/^(?:127\.0\.0\.1|::1)$/.test(host) ? 'localhost' : host.toLowerCase()}:${port}`;
+  return `${isLocalhost(host) ? 'localhost' : host.toLowerCase()}:${port}`;
 }
 
 /** Describes an error with which the system has rejected a connection; undefined for any other, such as a timeout. */

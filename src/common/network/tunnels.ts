@@ -1,5 +1,6 @@
 /** Tunnels: the addresses to connect to in place of those that a cluster advertises, as with curl's `--connect-to`. */
 import { isIPv6 } from 'node:net';
+import { hostAndPort } from '../base/hosts.ts';
 
 /** The client setting with the tunnels, separated by commas. The first one for an address counts. */
 export const CONNECT_TO_SETTING = 'ottla.connect.to';
@@ -20,7 +21,7 @@ export const MAX_PORT = 65_535;
 
 /** `host:port`, with brackets around an IPv6 address. */
 export function hostPortText({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return hostAndPort(host, port);
 }
 
 export function tunnelText({ advertised, local }: Tunnel): string {

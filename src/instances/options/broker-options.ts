@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { hostAndPort } from '../../common/base/hosts.ts';
 import type { SettingOrigins } from '../../common/base/setting-origins.ts';
 import { withOrigins } from '../../common/base/setting-origins.ts';
 import { isPipeOrDevice } from '../../common/base/system/files/bounded-read.ts';
@@ -149,7 +150,7 @@ export function brokerProperties(
   const hasListeners = properties.has('listeners');
   if (options.port !== undefined || options.host !== undefined || !hasListeners) {
     const host = options.host ?? DEFAULT_HOST;
-    const address = `${host.includes(':') ? `[${host}]` : host}:${options.assignedPort ?? options.port ?? DEFAULT_PORT}`;
+    const address = hostAndPort(host, options.assignedPort ?? options.port ?? DEFAULT_PORT);
     properties.set('listeners', withBrokerAddress(properties, address));
   }
   return {

@@ -1,11 +1,11 @@
 /** The properties files of the ZooKeeper era: zookeeper.properties, and a server.properties with `zookeeper.connect`. */
 import { join, resolve } from 'node:path';
+import { hostAndPort, isWildcard } from '../../common/base/hosts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { isBrokerProperty } from '../../common/configs/config-tables.ts';
 import { logDirsText } from '../../common/configs/log-dirs.ts';
 import { listOf } from '../../common/configs/properties.ts';
 import { InstanceError } from '../error.ts';
-import { hostAndPort } from '../node-addresses.ts';
 import type { ServeOptions } from './broker-options.ts';
 
 type Properties = ReadonlyMap<string, string>;
@@ -110,7 +110,7 @@ export function controllerProperties(
     throw invalidConfigError(`invalid clientPort "${port}" in ${fileName}`, 'Use a port from 1 to 65535.');
   // The controller has no authentication, and only brokers of this machine can join it.
   const host = settings.get('clientPortAddress')?.replace(/^\[(.*)\]$/, '$1') || '127.0.0.1';
-  const voter = hostAndPort(['0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host, port);
+  const voter = hostAndPort(isWildcard(host) ? '127.0.0.1' : host, port);
   return new Map([
     // A killed leader is replaced within seconds, as in `ottla cluster`.
     ['broker.session.timeout.ms', '3000'],

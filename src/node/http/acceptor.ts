@@ -1,10 +1,11 @@
 import { createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Finding } from '../../admin/doctor/types.ts';
+import { hostAndPort, isLoopback, isWildcard } from '../../common/base/hosts.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { listenOn } from '../../common/base/system/listen.ts';
 import { CONTAINER_LISTENER } from '../../common/configs/container-listener.ts';
-import { isLoopback, schemeOf } from '../../http/addresses.ts';
+import { schemeOf } from '../../http/addresses.ts';
 import type { ConnectionView, ListenerInfo } from '../../server/broker/broker-view.ts';
 import type { AcceptedStream } from '../../server/broker/index.ts';
 import type { ContainerAccess } from '../containers.ts';
@@ -90,9 +91,8 @@ export class HttpAcceptor {
   #urlOf(listener: ListenerInfo | undefined): string | undefined {
     if (listener === undefined) return undefined;
     const { boundHost, name } = listener;
-    const isLocal = ['', '0.0.0.0', '::'].includes(boundHost) || isLoopback(boundHost);
-    const host = isLocal ? 'localhost' : boundHost.includes(':') ? `[${boundHost}]` : boundHost;
-    return `${schemeOf(listener)}://${host}:${this.#broker.view.port(name)}`;
+    const host = isWildcard(boundHost) || isLoopback(boundHost) ? 'localhost' : boundHost;
+    return `${schemeOf(listener)}://${hostAndPort(host, this.#broker.view.port(name))}`;
   }
 
   /** With SASL_SSL each client authenticates, and nobody else can read the password. */

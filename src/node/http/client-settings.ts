@@ -2,6 +2,7 @@
 
 import type { ClientEnvironment, NodeAddress } from '../../client/environment.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { hostAndPort, isWildcard } from '../../common/base/hosts.ts';
 import type { GuardedBroker } from '../../http/guard.ts';
 import type { BrokerView } from '../../server/broker/broker-view.ts';
 import { InProcessStream } from './in-process-stream.ts';
@@ -10,8 +11,10 @@ type ListenerConfig = BrokerView['firstListener'];
 
 /** The address of a listener for clients in the broker's own process. It works whatever the broker advertises. */
 function localListenerAddress(broker: BrokerView, { name, boundHost }: ListenerConfig): NodeAddress {
-  const isSpecial = ['', '0.0.0.0', '::', 'localhost'].includes(boundHost);
-  return { host: isSpecial ? '127.0.0.1' : boundHost, port: broker.port(name) };
+  return {
+    host: isWildcard(boundHost) || boundHost === 'localhost' ? '127.0.0.1' : boundHost,
+    port: broker.port(name),
+  };
 }
 
 function interBrokerListener({ node }: BrokerView): ListenerConfig | undefined {
@@ -23,7 +26,7 @@ export function internalClientProperties(broker: BrokerView): Map<string, string
   const listener = interBrokerListener(broker);
   const { host, port } =
     listener === undefined ? { host: '127.0.0.1', port: broker.port() } : localListenerAddress(broker, listener);
-  return new Map([['bootstrap.servers', `${host.includes(':') ? `[${host}]` : host}:${port}`]]);
+  return new Map([['bootstrap.servers', hostAndPort(host, port)]]);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { type CommandPrefix, commandLine } from '../../admin/inspect/format.ts';
-import { isLoopback } from '../../http/addresses.ts';
+import { isLoopback } from '../../common/base/hosts.ts';
 import type { AccessRule } from '../../http/mount.ts';
 
 /** The web UI runs with the broker's own privileges, so it is limited to super users. No ACL grants access. */

@@ -1,14 +1,13 @@
 import { existsSync } from 'node:fs';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { isLocalhost } from '../../../common/base/hosts.ts';
 import { setVariableLine } from '../../../common/base/system/shell-word.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-const LOCAL = /^(?:localhost|127\.0\.0\.1|::1)$/;
-
 function normalizeAddress(address: string): string | undefined {
   const endpoint = parseHostPort(address);
-  return endpoint && `${LOCAL.test(endpoint.host) ? 'localhost' : endpoint.host}:${endpoint.port}`;
+  return endpoint && `${isLocalhost(endpoint.host) ? 'localhost' : endpoint.host}:${endpoint.port}`;
 }
 
 /** The client.properties that ottla has written for a broker, and the address at which it works. */

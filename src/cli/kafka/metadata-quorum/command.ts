@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { describeCluster, unregisterController } from '../../../client/admin/cluster/cluster.ts';
 import { addRaftVoter, describeMetadataQuorum, removeRaftVoter } from '../../../client/admin/cluster/quorum.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { hostAndPort } from '../../../common/base/hosts.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { javaMessageOf } from '../../java/errors.ts';
 import { paddedTable } from '../../java/padded-table.ts';
@@ -67,7 +68,7 @@ async function addController(admin: KafkaClient, parsed: ParsedArguments, io: Co
   const dryRun = parsed.has('dry-run');
   if (!dryRun) await withExecutionException(addRaftVoter(admin, id, directoryId, endpoints));
   const texts = endpoints.map(({ listener, host, port }) => {
-    return `${listener}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+    return `${listener}://${hostAndPort(host, port)}`;
   });
   if (parsed.output === 'json') printJson(io, { id, directoryId, endpoints, dryRun });
   else {

@@ -1,4 +1,5 @@
 import type { QuorumInfo, QuorumReplicaState } from '../../../client/admin/cluster/quorum.ts';
+import { hostAndPort } from '../../../common/base/hosts.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { JavaException } from '../../java/errors.ts';
 
@@ -63,7 +64,7 @@ function replicasText(quorum: QuorumInfo, replicas: readonly QuorumReplicaState[
     if (replicaDirectoryId !== ZERO_UUID) parts.push(`"directoryId": "${replicaDirectoryId}"`);
     if (endpoints.length > 0) {
       const addresses = endpoints.map(({ listener, host, port }) => {
-        return `"${listener}://${host.includes(':') ? `[${host}]` : host}:${port}"`;
+        return `"${listener}://${hostAndPort(host, port)}"`;
       });
       parts.push(`"endpoints": [${addresses.join(', ')}]`);
     }

@@ -3,6 +3,7 @@ import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts'
 import { ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
 import { fullMetadata } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { hostAndPort } from '../../../common/base/hosts.ts';
 
 /** The data of the znodes by their paths. Parents without data are implied. */
 export type Znodes = Map<string, unknown>;
@@ -37,7 +38,7 @@ export async function readZnodes(admin: KafkaClient, protocol: string, requested
     znodes.set(`/brokers/ids/${nodeId}`, {
       features: {},
       listener_security_protocol_map: { [protocol]: protocol },
-      endpoints: [`${protocol}://${host.includes(':') ? `[${host}]` : host}:${port}`],
+      endpoints: [`${protocol}://${hostAndPort(host, port)}`],
       rack: rack ?? undefined,
       jmx_port: -1,
       port,

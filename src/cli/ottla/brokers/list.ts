@@ -2,6 +2,7 @@ import { withPermissionHint } from '../../../admin/operations/outcome.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
 import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
+import { hostAndPort } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
@@ -75,7 +76,7 @@ async function listBrokers(session: AdminSession) {
     const leads = hosted.filter(({ leader }) => leader === id).length;
     return {
       id,
-      address: node === undefined ? null : `${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`,
+      address: node === undefined ? null : hostAndPort(node.host, node.port),
       rack: node?.rack ?? null,
       status: !online.has(id) ? 'offline' : unresponsive.has(id) ? 'unreachable' : 'online',
       isController: controllerId === null ? null : id === controllerId,

@@ -1,5 +1,6 @@
 /** Translates container-network addresses in the arguments of `ottla compose exec` to host addresses. */
 import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
+import { isLocalhost } from '../../../common/base/hosts.ts';
 import { hostPathOf } from '../../../local/compose/document/mounts.ts';
 import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
 import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
@@ -59,7 +60,7 @@ export function rewriteArgsForHost(
       .join();
   const toHostRegistryUrl = (url: string): string => {
     const [, credentials = '', host = '', path = ''] = /^(?:https?:\/\/)?(.*@)?([^:/]*)(?::\d+)?(.*)$/.exec(url) ?? [];
-    const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host);
+    const isLocal = isLocalhost(host) || host === '0.0.0.0';
     const name = isLocal ? service : (file?.services.find(({ hostNames }) => hostNames.includes(host))?.name ?? host);
     const [registry] = registriesOf(allNodes(clusters), [name]);
     return registry === undefined ? url : registryUrl(registry).replace('//', () => `//${credentials}`) + path;

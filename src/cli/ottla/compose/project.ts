@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
@@ -243,7 +244,7 @@ export function toHostAddress(
   service?: string,
 ): HostAddress | undefined {
   const { host, port } = parseHostPort(address) ?? { host: address, port: 0 };
-  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|::1|)$/.test(host);
+  const isLocal = isLocalhost(host) || isWildcard(host);
   for (const { metadata, cluster } of clusters) {
     for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(metadata.addresses ?? {})) {
       if (isLocal ? name !== service : !hostNames.includes(host)) continue;

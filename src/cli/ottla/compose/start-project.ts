@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../../client/admin/by-topic.ts';
+import { isLocalhost } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
@@ -250,7 +251,7 @@ function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedC
 // Nodes listen on localhost only, so another address of this machine does not count.
 function resolvesToLoopback(host: string): Promise<boolean> {
   return lookup(host).then(
-    ({ address }) => address === '127.0.0.1' || address === '::1',
+    ({ address }) => isLocalhost(address),
     () => false,
   );
 }

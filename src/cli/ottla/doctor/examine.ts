@@ -17,6 +17,7 @@ import { KafkaClient } from '../../../client/index.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { DOCTOR_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import { causesOf } from '../../../common/base/errors.ts';
+import { connectsToLoopback } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { silentLogger } from '../../../common/base/logger.ts';
 import { PeerError } from '../../../common/network/errors.ts';
@@ -26,7 +27,6 @@ import type { CommandContext } from '../../framework/context.ts';
 import type { ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
-import { LOCAL_HOST } from '../../targeting/local-broker.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import {
   AdvertisedAddresses,
@@ -58,7 +58,7 @@ interface DoctorReport extends Required<Diagnosis> {
 }
 
 function timeoutFor(addresses: string): number {
-  const isLocal = addresses.split(',').every((address) => LOCAL_HOST.test(parseHostPort(address)?.host ?? ''));
+  const isLocal = addresses.split(',').every((address) => connectsToLoopback(parseHostPort(address)?.host ?? ''));
   return isLocal ? LOCAL_TIMEOUT_MS : TIMEOUT_MS;
 }
 

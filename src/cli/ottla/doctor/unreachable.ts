@@ -4,6 +4,7 @@ import type { Finding } from '../../../admin/doctor/types.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../../../admin/inspect/suggestion.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { causesOf } from '../../../common/base/errors.ts';
+import { connectsToLoopback } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { hasReason, PeerError } from '../../../common/network/errors.ts';
 import { tunnelTo } from '../../../common/network/tunnels.ts';
@@ -13,7 +14,7 @@ import { commandConfigExportLine } from '../../connection/security/local-setting
 import type { CommandContext } from '../../framework/context.ts';
 import { offlineNodeAt } from '../../instances/offline-nodes.ts';
 import { javaMessageOf } from '../../java/errors.ts';
-import { isListening, LOCAL_HOST, securityOptionsHint, serveCommand } from '../../targeting/local-broker.ts';
+import { isListening, securityOptionsHint, serveCommand } from '../../targeting/local-broker.ts';
 import { type ConnectionRule, connectionProblemOf } from './connection-problems.ts';
 
 /** The doctor's attempt to connect. */
@@ -50,7 +51,8 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
   const { host, port } = hostPort;
   const { tunnels = [], guard } = io.target.resolved ?? {};
   const local = tunnelTo(tunnels, hostPort) ?? hostPort;
-  const isResolvable = LOCAL_HOST.test(local.host) || (await lookup(local.host).catch(() => undefined)) !== undefined;
+  const isResolvable =
+    connectsToLoopback(local.host) || (await lookup(local.host).catch(() => undefined)) !== undefined;
   if (!isResolvable) return finding('unknown-host', `There is no host named ${local.host}.`);
   const isDropped = hasTimedOut(error) && guard?.addresses?.hasAccepted(hostPort) === false;
   if (isDropped || !(await isListening(local.host, local.port))) {
@@ -65,7 +67,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
     }
     const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
     const elsewhere = others.map(({ bootstrapServers }) => `another broker runs at ${bootstrapServers}`);
-    const command = LOCAL_HOST.test(host) && others.length === 0 ? serveCommand(port) : null;
+    const command = connectsToLoopback(host) && others.length === 0 ? serveCommand(port) : null;
     const evidence = command === null ? elsewhere : [securityOptionsHint(io.env) ?? []].flat();
     return nothingListens('the broker does not run', suggest('To start a broker', command), evidence);
   }

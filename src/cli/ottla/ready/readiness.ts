@@ -6,6 +6,7 @@ import { KafkaClient } from '../../../client/index.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { pollUntil, withTimeout } from '../../../common/base/async/deadline.ts';
 import { messageOf } from '../../../common/base/errors.ts';
+import { connectsToLoopback } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { silentLogger } from '../../../common/base/logger.ts';
 import { fullDurationText } from '../../../common/base/text/durations.ts';
@@ -20,7 +21,6 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { explainNoBroker, offlineNodeAt } from '../../instances/offline-nodes.ts';
-import { LOCAL_HOST } from '../../targeting/local-broker.ts';
 import { findTarget } from '../../targeting/target.ts';
 import { ClusterNotRunningError } from '../../targeting/target-options.ts';
 
@@ -98,7 +98,7 @@ async function problemOf(
 ): Promise<Problem | undefined> {
   if (!(await mayBeListening(addresses, io))) return NO_BROKER;
   const isLocal = endpointsOf(addresses, io).every(
-    ({ host, port }) => LOCAL_HOST.test(host) && nodeOnPort(port, io.env) !== undefined,
+    ({ host, port }) => connectsToLoopback(host) && nodeOnPort(port, io.env) !== undefined,
   );
   const responseTimeoutMs = isLocal
     ? LOCAL_RESPONSE_TIMEOUT_MS
@@ -142,7 +142,7 @@ function isTargetNotRunning(io: CommandContext): Promise<boolean> {
 /** True when nothing listens at an address of this machine, and no stopped cluster explains that. */
 function mayBeStarting(addresses: string, problem: Problem | undefined, io: CommandContext): boolean {
   const [first] = problem === NO_BROKER ? endpointsOf(addresses, io) : [];
-  if (first === undefined || !LOCAL_HOST.test(first.host)) return false;
+  if (first === undefined || !connectsToLoopback(first.host)) return false;
   return (offlineNodeAt(first, io.env)?.state ?? 'starting') === 'starting';
 }
 

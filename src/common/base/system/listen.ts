@@ -5,9 +5,8 @@
  * with ::1.
  */
 import { connect, createServer, type Server } from 'node:net';
+import { isLocalhost, isWildcard } from '../hosts.ts';
 
-/** The hosts whose listener gets clients of `localhost`. */
-const LOCAL_HOSTS: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost', '0.0.0.0', '::']);
 /** Linux refuses to bind one address beside a listener on all addresses. macOS and Windows allow it, and give it that address's clients. */
 const HAS_EXCLUSIVE_BINDS = process.platform === 'linux';
 /** A closed port refuses the connection at once. A timeout means a listener with a full backlog, or a packet filter. */
@@ -133,7 +132,8 @@ export async function bindUnused<Bound extends BoundPort>(
   bind: (port: number) => Promise<Bound>,
   hasExclusiveBinds = HAS_EXCLUSIVE_BINDS,
 ): Promise<Bound> {
-  if (!LOCAL_HOSTS.has(host) || !isPort(port)) return bind(port);
+  const servesLocalhost = isLocalhost(host) || isWildcard(host);
+  if (!servesLocalhost || !isPort(port)) return bind(port);
   if (port !== 0 && !(await hasLoopbackListener(port, hasExclusiveBinds))) return bind(port);
   for (let tries = 0; port === 0 && tries < MAX_FREE_PORT_TRIES; tries++) {
     const bound = await bindAnyPort(host, bind, hasExclusiveBinds);

@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { domainToASCII } from 'node:url';
+import { isWildcard } from '../../base/hosts.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
@@ -101,7 +102,7 @@ function hasEnoughValidity(certificate: X509Certificate, nowMs: number): boolean
 function sanHosts(others: readonly string[]): string[] {
   const hosts = ['localhost', '127.0.0.1', '::1', hostname(), ...others]
     .map((host) => (isIP(host) === 0 ? domainToASCII(host) : host.replace(/%.*/, '')))
-    .filter((host) => /^[\w.:-]+$/.test(host) && host !== '0.0.0.0' && host !== '::');
+    .filter((host) => /^[\w.:-]+$/.test(host) && !isWildcard(host));
   return [...new Set(hosts)];
 }
 

@@ -1,6 +1,7 @@
 /** Turns `--user`, `--tls` and `--acls` into ordinary properties, which Apache Kafka accepts too. */
 
 import { networkInterfaces } from 'node:os';
+import { isWildcard } from '../../base/hosts.ts';
 import { configError } from '../../base/kafka-error.ts';
 import { listOf } from '../../configs/properties.ts';
 import type { CertificateFiles } from '../certificates/generated-certificates.ts';
@@ -23,7 +24,7 @@ const nameOf = (listener: string): string => (listener.split('://')[0] ?? '').to
 export function hostsOf(properties: Properties): string[] {
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
   const hosts = listeners.map((listener) => /:\/\/\[?([^/]*?)\]?:\d+$/.exec(listener)?.[1] ?? '');
-  if (!hosts.some((host) => ['', '0.0.0.0', '::'].includes(host))) return hosts;
+  if (!hosts.some(isWildcard)) return hosts;
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return [...hosts, ...interfaces.flatMap(({ address, scopeid }) => (scopeid ? [] : address))];
 }

@@ -1,3 +1,4 @@
+import { isLocalhost } from '../../../common/base/hosts.ts';
 import { DEFAULT_PORT } from '../../cluster/spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { serviceKindOf } from '../container/images.ts';
@@ -53,7 +54,8 @@ export function servicePortsOf(container: Container): ServicePorts {
   return { listeners, published, proxied: new Map(), unserved, controllerPorts };
 }
 
-const LOCAL_HOST_NAME = /^(?:localhost|127\.0\.0\.1|\[?::1\]?|host\.docker\.internal)$/;
+const isDockerHost = (host: string): boolean =>
+  isLocalhost(host.replace(/^\[|\]$/g, '')) || host === 'host.docker.internal';
 
 /**
  * Adds the advertised ports that a proxy in front of the broker publishes. ottla runs no proxy, so the broker listens
@@ -71,7 +73,7 @@ export async function withProxiedPorts(
     const proxy = services.find(
       (service) =>
         service.ports.some((other) => other.host === port) &&
-        (LOCAL_HOST_NAME.test(host) || service.hostNames.includes(host)) &&
+        (isDockerHost(host) || service.hostNames.includes(host)) &&
         serviceKindOf(service) === 'other',
     );
     if (proxy === undefined) continue;

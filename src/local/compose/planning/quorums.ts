@@ -1,4 +1,5 @@
 import { groupBy } from '../../../client/admin/by-topic.ts';
+import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { listOf } from '../../../common/configs/properties.ts';
 import { serviceKindOf } from '../container/images.ts';
 import type { ComposeService } from '../project/service.ts';
@@ -40,7 +41,7 @@ export function clustersOf(
     const { ZOO_SERVERS = '', ZOOKEEPER_SERVERS = '' } = zookeeper.environment;
     for (const server of `${ZOO_SERVERS} ${ZOOKEEPER_SERVERS}`.split(/[\s;,]+/)) {
       const host = server.replace(/^server\.\d+=/, '').replace(/:.*/, '');
-      if (host !== '' && host !== '0.0.0.0') union.join(`zk ${host}`, `zk ${zookeeper.name}`);
+      if (!isWildcard(host)) union.join(`zk ${host}`, `zk ${zookeeper.name}`);
     }
   }
   for (const broker of brokers)
@@ -100,7 +101,7 @@ function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>)
     .filter((host) => host !== '');
   // On the host network all brokers have the same host name, so the ports make the difference.
   if (controllers.length > 1 && new Set(controllers).size === 1) return [`voters ${voters}`];
-  const others = controllers.filter((host) => host !== 'localhost' && host !== '127.0.0.1');
+  const others = controllers.filter((host) => !isLocalhost(host));
   if (others.length > 0) return others.map((host) => `broker ${host}`);
   const roles = properties.get('process.roles') ?? 'broker,controller';
   return roles.includes('broker') && roles.includes('controller') ? [] : ['the quorum that is not named'];

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
-import { isThisMachine } from '../../../common/network/this-machine.ts';
+import { isThisMachine } from '../../../common/base/hosts.ts';
 import type { ListenerConfig } from '../listeners/listener-config.ts';
 import type { BrokerEnvironment } from './environment.ts';
 import type { NodeConfig } from './node-config.ts';

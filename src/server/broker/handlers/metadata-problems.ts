@@ -1,4 +1,5 @@
 import { isOttlaClient } from '../../../common/base/client-ids.ts';
+import { isLoopback } from '../../../common/base/hosts.ts';
 import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.ts';
 import type { MetadataResponseInput } from '../../../common/protocol/messages/03-metadata.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
@@ -37,19 +38,18 @@ export function checkAdvertisedAddress(
   if (connection.isPastBootstrap || isSameAddress(host, port, connection)) return;
   const { remoteAddress, localAddress, localPort } = connection;
   const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
+  const advertisesLoopback = isLoopback(host.toLowerCase());
   // The doctor can try the address for a client on this machine. From another machine, a loopback address is surely wrong.
-  const isUncertain = !isOnThisMachine && !isLoopback(host);
+  const isUncertain = !isOnThisMachine && !advertisesLoopback;
   if (isUncertain && !mustConnect) return;
   const describe = (): string =>
     `fetches metadata but never connects to the broker: it probably cannot reach the advertised address ${host}:${port}`;
   problems.record('unreachable-address', connection, clientId, describe, {
     isUncertain,
-    isAddressLocal: !isOnThisMachine && isLoopback(host) && port === localPort,
+    isAddressLocal: !isOnThisMachine && advertisesLoopback && port === localPort,
     ...(isOnThisMachine && { advertisedToLocalClient: { host, port } }),
   });
 }
-
-const isLoopback = (host: string): boolean => /^(?:localhost|::1|127\..*)$/i.test(host);
 
 /**
  * True when the client is connected to the advertised address. Port forwarding can cause a false positive, which the

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isLocalhost } from '../../../common/base/hosts.ts';
 import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { systemErrorOf } from '../../../common/base/system/files/disk-error.ts';
@@ -77,10 +78,8 @@ export function newQuorum(
   return isStandalone ? { kind: 'standalone', endpoint } : { kind: 'dynamic', voters: undefined };
 }
 
-const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
-
 function isSameHost(host: string, endpoint: RaftEndpoint): boolean {
-  return host === endpoint.host || (LOOPBACK.has(host) && LOOPBACK.has(endpoint.host));
+  return host === endpoint.host || (isLocalhost(host) && isLocalhost(endpoint.host));
 }
 
 export interface MetadataLogOptions {

@@ -1,3 +1,4 @@
+import { hostAndPort, isWildcard } from '../../../common/base/hosts.ts';
 import { configError, type KafkaError } from '../../../common/base/kafka-error.ts';
 import type { ListenerInfo, ListenerType } from './connection-info.ts';
 
@@ -108,7 +109,7 @@ export function parseListeners(raw: RawListenerConfig): ListenerConfig[] {
       type,
       securityProtocol,
       // Kafka's examples write 0.0.0.0 for all addresses; an empty host means the same.
-      boundHost: endpoint.host === '0.0.0.0' || endpoint.host === '::' ? '' : endpoint.host,
+      boundHost: isWildcard(endpoint.host) ? '' : endpoint.host,
       port: endpoint.port,
       advertised: advertised.get(endpoint.name),
     };
@@ -166,5 +167,5 @@ export function clientAddress(
   portOf: (listenerName: string) => number,
 ): string {
   const host = advertised?.host || boundHost || 'localhost';
-  return `${host.includes(':') ? `[${host}]` : host}:${advertised?.port || portOf(name)}`;
+  return hostAndPort(host, advertised?.port || portOf(name));
 }

@@ -5,9 +5,9 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isLoopback } from '../../../common/base/hosts.ts';
 import { SECURITY_FILE_NAMES } from '../../../common/base/system/files/safe-removal.ts';
 import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.ts';
-import { isLoopback } from '../../../http/addresses.ts';
 import type { AccessRule, Mount } from '../../../http/mount.ts';
 import { isTestApiPath, type RouteRequest } from '../../../http/route.ts';
 import { Router } from '../../../http/router.ts';

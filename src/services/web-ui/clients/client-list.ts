@@ -1,4 +1,4 @@
-import { isLoopback } from '../../../http/addresses.ts';
+import { isLoopback } from '../../../common/base/hosts.ts';
 import type { ClientSummary, ClientsEvent } from '../api.ts';
 import type { ApplicationSummary, ObservedConnection } from './api.ts';
 import { programsOf } from './applications.ts';

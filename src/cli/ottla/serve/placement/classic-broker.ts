@@ -4,20 +4,14 @@
  */
 import { basename, dirname, resolve } from 'node:path';
 import { pollUntil } from '../../../../common/base/async/deadline.ts';
+import { hostAndPort, isThisMachine } from '../../../../common/base/hosts.ts';
 import { realDirectory } from '../../../../common/base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../common/base/system/processes/recent-processes.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
-import { isThisMachine } from '../../../../common/network/this-machine.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { containsClusterData } from '../../../../instances/instance-records.ts';
 import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
-import {
-  addressKey,
-  addressOf,
-  hostAndPort,
-  parseConnect,
-  resolvesToThisMachine,
-} from '../../../../instances/node-addresses.ts';
+import { addressKey, addressOf, parseConnect, resolvesToThisMachine } from '../../../../instances/node-addresses.ts';
 import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-options.ts';
 import {
   brokerListenersOf,
