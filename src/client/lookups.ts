@@ -1,4 +1,5 @@
 import { KafkaError } from '../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../common/base/topic-partition.ts';
 import type { Connection } from '../common/network/connection.ts';
 import { asNonRetriable, errorOf, isRetriable, namedError, withReason } from '../common/network/errors.ts';
 import { metadataRequest, metadataResponse } from '../common/protocol/messages/03-metadata.ts';
@@ -9,8 +10,7 @@ import type { LookupResults } from './keyed-call.ts';
 import { type KeyedCall, keyedCall } from './keyed-call.ts';
 import { metadataBody } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
-import type { TopicPartition } from './types.ts';
-import { partitionName, type Results } from './types.ts';
+import type { Results } from './types.ts';
 import type { WaitSubject } from './waits.ts';
 
 export const FIRST_VERSION_WITH_KEY_TYPE = 1;
@@ -38,7 +38,7 @@ export function callLeaders<P extends TopicPartition, V>(
     ...call,
     lookupApi: 'METADATA',
     subjectOf: ({ topic, partition }) => ({ topic, partition }),
-    keys: new Map(partitions.map((item) => [partitionName(item.topic, item.partition), item])),
+    keys: new Map(partitions.map((item) => [nameOfPartition(item), item])),
     cachedBrokerId:
       brokerId === undefined && (isSnapshotMode(client) || client.metadata.isWatched)
         ? ({ topic, partition }) => client.metadata.leader(topic, partition)?.id

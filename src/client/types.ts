@@ -1,11 +1,6 @@
 import type { KafkaError } from '../common/base/kafka-error.ts';
 import type { Uuid } from '../common/base/uuid.ts';
 
-export interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
-
 /** The result of one item of a call: its value or its error. Distinguish them with `instanceof KafkaError`. */
 export type Result<T> = T | KafkaError;
 
@@ -23,19 +18,4 @@ export interface ChangeOptions extends CallOptions {
   readonly onSend?: ((keys: readonly string[]) => void) | undefined;
 }
 
-/** The key of a partition in results: `topic-partition`, as Kafka prints it. */
-export function partitionName(topic: string, partition: number): string {
-  return `${topic}-${partition}`;
-}
-
-export function nameOfPartition({ topic, partition }: TopicPartition): string {
-  return partitionName(topic, partition);
-}
-
 export type { Uuid };
-
-/** Compares by topic, then by partition number. */
-export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
-  if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
-  return a.partition - b.partition;
-}

@@ -4,10 +4,10 @@
  */
 import { KafkaError } from '../common/base/kafka-error.ts';
 import { safeLine } from '../common/base/text/escape.ts';
+import { partitionName } from '../common/base/topic-partition.ts';
 import { isRetriable, PeerError, timeoutError } from '../common/network/errors.ts';
 import type { KafkaClient } from './client.ts';
 import { findClientSideCause } from './connections/client-side-causes.ts';
-import { partitionName } from './types.ts';
 
 /** The part of the cluster that an operation depends on. */
 export interface WaitSubject {

@@ -4,7 +4,7 @@
  * those of standalone brokers.
  */
 
-import { groupBy } from '../client/admin/by-topic.ts';
+import { groupBy } from '../common/base/get-or-insert.ts';
 import { type Random, randomUuid } from '../common/base/random.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { instanceOf } from './instance.ts';

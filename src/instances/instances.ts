@@ -1,8 +1,8 @@
 /** The brokers, clusters and compose projects of this user on this machine, each with its name. `ottla ps` prints this list. */
 import { statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { groupBy } from '../client/admin/by-topic.ts';
 import { attempt } from '../common/base/errors.ts';
+import { groupBy } from '../common/base/get-or-insert.ts';
 import { realDirectory } from '../common/base/system/files/real-directory.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { withClassicClusters } from './classic-clusters.ts';

@@ -1,8 +1,9 @@
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { isSnapshotMode } from '../../client/admin/snapshot.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
 import { type LogOffsets, readLogOffsets, type TopicInfo } from '../inspect/topics.ts';
 import { requestOptions } from './collect-cluster.ts';
@@ -76,7 +77,7 @@ export async function collectGroups(
     const examined = found.map(async (group): Promise<DoctorGroupInfo> => {
       const share = group.groupType === 'share' ? await collectShareConfigs(client, group, options) : undefined;
       const partitions = group.partitions.map((entry) => {
-        const log = logs.get(partitionName(entry.topic, entry.partition));
+        const log = logs.get(nameOfPartition(entry));
         // A share group that starts at the earliest record stores no start offset until it finishes or releases a record.
         const start = share?.startsAtEarliest ? log?.startOffset : undefined;
         return { ...entry, log, committed: entry.committed ?? start ?? null };
@@ -126,7 +127,7 @@ export async function collectLogs(
   partitions: readonly TopicPartition[],
   { timeoutMs, unresponsive } = defaultLimits(client),
 ) {
-  const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  const unique = new Map(partitions.map((entry) => [nameOfPartition(entry), entry]));
   // Skip partitions without a responsive leader.
   const available = [...unique.values()].filter(({ topic, partition }) => {
     const leader = topics.get(topic)?.partitions[partition]?.leader ?? -1;

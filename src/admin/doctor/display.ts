@@ -1,5 +1,6 @@
 /** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
-import { groupBy } from '../../client/admin/by-topic.ts';
+
+import { groupBy } from '../../common/base/get-or-insert.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
 import { sortBySeverity } from './diagnosis.ts';

@@ -1,4 +1,6 @@
 /** The data that the doctor could not collect. Rules that need it count as not checked. */
+
+import { partitionName } from '../../common/base/topic-partition.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import type { RuleContext } from './context.ts';
 import { type DataSource, findingOf } from './rule.ts';
@@ -33,7 +35,9 @@ export function findDataGaps(
   const withoutOffsets = groups.flatMap(({ partitions }) =>
     partitions.flatMap(({ topic, partition, log }) => {
       const leader = cluster.topics.get(topic)?.partitions[partition]?.leader ?? -1;
-      return log === undefined && leader >= 0 && !cluster.unresponsive.has(leader) ? `${topic}-${partition}` : [];
+      return log === undefined && leader >= 0 && !cluster.unresponsive.has(leader)
+        ? partitionName(topic, partition)
+        : [];
     }),
   );
   const withoutHistory = evidence.flatMap(({ history, groupId }) => (history === null ? groupId : []));

@@ -1,8 +1,8 @@
 /** The locks of a share group, for the web UI and for kafka-share-groups. No Kafka API shows them. */
 
-import { comparePartitions, partitionName } from '../../client/types.ts';
 import { formatCount, pluralize } from '../../common/base/text/counts.ts';
 import { durationText } from '../../common/base/text/durations.ts';
+import { comparePartitions, nameOfPartition } from '../../common/base/topic-partition.ts';
 import { getJson, type HttpTarget } from '../../http/client.ts';
 import { nameText } from '../inspect/format.ts';
 import { memberName } from './member-name.ts';
@@ -41,7 +41,7 @@ function stateText({ state, lock }: PartitionDeliveries['ranges'][number], membe
 
 function notesOf(deliveries: PartitionDeliveries): string[] {
   const { isFull, waitingCount, startOffset, maxRecordLocks, deadLetterProblem, omittedRangeCount } = deliveries;
-  const name = partitionName(deliveries.topic, deliveries.partition);
+  const name = nameOfPartition(deliveries);
   const notes: string[] = [];
   if (isFull && waitingCount > 0) {
     const limit = `share.partition.max.record.locks is ${formatCount(maxRecordLocks)}`;

@@ -1,5 +1,5 @@
 import type { ProducerState } from '../../client/admin/producers.ts';
-import type { TopicPartition } from '../../client/index.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** The offsets of a partition from `offset` up to `endOffset`, which is not included. */
 export interface Backlog extends TopicPartition {

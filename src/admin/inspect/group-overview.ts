@@ -1,7 +1,8 @@
 /** The groups as `ottla groups` shows them: with their members, their lag and their status. */
 import { type GroupListing, listGroups } from '../../client/admin/groups/list-groups.ts';
-import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
+import { comparePartitions, nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { topicsOfGroup } from './consumption/consumption.ts';
 import { type ConsumptionTotals, totalsOf } from './consumption/totals.ts';
 import type { RecordCounts } from './consumption/types.ts';
@@ -113,7 +114,7 @@ export async function groupOverviews(
   const reasonFor = (topicPartition: TopicPartition): string | undefined =>
     missingOffsetsReason(
       topicPartition,
-      logMetadata.offsets.get(partitionName(topicPartition.topic, topicPartition.partition)),
+      logMetadata.offsets.get(nameOfPartition(topicPartition)),
       metadata,
       unresponsive,
     );

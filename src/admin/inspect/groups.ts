@@ -13,16 +13,10 @@ import { listConsumerGroupOffsets } from '../../client/admin/groups/group-offset
 import type { GroupListing } from '../../client/admin/groups/list-groups.ts';
 import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
 import type { Subtopology } from '../../client/admin/groups/streams-groups.ts';
-import {
-  type CallOptions,
-  type KafkaClient,
-  partitionName,
-  type Result,
-  type Results,
-  type TopicPartition,
-} from '../../client/index.ts';
+import type { CallOptions, KafkaClient, Result, Results } from '../../client/index.ts';
 import { resultOf } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { PartitionConsumption } from './consumption/types.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
@@ -160,7 +154,7 @@ async function startOffsets(client: KafkaClient, groupId: string, options: CallO
 }
 
 function withMembers({ members }: DescribedGroup, offsets: readonly GroupPartitionInfo[]): GroupPartitionInfo[] {
-  const partitions = new Map(offsets.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  const partitions = new Map(offsets.map((entry) => [nameOfPartition(entry), entry]));
   for (const member of members) {
     for (const { topic, partition } of member.assignment) {
       const name = partitionName(topic, partition);

@@ -2,8 +2,9 @@
 import { ConfigResourceType, type DescribedConfigs, describeConfigs } from '../../client/admin/configs.ts';
 import { describeProducers, type ProducerState } from '../../client/admin/producers.ts';
 import { getAuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
-import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient, Results } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { namedError } from '../../common/network/errors.ts';
 import { firstRecentOffsets, isMetadataOnly, type RecentOffsets } from './metadata-only.ts';
 import { type LogOffsets, readLogOffsets, type TopicInfo } from './topics.ts';
@@ -54,7 +55,7 @@ export async function readLogMetadata(
   const configs = new Map([...denied, ...described].map((result) => [result.resource.name, result]));
   const found = successfulResults(offsets);
   const logs = partitions.flatMap((topicPartition) => {
-    const log = found.get(partitionName(topicPartition.topic, topicPartition.partition));
+    const log = found.get(nameOfPartition(topicPartition));
     return log === undefined ? [] : { ...topicPartition, ...log };
   });
   return { offsets, logs, configs, producers, recent };

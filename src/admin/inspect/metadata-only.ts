@@ -1,8 +1,9 @@
 /** Traffic to a remote cluster may be slow or cost money. A metadata-only client counts by offsets, and fetches no records. */
 import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
 import type { AuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
-import type { KafkaClient, TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import type { TopicInfo } from './topics.ts';
 import { shortTimeout } from './transactions.ts';

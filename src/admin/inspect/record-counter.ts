@@ -7,9 +7,10 @@
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { describeProducers } from '../../client/admin/producers.ts';
 import { type AuthorizedOperations, getAuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
-import { type KafkaClient, nameOfPartition, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { type Backlog, endsWithMarker, offsetCount, type RecordCount } from './backlog.ts';
 import type { LogMetadata } from './log-metadata.ts';
 import { firstRecentOffsets, isMetadataOnly } from './metadata-only.ts';

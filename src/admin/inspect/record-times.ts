@@ -2,10 +2,11 @@
  * Finds the timestamps of records without fetching them. ListOffsets returns the first record at or after a timestamp,
  * so each response narrows a record's time range. Each round sends many such requests concurrently.
  */
-import { groupBy } from '../../client/admin/by-topic.ts';
 import { listOffsets, type OffsetAndTimestamp, OffsetSpec } from '../../client/admin/topics/offsets.ts';
-import { type KafkaClient, nameOfPartition, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
+import { groupBy } from '../../common/base/get-or-insert.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 const MAX_ROUNDS = 4;
 /** The first round asks for the oldest record, the newest one, and for ages from a second to four months. */

@@ -2,13 +2,14 @@ import { byTopic } from '../../client/admin/by-topic.ts';
 import { describeLogDirs } from '../../client/admin/cluster/log-dirs.ts';
 import type { ConfigEntry } from '../../client/admin/configs.ts';
 import { getAuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { similarName } from '../../common/base/text/closest.ts';
 import { durationText } from '../../common/base/text/durations.ts';
 import { sizeText } from '../../common/base/text/sizes.ts';
+import { nameOfPartition, partitionName } from '../../common/base/topic-partition.ts';
 import { topicsOfGroup } from './consumption/consumption.ts';
 import { type ConsumptionTotals, totalsOf } from './consumption/totals.ts';
 import { NO_DIAGNOSTICS } from './diagnostics.ts';
@@ -222,7 +223,7 @@ export async function inspectTopics(
   ]);
   const sizedLogs = logMetadata.logs.map((log) => ({
     ...log,
-    sizeBytes: sizes.get(partitionName(log.topic, log.partition)) ?? null,
+    sizeBytes: sizes.get(nameOfPartition(log)) ?? null,
   }));
   const { counter } = observer;
   await counter.refresh(admin, sizedLogs, logMetadata);

@@ -3,17 +3,12 @@
 import { describeLogDirs, type LogDirDescription } from '../../client/admin/cluster/log-dirs.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { type ListOffsetsOptions, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
-import {
-  type CallOptions,
-  type KafkaClient,
-  partitionName,
-  type Results,
-  type TopicPartition,
-} from '../../client/index.ts';
+import type { CallOptions, KafkaClient, Results } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../../client/metadata.ts';
 import { successfulResults } from '../../client/results.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { errorOf } from '../../common/network/errors.ts';
 import { metadataRequest, metadataResponse } from '../../common/protocol/messages/03-metadata.ts';
 import type { Decoded } from '../../common/protocol/schema.ts';

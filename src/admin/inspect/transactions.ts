@@ -3,15 +3,10 @@
 import { describeProducers, type ProducerState } from '../../client/admin/producers.ts';
 import { effectiveTimeoutMs } from '../../client/admin/snapshot.ts';
 import { describeTransactions, listTransactions } from '../../client/admin/transactions.ts';
-import {
-  type CallOptions,
-  type KafkaClient,
-  partitionName,
-  type Results,
-  type TopicPartition,
-} from '../../client/index.ts';
+import type { CallOptions, KafkaClient, Results } from '../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** For best-effort requests that only refine a result. */
 export function shortTimeout(client: KafkaClient): { readonly timeoutMs: number } {
@@ -44,7 +39,7 @@ export function transactionalAmong(
   partitions: readonly TopicPartition[],
   results: Results<string, ProducerState[]>,
 ): PartitionProducer[] {
-  const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  const unique = new Map(partitions.map((entry) => [nameOfPartition(entry), entry]));
   const producers = successfulResults(results);
   return [...unique].flatMap(([name, { topic, partition }]) =>
     (producers.get(name) ?? [])

@@ -1,7 +1,7 @@
 /** The reasons why a view could not read a value. Such a value is unknown, and must not look empty. */
 
-import type { TopicPartition } from '../../client/index.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import type { InitialMetadata } from './unresponsive-brokers.ts';
 
 /** The reason for each part of a topic or group that could not be read. */

@@ -1,9 +1,10 @@
 /** Finds brokers that are still in the metadata but have just died or hang, so that callers query only the others. */
 
 import { effectiveTimeoutMs, raiseMinTimeout } from '../../client/admin/snapshot.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { plural } from '../../common/base/text/counts.ts';
+import { partitionName } from '../../common/base/topic-partition.ts';
 import { metadataRequest, metadataResponse } from '../../common/protocol/messages/03-metadata.ts';
 import { formatList } from './format.ts';
 import { type PartitionInfo, readAllTopics, type TopicInfo } from './topics.ts';

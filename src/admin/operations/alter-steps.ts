@@ -3,8 +3,9 @@ import { type AlterConfigOp, ConfigResourceType, incrementalAlterConfigs } from 
 import { findUnservedTopic } from '../../client/admin/topics/known-topics.ts';
 import { alterPartitionReassignments, listPartitionReassignments } from '../../client/admin/topics/partitions.ts';
 import { createPartitions } from '../../client/admin/topics/topic-changes.ts';
-import { type KafkaClient, nameOfPartition, type Results, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient, Results } from '../../client/index.ts';
 import type { ChangeOptions } from '../../client/types.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { fetchTopics, topicsWithConfigsApplied } from './cluster-checks.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 import { type ChangeStep, executeStep, mergeResults, propagationCheck } from './step.ts';

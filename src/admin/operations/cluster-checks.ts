@@ -12,11 +12,12 @@ import {
   type AuthorizedOperations,
   getAuthorizedOperations,
 } from '../../client/diagnostics/authorized-operations.ts';
-import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
 import { ignoreKafkaError, resultOf } from '../../client/results.ts';
 import { pollUntil } from '../../common/base/async/deadline.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { isSameTopicConfig } from '../../common/configs/topic-configs.ts';
 import { ApiKey } from '../../common/protocol/api-keys.ts';
 import { metadataRequest, metadataResponse } from '../../common/protocol/messages/03-metadata.ts';

@@ -1,9 +1,9 @@
 /** Elects the leaders of partitions. */
 
 import { ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';
-import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
 import { fetchTopics, requireTopics } from './cluster-checks.ts';
 import {

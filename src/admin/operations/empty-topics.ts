@@ -3,9 +3,9 @@
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { deleteRecords, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { successfulResults, unwrapResults } from '../../client/results.ts';
-import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
 import { INTERNAL_TOPICS } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { formatList } from '../inspect/format.ts';
 import { type LogOffsets, readLogOffsets } from '../inspect/topics.ts';
 import {

@@ -1,6 +1,6 @@
 /** Finds the offsets to which a reset moves a group. Kafka's tools use this, too. */
 import { OffsetSpec } from '../../client/admin/topics/offsets.ts';
-import { partitionName, type TopicPartition } from '../../client/types.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** Offsets by `topic-partition`. */
 export type OffsetsByPartition = ReadonlyMap<string, number>;

@@ -2,8 +2,8 @@
 
 import { alterConsumerGroupOffsets, type OffsetAndMetadata } from '../../client/admin/groups/group-offsets.ts';
 import { alterShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
-import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { describeGroups, listedGroup, withOffsets } from '../inspect/groups.ts';
 import { activeGroupError } from './delete-groups.ts';

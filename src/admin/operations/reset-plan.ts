@@ -1,10 +1,10 @@
 /** Plans the new offsets of a group of any type. */
 
 import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
-import { comparePartitions, nameOfPartition, type TopicPartition } from '../../client/index.ts';
 import { unwrapResults } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
+import { comparePartitions, nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { describeGroups, type GroupInfo, listedGroup, withOffsets } from '../inspect/groups.ts';
 import type { TopicInfo } from '../inspect/topics.ts';

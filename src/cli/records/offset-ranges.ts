@@ -1,7 +1,8 @@
 import { readLogOffsets } from '../../admin/inspect/topics.ts';
 import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { unwrapResults } from '../../client/results.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** The records of one partition from offset `from` up to, but not including, `to`. */
 export interface OffsetRange extends TopicPartition {
@@ -44,7 +45,7 @@ export async function trimRanges<Range extends OffsetRange>(
     if (start.kind === 'beginning') return range.from;
     if (start.kind === 'end') return range.to;
     if (start.kind === 'offset') return start.offset < 0 ? range.to + start.offset : start.offset;
-    const offset = found?.get(partitionName(range.topic, range.partition))?.offset ?? -1;
+    const offset = found?.get(nameOfPartition(range))?.offset ?? -1;
     return offset < 0 ? range.to : Math.min(offset, range.to);
   };
   return ranges.map((range) => ({ ...range, from: Math.min(Math.max(range.from, startOf(range)), range.to) }));

@@ -5,9 +5,10 @@ import {
   transactionalIds,
   transactionalProducers,
 } from '../../admin/inspect/transactions.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { siblingTool } from '../targeting/sibling-tools.ts';
 import { suggestOnTarget } from '../targeting/suggested-command.ts';
@@ -25,7 +26,7 @@ export async function blockingTransactionText(
   if (first === undefined) return undefined;
   const { topic, partition, producerId, startOffset } = first;
   const [id] = await transactionalIds(client, { ...shortTimeout(client), producerIds: [producerId] });
-  const count = new Set(open.map((producer) => partitionName(producer.topic, producer.partition))).size;
+  const count = new Set(open.map(nameOfPartition)).size;
   const more = count > 1 ? ` (${count} partitions wait)` : '';
   const args = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (

@@ -1,7 +1,8 @@
 /** Warns once about each partition that a consumer cannot fetch from, and reports when all are available again. */
 
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { plural } from '../../common/base/text/counts.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 const CHECK_MS = 500;

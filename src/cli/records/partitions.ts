@@ -1,7 +1,7 @@
 import { partitionsByTopic } from '../../client/admin/by-topic.ts';
-import type { TopicPartition } from '../../client/types.ts';
 import { inHashOrder, topicPartitionHash } from '../../common/base/java/hash.ts';
 import { plural } from '../../common/base/text/counts.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** Orders partitions like a Java hash map or hash set. */
 export function inPartitionHashOrder<T extends TopicPartition>(partitions: readonly T[]): T[] {

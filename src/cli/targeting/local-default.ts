@@ -1,6 +1,6 @@
 /** Chooses among the brokers that run on this machine, for a command that names none. */
-import { groupBy } from '../../client/admin/by-topic.ts';
 import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
+import { groupBy } from '../../common/base/get-or-insert.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { type RunningNode, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';

@@ -1,12 +1,5 @@
-import { getOrInsert } from '../../common/base/get-or-insert.ts';
-import type { TopicPartition } from '../types.ts';
-
-/** Groups items by a key, in the order in which keys first appear. Node 20 has no `Map.groupBy`. */
-export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const item of items) getOrInsert(groups, keyOf(item), () => []).push(item);
-  return groups;
-}
+import { groupBy } from '../../common/base/get-or-insert.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** Groups items by topic, in the order in which topics first appear. */
 export function byTopic<T extends { readonly topic: string }>(items: readonly T[]): Map<string, T[]> {

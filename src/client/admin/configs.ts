@@ -1,3 +1,4 @@
+import { groupBy } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { errorOf, namedError, throwIfError } from '../../common/network/errors.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../common/protocol/messages/32-describe-configs.ts';
@@ -12,7 +13,6 @@ import {
 import type { KafkaClient, NodeChoice } from '../client.ts';
 import { resultOf } from '../results.ts';
 import type { CallOptions, ChangeOptions } from '../types.ts';
-import { groupBy } from './by-topic.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;
 

@@ -1,4 +1,5 @@
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { asNonRetriable, errorOf, namedError } from '../../common/network/errors.ts';
 import {
   describeProducersRequest,
@@ -6,7 +7,7 @@ import {
 } from '../../common/protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
 import { callLeaders } from '../lookups.ts';
-import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
+import type { CallOptions, Results } from '../types.ts';
 import { partitionsByTopic } from './by-topic.ts';
 
 export interface ProducerState {

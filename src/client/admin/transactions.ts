@@ -1,4 +1,5 @@
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { errorOf, namedError, throwIfError } from '../../common/network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../common/protocol/messages/22-init-producer-id.ts';
 import {
@@ -16,7 +17,7 @@ import {
 import type { KafkaClient } from '../client.ts';
 import { callCoordinators, callLeaders } from '../lookups.ts';
 import { resultOf } from '../results.ts';
-import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
+import type { CallOptions, Results } from '../types.ts';
 import { queryAllBrokers } from './all-brokers.ts';
 
 export interface TransactionListing {

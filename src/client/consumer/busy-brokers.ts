@@ -1,5 +1,5 @@
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import type { KafkaClient } from '../client.ts';
-import type { TopicPartition } from '../types.ts';
 import { longestWaitOf, Wait } from '../waits.ts';
 
 /** The time between two checks, and by which a fetch must be overdue. */

@@ -1,9 +1,11 @@
 /** One Fetch request without a fetch session, for callers that track offsets and leaders themselves. */
+
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { ZERO_UUID } from '../../common/base/uuid.ts';
 import type { Connection } from '../../common/network/connection.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import { byTopic } from '../admin/by-topic.ts';
-import { partitionName, type TopicPartition, type Uuid } from '../types.ts';
+import type { Uuid } from '../types.ts';
 
 export interface PartitionFetch extends TopicPartition {
   /** Without an id, the request uses a version with topic names. */

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { type Uuid, ZERO_UUID } from '../../common/base/uuid.ts';
 import type { Node } from '../../common/network/connection.ts';
 import type { FetchTarget } from '../../common/network/fetch-session.ts';
@@ -6,7 +7,6 @@ import { hasLegacyMessages, upConvertLegacyMessages } from '../../common/records
 import * as batch from '../../common/records/record-batch.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';
-import { partitionName, type TopicPartition } from '../types.ts';
 import { type AbortedTransaction, BatchFilter } from './batch-filter.ts';
 
 /** Called for each record; the result false stops the delivery. */

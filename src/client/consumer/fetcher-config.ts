@@ -1,8 +1,8 @@
 import { parseIsoDuration } from '../../common/base/text/durations.ts';
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import type { ConfigDefinitions, ConfigValues } from '../config-parser.ts';
 import { invalidValueError } from '../config-parser.ts';
 import type { ClientEnvironment } from '../environment.ts';
-import type { TopicPartition } from '../types.ts';
 
 export interface FetcherOptions {
   readonly environment?: Partial<ClientEnvironment>;

@@ -1,6 +1,7 @@
 import type { Timer } from '../../common/base/clock.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { ZERO_UUID } from '../../common/base/uuid.ts';
 import type { Connection, Node } from '../../common/network/connection.ts';
 import { errorOf, isRetriable } from '../../common/network/errors.ts';
@@ -8,7 +9,6 @@ import { type FetchPosition, FetchSession, type FetchTarget } from '../../common
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
-import type { TopicPartition } from '../types.ts';
 import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
 import {
   type Assignment,
@@ -122,7 +122,7 @@ export class Fetcher {
   }
 
   #get(topic: string, partition: number): FetchPartition {
-    const known = this.#partitions.get(`${topic}-${partition}`);
+    const known = this.#partitions.get(partitionName(topic, partition));
     if (known === undefined) throw new RangeError(`No current assignment for partition ${topic}-${partition}`);
     return known;
   }
@@ -394,7 +394,7 @@ export class Fetcher {
     for (const { topic: name, topicId, partitions } of response.responses) {
       const topic = name === '' ? metadata.topicName(topicId) : name;
       for (const data of partitions) {
-        const partition = this.#partitions.get(`${topic}-${data.partitionIndex}`);
+        const partition = this.#partitions.get(partitionName(topic ?? '', data.partitionIndex));
         if (partition === undefined || generations.get(partition.name) !== partition.generation) continue;
         const { leaderId, leaderEpoch } = data.currentLeader;
         if (leaderId >= 0) {

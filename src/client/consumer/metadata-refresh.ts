@@ -1,7 +1,7 @@
+import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import { isRetriable } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
 import { checkTopicsAllowed } from '../diagnostics/authorization-errors.ts';
-import type { TopicPartition } from '../types.ts';
 
 export interface RefreshListener {
   /** The partitions that are read now. */

@@ -1,7 +1,7 @@
 /** The state and the logs of an instance. They come from the registry, without a connection. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { groupBy } from '../../client/admin/by-topic.ts';
+import { groupBy } from '../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import type { LocalInstance } from '../instance.ts';
 

@@ -1,5 +1,6 @@
 import { messageOf } from '../../common/base/errors.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { nameOfPartition } from '../../common/base/topic-partition.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
 import type { ValidationRules } from '../../common/records/batch-validator.ts';
@@ -71,7 +72,7 @@ export class LogCore {
     const { environment } = options;
     this.topic = options.topic;
     this.partition = options.partition;
-    this.topicPartition = `${options.topic}-${options.partition}`;
+    this.topicPartition = nameOfPartition(options);
     this.environment = environment;
     this.verifiesTransactions = options.verifyTransactions ?? (() => true);
     this.directory = options.directory;

@@ -3,6 +3,7 @@ import { METADATA_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { type SystemError, systemErrorOf } from '../../common/base/system/files/disk-error.ts';
 import { isPartitionDirectory } from '../../common/base/system/files/safe-removal.ts';
+import { partitionName } from '../../common/base/topic-partition.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
 import { LogCleaner } from './cleaning/log-cleaner.ts';
@@ -168,7 +169,7 @@ export class LogManager {
     hadCleanShutdown: boolean,
     config = this.#options.configOf(topic),
   ): PartitionLog {
-    const name = `${topic}-${partition}`;
+    const name = partitionName(topic, partition);
     const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
     const scheduleCheckpoint = (): void => this.#scheduleCheckpoint(this.#logs.get(name)?.dataDir ?? directory);
     return PartitionLog.open({
@@ -305,7 +306,7 @@ export class LogManager {
   }
 
   get(topic: string, partition: number): PartitionLog | undefined {
-    return this.#logs.get(`${topic}-${partition}`)?.log;
+    return this.#logs.get(partitionName(topic, partition))?.log;
   }
 
   *logs(): Iterable<PartitionLog> {
@@ -319,7 +320,7 @@ export class LogManager {
 
   /** The path of the data directory that contains a log; undefined when there is no such log. */
   directoryOf(topic: string, partition: number): string | undefined {
-    return this.#logs.get(`${topic}-${partition}`)?.dataDir.path;
+    return this.#logs.get(partitionName(topic, partition))?.dataDir.path;
   }
 
   /**
@@ -327,13 +328,13 @@ export class LogManager {
    * INCONSISTENT_TOPIC_ID when the existing log has another topic id, and KAFKA_STORAGE_ERROR when it cannot get a directory.
    */
   getOrCreate(topic: string, partition: number, topicId: Uuid, directory?: string): PartitionLog {
-    this.lostLogs.logLoss(`${topic}-${partition}`);
+    this.lostLogs.logLoss(partitionName(topic, partition));
     const existing = this.get(topic, partition);
     if (existing !== undefined) {
       existing.assignTopicId(topicId);
       return existing;
     }
-    if (this.#directories.renames.isWaiting(`${topic}-${partition}`)) {
+    if (this.#directories.renames.isWaiting(partitionName(topic, partition))) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the former directory of ${topic}-${partition} is still in use`);
     }
     const dataDir = this.#chooseDataDir(topic, partition, directory);
@@ -367,7 +368,7 @@ export class LogManager {
   delete(topic: string, partition: number): boolean {
     const log = this.get(topic, partition);
     if (log !== undefined) this.#renameAndUnregister(log, 'delete');
-    this.clearDataLoss(`${topic}-${partition}`);
+    this.clearDataLoss(partitionName(topic, partition));
     return log !== undefined;
   }
 

@@ -3,11 +3,11 @@ import { byTopic } from '../../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import type { TopicPartition } from '../../client/types.ts';
 import { withTimeout } from '../../common/base/async/deadline.ts';
 import type { TimeSlicer } from '../../common/base/async/time-slicer.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/base/logger.ts';
+import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { BrokerView, CommittedOffsets } from '../../server/broker/broker-view.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
@@ -71,7 +71,8 @@ export class GroupMetrics {
         if (++written % OFFSETS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
         const labels = `${prefix},partition="${partition}"}`;
         const end =
-          broker.replica(topic, partition)?.log.highWatermark ?? this.#remoteEndOffsets.get(`${topic}-${partition}`);
+          broker.replica(topic, partition)?.log.highWatermark ??
+          this.#remoteEndOffsets.get(partitionName(topic, partition));
         current.add(offset, labels);
         offsetTotal += offset;
         const partitionLag = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
@@ -90,7 +91,7 @@ export class GroupMetrics {
     for (const { topic, offsets } of positions) {
       for (const { partition } of offsets) {
         if (this.#broker.replica(topic, partition) === undefined)
-          missing.set(`${topic}-${partition}`, { topic, partition });
+          missing.set(partitionName(topic, partition), { topic, partition });
       }
     }
     if (missing.size === 0) return;

@@ -1,6 +1,6 @@
 import type { Backlog } from '../../admin/inspect/backlog.ts';
 import type { RecordCounter } from '../../admin/inspect/record-counter.ts';
-import { partitionName } from '../../client/index.ts';
+import { partitionName } from '../../common/base/topic-partition.ts';
 
 /** Measures the rates of counters, such as the records of a topic or those that a group has committed. */
 export class RateTracker {

@@ -22,14 +22,14 @@ const REMOTE = [
 ];
 
 test.each([
-  ['isLocalhost', LOCALHOST],
-  ['isLoopback', [...LOCALHOST, '127.0.0.2']],
-  ['connectsToLoopback', [...LOCALHOST, '127.0.0.2', '127.1', '0.0.0.0']],
-  ['isWildcard', ['0.0.0.0', '::', '']],
-  ['isOwnHost', OWN],
-  ['isThisMachine', LOCAL],
-] as const)('%s', (name, accepted) => {
-  expect([...LOCAL, ...REMOTE].filter(hosts[name])).toEqual(accepted);
+  ['isLocalhost', hosts.isLocalhost, LOCALHOST],
+  ['isLoopback', hosts.isLoopback, [...LOCALHOST, '127.0.0.2']],
+  ['connectsToLoopback', hosts.connectsToLoopback, [...LOCALHOST, '127.0.0.2', '127.1', '0.0.0.0']],
+  ['isWildcard', hosts.isWildcard, ['0.0.0.0', '::', '']],
+  ['isOwnHost', hosts.isOwnHost, OWN],
+  ['isThisMachine', hosts.isThisMachine, LOCAL],
+] as const)('%s', (_name, accepts, accepted) => {
+  expect([...LOCAL, ...REMOTE].filter(accepts)).toEqual(accepted);
 });
 
 test('only an IPv6 address gets brackets', () => {

@@ -1,6 +1,7 @@
 import { internalLast, isInternalTopic } from '../../../common/base/internal-topics.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import {
   brokersText,
@@ -31,8 +32,7 @@ function partitionsWith(topics: Iterable<TopicInfo>, predicate: (partition: Part
 
 const outOfSync = ({ replicas, isr }: PartitionInfo): number[] => replicas.filter((id) => !isr.includes(id));
 const distinct = (ids: readonly number[]): number[] => [...new Set(ids)].sort((a, b) => a - b);
-const formatPartitions = (partitions: readonly Partition[]) =>
-  formatList(partitions, (it) => `${it.topic}-${it.partition}`);
+const formatPartitions = (partitions: readonly Partition[]) => formatList(partitions, nameOfPartition);
 const countWithVerb = ({ length }: readonly Partition[]) =>
   `${pluralize(length, 'partition')} ${plural(length, 'is', 'are')}`;
 

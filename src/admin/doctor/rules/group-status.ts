@@ -1,6 +1,6 @@
 /** Shows the statuses of groups as findings. */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { formatList, nameText } from '../../inspect/format.ts';

@@ -1,7 +1,7 @@
 import type { GroupMember } from '../../../client/admin/groups/describe-groups.ts';
-import { nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { isNamedLikeStreamsTopic } from '../../../common/base/internal-topics.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { REBALANCING } from '../../inspect/status/healthy.ts';
@@ -48,7 +48,7 @@ function distinctSubscribers({ members }: GroupInfo): GroupMember[] {
 
 /** The partitions of the subscribed topics that no member has, or only one that does not subscribe to them. kafkajs assigns like that. */
 function withoutConsumer(group: GroupInfo, { cluster }: RuleContext): GroupPartitionInfo[] {
-  const byName = new Map(group.partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  const byName = new Map(group.partitions.map((entry) => [nameOfPartition(entry), entry]));
   return subscriptions(group)
     .flatMap((topic) =>
       (cluster.topics.get(topic)?.partitions ?? []).map(

@@ -1,5 +1,6 @@
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { DataLoss, ReplicaLoss } from '../../../server/broker/broker-view.ts';
 import { type CommandPrefix, formatList, subcommandLine } from '../../inspect/format.ts';
 import { rejectedClientText } from '../../inspect/rejections/messages.ts';
@@ -43,7 +44,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
         const [first] = losses.sort((a, b) => a.partition - b.partition);
         if (first === undefined) continue;
         const { topic, partition, state } = first;
-        const names = formatList(losses, (loss) => `${topic}-${loss.partition}`);
+        const names = formatList(losses, (loss) => partitionName(topic, loss.partition));
         yield {
           rule: 'records-lost',
           severity: state === 'waiting' || state === 'gone' ? 'problem' : 'warning',
@@ -73,7 +74,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
           severity: 'warning',
           about: { topic, ...(losses.length === 1 && { partition }) },
           // Several brokers report the same message, which is shown once.
-          sentence: `${formatList(losses, (it) => `${topic}-${it.partition}`)} ${description}. ${DATA_LOSS_HINTS[kind]}`,
+          sentence: `${formatList(losses, (it) => partitionName(topic, it.partition))} ${description}. ${DATA_LOSS_HINTS[kind]}`,
           evidence: [],
           ...describeTopic(prefix, topic),
         };

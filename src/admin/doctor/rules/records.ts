@@ -1,8 +1,8 @@
 /** The rules about records that a group has missed: deleted before it consumed them, skipped, or dropped. */
 
 import { byTopic } from '../../../client/admin/by-topic.ts';
-import { nameOfPartition } from '../../../client/types.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/consumption/messages.ts';
 import { missedIn } from '../../inspect/consumption/totals.ts';
 import type { MissedRecords } from '../../inspect/consumption/types.ts';

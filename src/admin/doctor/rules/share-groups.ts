@@ -1,4 +1,5 @@
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
@@ -43,7 +44,7 @@ export const SHARE_GROUP_RULES: readonly Rule[] = [
       yield {
         severity: 'problem',
         sentence: `Share group ${nameText(groupId)} has dropped its last dead letters: ${first.deadLetterProblem}. Fix that topic, or name another one in the group config errors.deadletterqueue.topic.name.`,
-        evidence: [`from ${formatList(dropping, ({ topic, partition }) => `${topic}-${partition}`)}`],
+        evidence: [`from ${formatList(dropping, nameOfPartition)}`],
       };
     },
   }),

@@ -7,6 +7,7 @@ import {
   TRANSACTIONS_TOPIC,
 } from '../../../common/base/internal-topics.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import type { StorageDamage } from '../../../server/broker/broker-view.ts';
 import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/format.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
@@ -60,11 +61,11 @@ export const STORAGE_RULE = rule({
   *find(context) {
     const { brokerView, nowMs } = context;
     if (brokerView === undefined) return;
-    const lost = new Set(brokerView.lostReplicas().map(({ topic, partition }) => `${topic}-${partition}`));
+    const lost = new Set(brokerView.lostReplicas().map(nameOfPartition));
     for (const damage of brokerView.storageDamage()) {
       const { topic, partition, kind, message } = damage;
       // The rule `records-lost` reports it until the next restart.
-      if (kind === 'truncated' && lost.has(`${topic}-${partition}`)) continue;
+      if (kind === 'truncated' && lost.has(partitionName(topic, partition))) continue;
       const isRecent = nowMs - damage.foundMs < RECENT_MS;
       if (!isRecent && (isHarmless(damage) || isRefetched(damage))) continue;
       yield {

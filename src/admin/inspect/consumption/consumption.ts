@@ -4,11 +4,12 @@
  * tools and the metrics count offsets instead.
  */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
 import { topicsReadBy } from '../../../client/admin/groups/streams-groups.ts';
-import { comparePartitions, type KafkaClient, nameOfPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { comparePartitions, nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
 import { type DiagnosticsSource, readDiagnostics } from '../diagnostics.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';

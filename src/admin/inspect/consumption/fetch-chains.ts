@@ -3,7 +3,7 @@
  * may fit several consumers. Only the order of events and the offsets decide which ones fit; no duration does.
  */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import type { DeliveryView, PartitionOwner } from '../../../server/broker/operations.ts';
 import { type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 

@@ -1,9 +1,8 @@
 /** Indexes the fetch and commit histories of all brokers by group and partition. */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { isOffsetTool } from '../../../common/base/client-ids.ts';
-import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { getOrInsert, groupBy } from '../../../common/base/get-or-insert.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type {
   BrokerDiagnostics,
   CoordinatedGroup,

@@ -1,8 +1,8 @@
 /** The messages about the records that a group has not consumed. All interfaces use them. */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { formatList } from '../format.ts';
 import { droppedCountOf, missedIn } from './totals.ts';
 import type { MissedRecords, PartitionConsumption, UnknownCause } from './types.ts';

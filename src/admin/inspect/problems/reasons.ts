@@ -4,12 +4,12 @@
  */
 
 import type { ControllerCount } from '../../../client/environment.ts';
-import { partitionName } from '../../../client/types.ts';
 import type { Wait, WaitSubject } from '../../../client/waits.ts';
 import { internalLast, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { PeerError } from '../../../common/network/errors.ts';
 import { formatList } from '../format.ts';
 import type { PartitionInfo } from '../topics.ts';

@@ -1,7 +1,7 @@
 /** Merges the rejected requests of all brokers, and keeps those that healthy clients do not cause. */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
 import { classifyClient } from '../../../common/base/client-ids.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import type { ErrorName } from '../../../common/protocol/error-codes.ts';
 import {
   INTERACTIVE_COMMAND_TOLERANCE,

@@ -1,8 +1,8 @@
 /** Decides whether a group's lag is caused by an open transaction rather than by its application. */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { formatCount } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { type CommandPrefix, commandLine, formatList, nameText } from '../format.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';

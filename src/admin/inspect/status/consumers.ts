@@ -3,7 +3,7 @@
  * age.
  */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import type { FetchHistoryView, MemberSession } from '../../../server/broker/operations.ts';
 import { CONNECTING_MS } from '../consumption/inferred-topics.ts';
 import { maxOf } from './offset-history.ts';

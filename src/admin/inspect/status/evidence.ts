@@ -1,7 +1,7 @@
 /** Joins what every Kafka reports about groups with the histories that ottla's brokers keep. */
 
-import { groupBy } from '../../../client/admin/by-topic.ts';
-import { nameOfPartition } from '../../../client/types.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
 import type { GroupInfo } from '../groups.ts';
 import type { GroupEvidence, MemberEvidence, PartitionEvidence } from './types.ts';

@@ -1,5 +1,6 @@
 /** Derives the status of a group from its evidence. docs/reference/doctor.md describes the rules. */
-import { nameOfPartition } from '../../../client/types.ts';
+
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import {
   droppedRecordMessages,
   missedRecordMessages,

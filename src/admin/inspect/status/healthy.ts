@@ -1,7 +1,7 @@
 /** The status of a group in which no problem was found. */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { withCounts } from '../consumption/messages.ts';
 import { droppedCountOf, totalsOf } from '../consumption/totals.ts';
 import { formatList, nameText } from '../format.ts';

@@ -1,8 +1,8 @@
 /** Decides whether a consumer falls behind. It compares from commit to commit, because the lag always grows between two of them. */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandPrefix } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';

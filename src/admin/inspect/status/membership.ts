@@ -1,8 +1,8 @@
 /** The statuses that need the history of a group's members: crashing, rebalancing repeatedly, and dead. */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { MemberSession } from '../../../server/broker/operations.ts';
 import { mayHaveOwned } from '../consumption/histories.ts';
 import { type CommandPrefix, commandLine, formatList } from '../format.ts';

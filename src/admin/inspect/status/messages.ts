@@ -1,8 +1,8 @@
 /** The phrases and commands that several statuses share. */
 
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../format.ts';
 import type { Suggestion } from '../suggestion.ts';
 import { type LaggingPartition, lagMsOf, maxOf, sumOf } from './offset-history.ts';

@@ -1,7 +1,8 @@
 /** Observes groups: computes their consumption, gathers the remaining evidence, and derives their statuses. */
 import { effectiveTimeoutMs } from '../../../client/admin/snapshot.ts';
-import { type KafkaClient, nameOfPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { type ConsumptionOptions, computeConsumption } from '../consumption/consumption.ts';
 import type { DiagnosticsSource } from '../diagnostics.ts';
 import type { CommandPrefix } from '../format.ts';

@@ -4,10 +4,11 @@ import { type ConfigResource, ConfigResourceType, describeConfigs } from '../../
 import { findUnstableOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
-import { type CallOptions, type KafkaClient, nameOfPartition, type TopicPartition } from '../../../client/index.ts';
+import type { CallOptions, KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { readTopics } from '../topics.ts';
 import {
   type OpenTransaction,

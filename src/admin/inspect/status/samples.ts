@@ -2,7 +2,7 @@
  * An external cluster keeps no group history. This file builds a short one from the offsets of earlier observations.
  */
 
-import { nameOfPartition } from '../../../client/types.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { OffsetSample } from '../../../server/broker/operations.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 

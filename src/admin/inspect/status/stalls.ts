@@ -3,8 +3,8 @@
  * hang for a while. So a pause is first `unknown`, and a stall only when no healthy application explains it.
  */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { FetchHistoryView } from '../../../server/broker/operations.ts';
 import { type CommandPrefix, formatList } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';

@@ -1,6 +1,6 @@
 /** The input from which a group's status is derived. It is serialized as JSON; all times are wall-clock times. */
 
-import type { TopicPartition } from '../../../client/index.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type {
   CoordinatedGroup,
   FetchHistoryView,

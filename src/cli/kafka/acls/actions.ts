@@ -1,5 +1,4 @@
 import { createInterface } from 'node:readline';
-import { groupBy } from '../../../client/admin/by-topic.ts';
 import {
   type Acl,
   type AclFilter,
@@ -12,6 +11,7 @@ import {
   describeAcls,
 } from '../../../client/admin/security/acls.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { aclTable } from '../../acls/acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from '../../acls/acl-text.ts';

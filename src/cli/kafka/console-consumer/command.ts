@@ -1,8 +1,9 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { StandaloneConsumer } from '../../../client/consumer/standalone-consumer.ts';
-import type { KafkaClient, TopicPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { BufferPool } from '../../../common/base/buffer-pool.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { constructionFailure, illegalArgument, type JavaException } from '../../java/errors.ts';

@@ -1,10 +1,11 @@
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { fetchLogRanges } from '../../records/offset-ranges.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';

@@ -1,7 +1,8 @@
 import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
-import type { Result, TopicPartition } from '../../../client/types.ts';
+import type { Result } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { type Progress, withProgress } from '../../terminal/progress.ts';
 import { futureException, type GroupsContext, printError, runtimeException } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';

@@ -1,7 +1,12 @@
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
-import { comparePartitions, nameOfPartition, partitionName, type TopicPartition } from '../../../client/types.ts';
+import {
+  comparePartitions,
+  nameOfPartition,
+  partitionName,
+  type TopicPartition,
+} from '../../../common/base/topic-partition.ts';
 import { printParagraph } from '../../framework/render.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
 import { withProgress } from '../../terminal/progress.ts';

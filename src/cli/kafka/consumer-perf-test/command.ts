@@ -1,5 +1,5 @@
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';

@@ -1,6 +1,6 @@
 import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
-import { nameOfPartition, partitionName } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { adminCommandFailed, javaToString } from '../../java/errors.ts';
 import { logErrorUnlessTerminal } from '../../java/log-line.ts';

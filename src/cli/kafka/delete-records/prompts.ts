@@ -1,9 +1,10 @@
 import { readLogOffsets } from '../../../admin/inspect/topics.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { successfulResults } from '../../../client/results.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { confirmDeletion, integerValidator, promptName, promptText } from '../../terminal/terminal.ts';

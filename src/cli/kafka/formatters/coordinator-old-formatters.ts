@@ -1,7 +1,7 @@
 /** The formatters of internal topics before Kafka 4. They print `key::value`, with the text of Kafka 2.8's Scala classes. */
 
-import { nameOfPartition } from '../../../client/types.ts';
 import { inHashMapOrder, inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Reader } from '../../../common/protocol/reader.ts';
 import {
   groupMetadataKey,

@@ -1,9 +1,9 @@
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { comparePartitions, nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { executionException, javaMessageOf, javaToString, javaTrace } from '../../java/errors.ts';
@@ -69,12 +69,10 @@ async function fetchOffsets(line: GetOffsetsCommandLine, io: CommandContext): Pr
       throw new TerseError('Could not match any topic-partitions with the specified filters');
     }
     const results = await withExecutionException(listOffsetsAt(admin, partitions, timestamp));
-    const sorted = partitions.sort((a, b) =>
-      partitionName(a.topic, a.partition) < partitionName(b.topic, b.partition) ? -1 : 1,
-    );
+    const sorted = partitions.sort((a, b) => (nameOfPartition(a) < nameOfPartition(b) ? -1 : 1));
     const offsets: PartitionOffset[] = [];
     for (const partition of sorted) {
-      const name = partitionName(partition.topic, partition.partition);
+      const name = nameOfPartition(partition);
       const result = results.get(name);
       if (result instanceof KafkaError) {
         io.stderr.write(`Skip getting offsets for topic-partition ${name} due to error: ${javaToString(result)}\n`);

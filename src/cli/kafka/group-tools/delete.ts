@@ -1,9 +1,9 @@
 import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { resultOf } from '../../../client/results.ts';
-import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
 import { JavaException, rootCauseMessage } from '../../java/errors.ts';
@@ -85,8 +85,7 @@ type PartitionResult = TopicPartition & { readonly error: KafkaError | undefined
 export async function deleteOffsets(context: GroupsContext, group: string, topics: readonly string[]): Promise<void> {
   const outcomes: PartitionResult[] = [];
   const partitions = new Map<string, TopicPartition>();
-  const add = (topicPartition: TopicPartition) =>
-    partitions.set(partitionName(topicPartition.topic, topicPartition.partition), topicPartition);
+  const add = (topicPartition: TopicPartition) => partitions.set(nameOfPartition(topicPartition), topicPartition);
   for (const text of topics)
     if (text.includes(':')) for (const topicPartition of parseTopicPartitions(text)) add(topicPartition);
   const { client, timeoutMs } = context;

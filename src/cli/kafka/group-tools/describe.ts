@@ -1,7 +1,7 @@
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
-import type { TopicPartition } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { futureException, type GroupsContext, MISSING } from './context.ts';
 

@@ -1,9 +1,10 @@
 import { listConsumerGroupOffsets, type OffsetAndMetadata } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
-import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
+import type { Result } from '../../../client/types.ts';
 import { causesOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { logLine } from '../../java/log-line.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';

@@ -7,10 +7,15 @@ import {
 import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { comparePartitions, nameOfPartition, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import {
+  comparePartitions,
+  nameOfPartition,
+  partitionName,
+  type TopicPartition,
+} from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { CommandError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -296,7 +301,7 @@ async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInp
     return [];
   }
   if (plan.some(({ offset }) => offset < 0)) throw illegalArgument('Invalid negative offset');
-  const latest = new Map(plan.map((planned) => [partitionName(planned.topic, planned.partition), planned]));
+  const latest = new Map(plan.map((planned) => [nameOfPartition(planned), planned]));
   await failFastOnUnknownPartitions(context, plan);
   return clampToLogRange(context, [...latest.values()], (name) => latest.get(name)?.offset ?? 0);
 }

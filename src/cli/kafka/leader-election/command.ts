@@ -1,6 +1,6 @@
 import { ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { adminCommandFailed, executionException, JavaException, javaToString } from '../../java/errors.ts';

@@ -1,8 +1,7 @@
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription, type ReplicaInfo } from '../../../client/admin/cluster/log-dirs.ts';
-import { partitionName } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { comparePartitions, partitionName } from '../../../common/base/topic-partition.ts';
 import { exceptionName } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';

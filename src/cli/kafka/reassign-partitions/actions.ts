@@ -4,10 +4,15 @@ import {
   listPartitionReassignments,
   type PartitionReassignment,
 } from '../../../client/admin/topics/partitions.ts';
-import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
+import {
+  comparePartitions,
+  nameOfPartition,
+  partitionName,
+  type TopicPartition,
+} from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
 import { adminCommandFailed, javaMessageOf } from '../../java/errors.ts';
 import { withProgress } from '../../terminal/progress.ts';
@@ -139,7 +144,7 @@ async function verify(context: ReassignContext): Promise<void> {
   const documents: unknown[] = [];
   if (line.output === 'text') io.stdout.write('Status of partition reassignment:\n');
   for (const { partition, current, isRunning } of states) {
-    const name = partitionName(partition.topic, partition.partition);
+    const name = nameOfPartition(partition);
     const target = partition.replicas.join(',');
     const isDone = !isRunning && current.join(',') === target;
     documents.push({ partition: name, replicas: current, isRunning, isDone });

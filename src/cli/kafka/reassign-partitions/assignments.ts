@@ -1,8 +1,13 @@
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
-import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import {
+  comparePartitions,
+  nameOfPartition,
+  partitionName,
+  type TopicPartition,
+} from '../../../common/base/topic-partition.ts';
 import { executionException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { directoriesOf } from './directory-moves.ts';
@@ -93,12 +98,12 @@ export async function stateOf(
   plan: readonly PlannedPartition[],
   running: readonly PartitionReassignment[],
 ): Promise<PlannedState[]> {
-  const byName = new Map(running.map((move) => [partitionName(move.topic, move.partition), move.replicas]));
+  const byName = new Map(running.map((move) => [nameOfPartition(move), move.replicas]));
   const others = plan.filter(({ topic, partition }) => !byName.has(partitionName(topic, partition)));
   const topics = [...new Set(others.map(({ topic }) => topic))];
   const described = topics.length === 0 ? new Map() : await withExecutionException(describeTopics(admin, topics));
   return plan.map((partition) => {
-    const replicas = byName.get(partitionName(partition.topic, partition.partition));
+    const replicas = byName.get(nameOfPartition(partition));
     if (replicas !== undefined) return { partition, current: replicas, isRunning: true };
     const topic: TopicDescription | KafkaError | undefined = described.get(partition.topic);
     if (topic instanceof KafkaError && topic.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION')

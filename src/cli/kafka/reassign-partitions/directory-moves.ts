@@ -1,9 +1,9 @@
 import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
 import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
+import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
 import { adminCommandFailed, executionException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';

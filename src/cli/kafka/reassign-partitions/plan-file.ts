@@ -1,5 +1,5 @@
-import { nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
 import type { Json } from '../../../common/base/text/json-values.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { adminCommandFailed, parseInteger } from '../../java/errors.ts';
 import {
   arrayIn,

@@ -1,8 +1,9 @@
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
-import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { plural } from '../../../common/base/text/counts.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import type { CurrentPartition } from './assignments.ts';
 import type { DirectoryMove } from './directory-moves.ts';

@@ -1,11 +1,11 @@
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
-import { partitionName } from '../../../client/index.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { printProgress } from '../../terminal/progress.ts';
 import type { DirectoryMove } from './directory-moves.ts';
 import type { ReassignContext } from './options.ts';

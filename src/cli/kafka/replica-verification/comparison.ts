@@ -1,6 +1,6 @@
 import { batchHeaders } from '../../../client/consumer/replica-fetch.ts';
-import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 
 /** The fetch result of one replica. It has no records and the high watermark -1 when the fetch failed. */

@@ -2,9 +2,10 @@ import { describeTopics, type TopicDescription } from '../../../client/admin/top
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas } from '../../../client/consumer/replica-fetch.ts';
-import { type KafkaClient, nameOfPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { logDate } from '../../../common/base/java/log-date.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { executionException, JavaException } from '../../java/errors.ts';
 import { logLine } from '../../java/log-line.ts';

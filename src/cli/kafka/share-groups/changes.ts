@@ -6,9 +6,9 @@ import {
   listShareGroupOffsets,
 } from '../../../client/admin/groups/share-groups.ts';
 import { resultsFor } from '../../../client/results.ts';
-import { nameOfPartition, partitionName } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroup } from '../admin/not-found-messages.ts';

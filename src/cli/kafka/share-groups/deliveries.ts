@@ -5,8 +5,8 @@
 
 import type { ExplainedDeliveries } from '../../../admin/doctor/types.ts';
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
-import { partitionName } from '../../../client/types.ts';
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
@@ -46,9 +46,7 @@ export async function printDeliveries(
   io.stdout.write(
     `\n${pluralize(sum('lockedCount'), 'record')} locked and ${formatCount(sum('waitingCount'))} waiting${scope}.\n`,
   );
-  const lines = rows
-    .slice(0, MAX_ROWS)
-    .map((row) => [partitionName(row.topic, row.partition), row.offsets, row.delivered, row.state]);
+  const lines = rows.slice(0, MAX_ROWS).map((row) => [nameOfPartition(row), row.offsets, row.delivered, row.state]);
   if (lines.length > 0) {
     await writeTable(io, ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }], lines);
   }

@@ -6,8 +6,8 @@ import {
   listShareGroupOffsets,
   type ShareOffset,
 } from '../../../client/admin/groups/share-groups.ts';
-import { comparePartitions } from '../../../client/types.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printParagraph } from '../../framework/render.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';

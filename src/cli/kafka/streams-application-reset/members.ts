@@ -2,9 +2,9 @@
 
 import { describeConsumerGroups, type GroupMember } from '../../../client/admin/groups/describe-groups.ts';
 import { removeGroupMembers } from '../../../client/admin/groups/group-changes.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { printLine } from '../../framework/render.ts';
 import { JavaException } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';

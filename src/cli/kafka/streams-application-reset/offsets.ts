@@ -1,7 +1,7 @@
 /** Plans the offsets of an application's input topics. The rules and texts differ a little from those of the group tools. */
 
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { illegalArgument, JavaException, numberFormatException } from '../../java/errors.ts';
 import { readToolFile } from '../admin/json-file.ts';
 import type { GroupsContext } from '../group-tools/context.ts';

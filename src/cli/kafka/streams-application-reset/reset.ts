@@ -1,6 +1,6 @@
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { comparePartitions } from '../../../client/types.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
+import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import { illegalArgument, JavaException, javaTrace } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';

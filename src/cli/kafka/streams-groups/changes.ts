@@ -1,10 +1,10 @@
 import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
 import { type StreamsGroupDescription, subtopologiesOf } from '../../../client/admin/groups/streams-groups.ts';
 import { deleteTopics } from '../../../client/admin/topics/topic-changes.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';

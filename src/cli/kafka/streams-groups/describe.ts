@@ -6,8 +6,9 @@ import {
 } from '../../../client/admin/groups/streams-groups.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { comparePartitions, partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
+import type { Result } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { comparePartitions, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';

@@ -3,10 +3,11 @@ import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } f
 import type { TopicDescription, TopicPartitionInfo } from '../../../client/admin/topics/describe-topics.ts';
 import { listPartitionReassignments, type PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
-import { type KafkaClient, type Node, partitionName, type TopicPartition } from '../../../client/index.ts';
+import type { KafkaClient, Node } from '../../../client/index.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { displayWidth } from '../../terminal/table-width.ts';
@@ -130,7 +131,7 @@ async function withConfigsAndReassignments(
     resources.length === 0 ? [] : describeConfigs(admin, resources),
     partitions.length === 0 ? [] : reassignmentsOf(admin, partitions),
   ]);
-  const byPartition = new Map(reassignments.map((move) => [partitionName(move.topic, move.partition), move]));
+  const byPartition = new Map(reassignments.map((move) => [nameOfPartition(move), move]));
   return ordered.map((description, i) => {
     const described = configs[i];
     if (described?.error !== undefined) throw described.error;

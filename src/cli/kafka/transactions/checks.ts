@@ -2,10 +2,11 @@
 
 import { transactionalIds } from '../../../admin/inspect/transactions.ts';
 import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, isTerminalOutput, promptYesNo } from '../../terminal/terminal.ts';
@@ -77,7 +78,7 @@ async function abortWarning(
   topicPartition: TopicPartition,
   producerId: ExactInt64,
 ): Promise<string | undefined> {
-  const danger = `its producer can still commit it, but its records in ${partitionName(topicPartition.topic, topicPartition.partition)} are lost`;
+  const danger = `its producer can still commit it, but its records in ${nameOfPartition(topicPartition)} are lost`;
   try {
     const id = await findTransactionalId(context.admin, topicPartition, producerId);
     if (id === undefined) return undefined;

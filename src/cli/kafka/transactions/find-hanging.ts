@@ -6,9 +6,9 @@ import {
   listTransactions,
   type TransactionDescription,
 } from '../../../client/admin/transactions.ts';
-import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
 import { terseError } from '../output/failures.ts';
 import { requestFailure, valueOrThrow } from './failure.ts';

@@ -5,11 +5,10 @@ import {
   fenceProducers,
   listTransactions,
 } from '../../../client/admin/transactions.ts';
-import { nameOfPartition, partitionName } from '../../../client/index.ts';
-import { comparePartitions } from '../../../client/types.ts';
 import { type ExactInt64, toExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { comparePartitions, nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import { paddedTable } from '../../java/padded-table.ts';
 import { wrapText } from '../../terminal/table-width.ts';
 import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';

@@ -1,6 +1,6 @@
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import type { TopicPartition } from '../../../client/types.ts';
 import { messageOf } from '../../../common/base/errors.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
@@ -105,9 +105,15 @@ class VerifiableRun {
         if (this.#isFinished) return;
         this.#consumed++;
         const { offset } = cursor;
-        const summary = summaries.get(`${topic}-${partition}`);
+        const summary = summaries.get(partitionName(topic, partition));
         if (summary === undefined) {
-          summaries.set(`${topic}-${partition}`, { topic, partition, count: 1, minOffset: offset, maxOffset: offset });
+          summaries.set(partitionName(topic, partition), {
+            topic,
+            partition,
+            count: 1,
+            minOffset: offset,
+            maxOffset: offset,
+          });
         } else {
           summary.count++;
           summary.maxOffset = offset;

@@ -1,4 +1,4 @@
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';

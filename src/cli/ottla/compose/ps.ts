@@ -1,6 +1,6 @@
 /** The subcommands that show projects, services and their addresses. */
 import { basename } from 'node:path';
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { clusterStatus } from '../../../local/cluster/status.ts';
 import { registryPort } from '../../../local/compose/planning/schema-registry.ts';
 import { CommandError } from '../../framework/error.ts';

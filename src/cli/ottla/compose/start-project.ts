@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { isLocalhost } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';

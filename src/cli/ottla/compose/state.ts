@@ -1,5 +1,6 @@
 /** The subcommands that change the state of existing services. */
-import { groupBy } from '../../../client/admin/by-topic.ts';
+
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { restartInstance, startInstance } from '../../../instances/lifecycle/start.ts';
 import { killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { eventResult } from '../cluster/print.ts';

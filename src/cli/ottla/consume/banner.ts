@@ -3,9 +3,9 @@ import {
   type PartitionProducer,
   transactionalProducers,
 } from '../../../admin/inspect/transactions.ts';
-import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { OffsetRange } from '../../records/offset-ranges.ts';
 import { blockingTransactionText, watchOpenTransactions } from '../../records/open-transactions.ts';
 import { type ConsumeOptions, isBounded } from './options.ts';

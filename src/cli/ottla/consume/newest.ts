@@ -1,5 +1,5 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
-import { partitionName } from '../../../client/index.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import {
   copyRecord,
   type DisplayRecord,
@@ -68,7 +68,7 @@ export async function newestRecords(
     });
     const tooOld = new Set<Tail>();
     await readToEnd(new RangeSource(fetcher).add(stepRanges), (record) => {
-      const tail = byName.get(partitionName(record.topic, record.partition));
+      const tail = byName.get(nameOfPartition(record));
       if (tail === undefined || matches?.(record) === false) return true;
       if (timeOf(record) <= oldestMs) {
         tooOld.add(tail);

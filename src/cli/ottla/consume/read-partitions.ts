@@ -1,5 +1,5 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
-import { partitionName } from '../../../client/index.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { type StartPosition, trimRanges } from '../../records/offset-ranges.ts';
 import { warnOfRanges } from './banner.ts';
 import { newestRecords } from './newest.ts';

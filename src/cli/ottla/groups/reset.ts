@@ -11,10 +11,10 @@ import {
   type ResetSpec,
   readGroup,
 } from '../../../admin/operations/reset-plan.ts';
-import { nameOfPartition } from '../../../client/types.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { splitList } from '../../../common/base/text/lists.ts';
 import type { DefaultZone } from '../../../common/base/text/timestamps.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, type ErrorCode, usageError } from '../../framework/error.ts';

@@ -1,5 +1,6 @@
 import type { BatchResult } from '../../../client/producer/producer.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { toCommandError } from '../../records/messages.ts';
 
@@ -48,7 +49,7 @@ export class DeliveryStats {
       return;
     }
     this.delivered += recordCount;
-    const name = `${topic}-${partition}`;
+    const name = partitionName(topic, partition);
     const stats = this.#partitions.get(name) ?? {
       topic,
       partition,

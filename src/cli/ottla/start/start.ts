@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';

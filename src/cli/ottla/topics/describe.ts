@@ -5,11 +5,11 @@ import {
   topicOverviewJson,
 } from '../../../admin/inspect/topic-overview.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
-import { partitionName } from '../../../client/index.ts';
 import { successfulResults } from '../../../client/results.ts';
 import { approxPrefix, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError } from '../../framework/error.ts';

@@ -1,4 +1,6 @@
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Connection } from '../../../common/network/connection.ts';
 import { errorOf, namedError } from '../../../common/network/errors.ts';
 import {
@@ -12,8 +14,8 @@ import {
 } from '../../../common/protocol/messages/35-describe-log-dirs.ts';
 import type { KafkaClient } from '../../client.ts';
 import { resultOf, resultsFor } from '../../results.ts';
-import type { CallOptions, Results, TopicPartition } from '../../types.ts';
-import { groupBy, partitionsByTopic } from '../by-topic.ts';
+import type { CallOptions, Results } from '../../types.ts';
+import { partitionsByTopic } from '../by-topic.ts';
 
 export interface ReplicaInfo extends TopicPartition {
   readonly sizeBytes: number;

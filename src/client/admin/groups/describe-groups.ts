@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Connection, Node } from '../../../common/network/connection.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import {
@@ -19,7 +20,7 @@ import type { ShareGroupDescribeResponse } from '../../../common/protocol/messag
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import type { CallOptions, Result, Results, TopicPartition } from '../../types.ts';
+import type { CallOptions, Result, Results } from '../../types.ts';
 
 export interface GroupMember {
   readonly memberId: string;

@@ -1,3 +1,4 @@
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Connection } from '../../../common/network/connection.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
@@ -11,15 +12,7 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../../../common/proto
 import type { Decoded } from '../../../common/protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import {
-  type CallOptions,
-  type ChangeOptions,
-  nameOfPartition,
-  partitionName,
-  type Result,
-  type Results,
-  type TopicPartition,
-} from '../../types.ts';
+import type { CallOptions, ChangeOptions, Result, Results } from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
 import { groupCall } from './group-call.ts';
 

@@ -1,3 +1,4 @@
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
@@ -18,14 +19,7 @@ import {
 } from '../../../common/protocol/messages/92-delete-share-group-offsets.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import {
-  type CallOptions,
-  type ChangeOptions,
-  nameOfPartition,
-  partitionName,
-  type Results,
-  type TopicPartition,
-} from '../../types.ts';
+import type { CallOptions, ChangeOptions, Results } from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
 import { type GroupDescription, modernDescription } from './describe-groups.ts';
 import { groupCall } from './group-call.ts';

@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Node } from '../../../common/network/connection.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import {
@@ -7,7 +8,7 @@ import {
 } from '../../../common/protocol/messages/89-streams-group-describe.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import type { CallOptions, Results, TopicPartition } from '../../types.ts';
+import type { CallOptions, Results } from '../../types.ts';
 
 export type StreamsGroupDescription = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
 export type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];

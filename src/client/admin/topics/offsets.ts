@@ -1,17 +1,10 @@
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../common/protocol/messages/02-list-offsets.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../common/protocol/messages/21-delete-records.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callLeaders } from '../../lookups.ts';
-import {
-  type CallOptions,
-  type ChangeOptions,
-  nameOfPartition,
-  partitionName,
-  type Result,
-  type Results,
-  type TopicPartition,
-} from '../../types.ts';
+import type { CallOptions, ChangeOptions, Result, Results } from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
 
 /** Special timestamps of ListOffsets; any other number is a time in ms. */

@@ -1,3 +1,4 @@
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { errorOf, throwIfError } from '../../../common/network/errors.ts';
 import { electLeadersRequest, electLeadersResponse } from '../../../common/protocol/messages/43-elect-leaders.ts';
 import {
@@ -9,14 +10,7 @@ import {
   listPartitionReassignmentsResponse,
 } from '../../../common/protocol/messages/46-list-partition-reassignments.ts';
 import type { KafkaClient } from '../../client.ts';
-import {
-  type CallOptions,
-  type ChangeOptions,
-  nameOfPartition,
-  partitionName,
-  type Results,
-  type TopicPartition,
-} from '../../types.ts';
+import type { CallOptions, ChangeOptions, Results } from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
 import { sendToController } from '../controller-call.ts';
 

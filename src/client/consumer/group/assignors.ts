@@ -1,4 +1,4 @@
-import type { TopicPartition } from '../../types.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 
 /** A group member, with the data that assignors need. */
 export interface AssignorMember {
@@ -95,7 +95,7 @@ function stickyAssignor(name: string, isCooperative: boolean): Assignor {
       const maxQuota = Math.ceil(all.length / Math.max(sorted.length, 1));
       const unassigned: TopicPartition[] = [];
       for (const topicPartition of all) {
-        const owner = owners.get(`${topicPartition.topic}-${topicPartition.partition}`);
+        const owner = owners.get(nameOfPartition(topicPartition));
         if (owner !== undefined && load(owner) < maxQuota) assignment.get(owner.memberId)?.push(topicPartition);
         else unassigned.push(topicPartition);
       }
@@ -120,7 +120,7 @@ function currentOwners(
   for (const member of members.toSorted((a, b) => a.generationId - b.generationId)) {
     for (const { topic, partition } of member.ownedPartitions) {
       const exists = partition < (partitionCounts.get(topic) ?? 0) && member.topics.includes(topic);
-      if (exists) owners.set(`${topic}-${partition}`, member);
+      if (exists) owners.set(partitionName(topic, partition), member);
     }
   }
   return owners;
@@ -152,7 +152,7 @@ function removeTransferringPartitions(
 ): void {
   for (const [memberId, partitions] of assignment) {
     const settled = partitions.filter(({ topic, partition }) => {
-      const owner = owners.get(`${topic}-${partition}`);
+      const owner = owners.get(partitionName(topic, partition));
       return owner === undefined || owner.memberId === memberId;
     });
     assignment.set(memberId, settled);

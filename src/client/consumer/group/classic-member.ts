@@ -1,5 +1,6 @@
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { isRetriable, namedError, withReason } from '../../../common/network/errors.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
@@ -12,7 +13,6 @@ import { leaveGroupRequest, leaveGroupResponse } from '../../../common/protocol/
 import { syncGroupRequest, syncGroupResponse } from '../../../common/protocol/messages/14-sync-group.ts';
 import type { KafkaClient } from '../../client.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import type { TopicPartition } from '../../types.ts';
 import { type Assignor, findAssignor } from './assignors.ts';
 import { assignPartitions, decodeAssignment, encodeSubscription } from './classic-protocol.ts';
 import type { Coordinator } from './coordinator.ts';

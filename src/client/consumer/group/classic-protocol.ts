@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
@@ -6,7 +7,6 @@ import { Reader } from '../../../common/protocol/reader.ts';
 import { Writer } from '../../../common/protocol/writer.ts';
 import { partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
-import type { TopicPartition } from '../../types.ts';
 import type { Assignor, AssignorMember } from './assignors.ts';
 
 // Both structures start with their version. Older readers ignore the fields that later versions append.

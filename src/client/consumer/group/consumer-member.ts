@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { randomUuid } from '../../../common/base/random.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { isRetriable, namedError } from '../../../common/network/errors.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import type { KafkaClient } from '../../client.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import type { TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
 import { type Membership, type MembershipListener, type MembershipSettings, subtractPartitions } from './membership.ts';
 import { type Generation, isFenced } from './offsets.ts';

@@ -2,13 +2,13 @@ import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { ClientError, configError, isRetriable, reportInvalidSettings } from '../../../common/network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
 import { isAuthorizationError } from '../../diagnostics/authorization-errors.ts';
 import { throwIfReadOnly } from '../../read-only.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import { partitionName, type TopicPartition } from '../../types.ts';
 import type { RecordVisitor } from '../fetch-partition.ts';
 import { Fetcher } from '../fetcher.ts';
 import type { FetcherOptions } from '../fetcher-config.ts';
@@ -109,7 +109,7 @@ export class GroupConsumer {
     checkHeartbeat(values);
     const unconfirmed = new Map<string, PartitionOffset>();
     const beforeDelivery = (position: PartitionOffset): void =>
-      void getOrInsert(unconfirmed, nameOf(position), () => position);
+      void getOrInsert(unconfirmed, nameOfPartition(position), () => position);
     const fetcher = await Fetcher.create(
       properties,
       options.needsConfirmation ? { ...options, beforeDelivery } : options,
@@ -217,7 +217,7 @@ export class GroupConsumer {
     this.#unconfirmed.clear();
     if (unfinished === undefined) return;
     const { topic, partition, offset } = unfinished;
-    this.#unconfirmed.set(nameOf(unfinished), { topic, partition, offset });
+    this.#unconfirmed.set(nameOfPartition(unfinished), { topic, partition, offset });
   }
 
   /** Pauses a partition until the next rebalance. The record at `offset` counts as unread, also when it is being visited. */
@@ -310,7 +310,7 @@ export class GroupConsumer {
     this.#committedCount = this.#deliveredCount;
     this.#isAssigned = false;
     this.#setOwned(subtractPartitions(this.#owned, partitions));
-    for (const partition of partitions) this.#unconfirmed.delete(nameOf(partition));
+    for (const partition of partitions) this.#unconfirmed.delete(nameOfPartition(partition));
     if (this.#autoCommit && uncommittedCount > 0) this.#options.onUncommitted?.(uncommittedCount);
     this.#listener.partitionsRevoked?.(partitions);
   }
@@ -377,10 +377,6 @@ export class GroupConsumer {
       return false;
     }
   }
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return partitionName(topic, partition);
 }
 
 /** An offset as Java prints it. */

@@ -1,4 +1,4 @@
-import type { TopicPartition } from '../../types.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Generation } from './offsets.ts';
 
 /** Maximum time that Kafka's consumer takes to close. */

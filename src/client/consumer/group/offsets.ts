@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { serverError } from '../../../common/network/errors.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../common/protocol/messages/08-offset-commit.ts';
@@ -6,7 +7,6 @@ import { offsetFetchRequest, offsetFetchResponse } from '../../../common/protoco
 import { byTopic, partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
 import { withDeniedTopic } from '../../diagnostics/authorization-errors.ts';
-import { partitionName, type TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
 
 /** The membership with which offsets are read and committed. */

@@ -1,7 +1,7 @@
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
-import { partitionName, type TopicPartition } from '../../types.ts';
 import { checkBatch } from '../fetch-partition.ts';
 
 /** The outcomes of a delivery, with their numbers on the wire. GAP says that there is no record at an offset. */

@@ -1,5 +1,6 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { isRetriable } from '../../../common/network/errors.ts';
 import {
   shareGroupHeartbeatRequest,
@@ -10,7 +11,6 @@ import { KafkaClient } from '../../client.ts';
 import type { ClientEnvironment } from '../../environment.ts';
 import { throwIfReadOnly } from '../../read-only.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import type { TopicPartition } from '../../types.ts';
 import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
 import { Coordinator } from '../group/coordinator.ts';
 import { CLOSE_TIMEOUT_MS, type MembershipListener, subtractPartitions } from '../group/membership.ts';

@@ -1,6 +1,7 @@
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { Connection, Node } from '../../../common/network/connection.ts';
 import { closedError, errorOf, namedError, serverError } from '../../../common/network/errors.ts';
@@ -12,7 +13,6 @@ import {
 } from '../../../common/protocol/messages/79-share-acknowledge.ts';
 import type { KafkaClient } from '../../client.ts';
 import { withDeniedGroup, withDeniedTopic } from '../../diagnostics/authorization-errors.ts';
-import type { TopicPartition } from '../../types.ts';
 import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
 import type { ShareConfig } from './share-config.ts';
 

@@ -1,4 +1,4 @@
-import { groupBy } from '../../../client/admin/by-topic.ts';
+import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { listOf } from '../../../common/configs/properties.ts';
 import { serviceKindOf } from '../container/images.ts';

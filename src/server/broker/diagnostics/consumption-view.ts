@@ -4,6 +4,7 @@
  */
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { STEP_MS, stepOf } from '../../../common/base/recent-values.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { toleranceOf, UNLIMITED_TOLERANCE } from '../../../common/protocol/expected-errors.ts';
 import type { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
 import type { GroupHistory, MemberSession, PartitionOwner } from '../../group-coordinator/group-history.ts';
@@ -52,11 +53,6 @@ export interface DiagnosticsRequest {
 
 /** An offset at a time. All times in a report are wall-clock times. */
 export type OffsetSample = readonly [timeMs: number, offset: number];
-
-interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
 
 interface Client {
   readonly clientId: string;

@@ -6,6 +6,7 @@
  */
 import type { Clock } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { findGroup, membersOf } from '../../group-coordinator/forced.ts';
 import type { GroupCoordinator, JoinInfo } from '../../group-coordinator/group-coordinator.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
@@ -81,7 +82,7 @@ export class StaleMembers {
       polledIds: polledIds.filter((id) => !areEvicted || !memberIds.includes(id)),
       evictedIds: [...evictedIds, ...(areEvicted ? memberIds : [])].slice(-MAX_TRACKED_MEMBERS),
       topics,
-      endOffsets: new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end])),
+      endOffsets: new Map(logs.map(({ topic, partition, end }) => [partitionName(topic, partition), end])),
     });
     this.#coordinator.beforeJoin = (join) => this.#beforeJoin(join);
   }
@@ -136,7 +137,10 @@ export class StaleMembers {
 
   #commits(groupId: string): [name: string, offset: number][] {
     return [...(this.#coordinator.runtime.stateFor(groupId).offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
-      Array.from(slots, ([partition, { latest }]): [string, number] => [`${topic}-${partition}`, latest?.offset ?? 0]),
+      Array.from(slots, ([partition, { latest }]): [string, number] => [
+        partitionName(topic, partition),
+        latest?.offset ?? 0,
+      ]),
     );
   }
 

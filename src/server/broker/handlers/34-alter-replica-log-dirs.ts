@@ -5,6 +5,7 @@
 
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import {
   type AlterReplicaLogDirsRequest,
@@ -60,7 +61,7 @@ function move(
   if (!logManager.directoryIds.has(path)) return ErrorCode.KAFKA_STORAGE_ERROR;
   if (logManager.isCordoned(path)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
   const { moves } = replicaManager.replication;
-  if (replicaManager.get(topic, index) === undefined) moves.prefer(`${topic}-${index}`, path);
+  if (replicaManager.get(topic, index) === undefined) moves.prefer(partitionName(topic, index), path);
   try {
     moves.start(replicaManager.getOrThrow(topic, index), path);
     return ErrorCode.NONE;

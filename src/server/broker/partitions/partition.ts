@@ -1,5 +1,6 @@
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { checkExpectedOffset } from '../../../common/records/conditional-batch.ts';
 import { isControl } from '../../../common/records/record-batch.ts';
@@ -352,7 +353,7 @@ export class Partition {
   }
 
   toString(): string {
-    return `${this.topic}-${this.partition}`;
+    return nameOfPartition(this);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../../common/base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';
@@ -230,7 +231,7 @@ export class ReplicaManager {
     if (this.#offline.has(`${id}-${index}`)) return true;
     const assigned = directories[replicas.indexOf(nodeId)] ?? UNASSIGNED_DIRECTORY;
     if (assigned === UNASSIGNED_DIRECTORY || logManager.get(name, index) !== undefined) return false;
-    if (logManager.futureLogs.interruptedTarget(`${name}-${index}`) !== undefined) return true;
+    if (logManager.futureLogs.interruptedTarget(partitionName(name, index)) !== undefined) return true;
     return ![...logManager.directoryIds.values()].includes(assigned);
   }
 
@@ -332,7 +333,7 @@ export class ReplicaManager {
       try {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
-        const isRenamePending = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
+        const isRenamePending = this.#options.logManager.disks.renames.isWaiting(partitionName(topic, index));
         if (!isRenamePending) this.#reportUnopened(topicImage, index, error);
         this.#retryLater(topicId, index, isRenamePending ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
@@ -378,9 +379,9 @@ export class ReplicaManager {
 
   #create(topic: string, topicId: Uuid, index: number, registration: PartitionRegistration): Partition {
     const { nodeId, logManager, logger } = this.#options;
-    this.#deleted.removeNow(`${topic}-${index}`);
+    this.#deleted.removeNow(partitionName(topic, index));
     const assigned = registration.directories[registration.replicas.indexOf(nodeId)];
-    const assignedDirectory = this.replication.moves.pathForNewLog(`${topic}-${index}`, assigned);
+    const assignedDirectory = this.replication.moves.pathForNewLog(partitionName(topic, index), assigned);
     const found = logManager.get(topic, index);
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
     const isEmptied = found?.sizeBytes === 0 && logManager.lostLogs.endOffsetOf(found.topicPartition) !== undefined;

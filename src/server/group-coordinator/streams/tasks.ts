@@ -1,4 +1,5 @@
 /** The tasks of a streams group. A task runs one subtopology on the same partition of each of its input topics. */
+
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 
 /** The roles of a task, with the names of their fields. Active tasks process records; the others keep a copy of the state. */

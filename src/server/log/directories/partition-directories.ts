@@ -1,5 +1,6 @@
 import { INTERNAL_TOPICS, METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import { type DirectoryLimits, MAX_NAME_LENGTH } from '../../../common/base/system/files/directory-limits.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 
 /** The characters that a directory's name gains when its log is moved or deleted: `.<32 digits>-delete`. */
 const SUFFIX_LENGTH = 40;
@@ -9,7 +10,7 @@ const LONGEST_FILE = '00000000000000000000.timeindex.cleaned.deleted';
  * Why the file system cannot hold the partition's directory, regardless of existing directories; undefined when it can.
  */
 export function directoryProblem(limits: DirectoryLimits, topic: string, partition: number): string | undefined {
-  const name = `${topic}-${partition}`;
+  const name = partitionName(topic, partition);
   const device = limits.deviceOf(name);
   if (device !== undefined) return `its directory would be ${name}, which Windows reserves for the device ${device}`;
   const lowerCase = topic.toLowerCase();
@@ -30,7 +31,7 @@ export function directoryProblem(limits: DirectoryLimits, topic: string, partiti
 export function newDirectoryProblem(limits: DirectoryLimits, topic: string, partition: number): string | undefined {
   const problem = directoryProblem(limits, topic, partition);
   if (problem !== undefined) return problem;
-  const other = limits.ignoresCase ? limits.caseVariantOf(`${topic}-${partition}`) : undefined;
+  const other = limits.ignoresCase ? limits.caseVariantOf(partitionName(topic, partition)) : undefined;
   if (other === undefined) return undefined;
   return `the file system of ${limits.path} is case-insensitive, and the directory ${other} belongs to another topic; delete one of the two topics, or use a case-sensitive file system`;
 }

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { LogCleaner } from '../cleaning/log-cleaner.ts';
 import type { DataDirectories } from '../directories/data-directories.ts';
 import type { DataDirectory } from '../directories/data-directory.ts';
@@ -46,7 +47,7 @@ export class FutureLogs {
     const { fileSystem } = environment;
     const found = partitionOfFutureDirectory(name);
     if (found === undefined) return undefined;
-    const logName = `${found.topic}-${found.partition}`;
+    const logName = nameOfPartition(found);
     const futureDir = `${target.path}/${name}`;
     const hasLog = ({ path, limits }: DataDirectory): boolean =>
       fileSystem.exists(`${path}/${logName}`) && (path === target.path || limits.caseVariantOf(logName) === undefined);

@@ -1,4 +1,5 @@
 import { attempt } from '../../../common/base/errors.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
@@ -50,7 +51,6 @@ export interface DamageEntry extends DamageReport, LogName {
 type Environment = Pick<LogEnvironment, 'fileSystem' | 'clock' | 'logger'>;
 
 const NONE: readonly DamageEntry[] = [];
-const keyOf = ({ topic, partition }: LogName): string => `${topic}-${partition}`;
 
 /**
  * Records and logs the storage damage that a node has detected; `ottla doctor` reads it. It is persisted, because a
@@ -75,7 +75,9 @@ export class DamageRegistry {
     this.#savedText = fileSystem.readFile(this.#path).toString();
     const parsed: unknown = attempt(() => JSON.parse(this.#savedText));
     if (!Array.isArray(parsed)) logger.warn(`${this.#path} is malformed and is ignored`);
-    else for (const entry of parsed.filter(isEntry)) this.#entries.set(keyOf(entry), [...this.entriesOf(entry), entry]);
+    else
+      for (const entry of parsed.filter(isEntry))
+        this.#entries.set(nameOfPartition(entry), [...this.entriesOf(entry), entry]);
   }
 
   get all(): DamageEntry[] {
@@ -83,7 +85,7 @@ export class DamageRegistry {
   }
 
   entriesOf(log: LogName): readonly DamageEntry[] {
-    return this.#entries.size === 0 ? NONE : (this.#entries.get(keyOf(log)) ?? NONE);
+    return this.#entries.size === 0 ? NONE : (this.#entries.get(nameOfPartition(log)) ?? NONE);
   }
 
   /** Logs and records damage. */
@@ -108,7 +110,7 @@ export class DamageRegistry {
       nextOffset: report.nextOffset ?? existing?.nextOffset,
       foundMs,
     };
-    this.#entries.set(keyOf(log), [...entries.filter((other) => other !== existing), entry]);
+    this.#entries.set(nameOfPartition(log), [...entries.filter((other) => other !== existing), entry]);
     // Coalesces everything that a recovery finds into one write.
     if (this.#path === undefined || this.#isSaveScheduled) return;
     this.#isSaveScheduled = true;
@@ -119,8 +121,8 @@ export class DamageRegistry {
   remove(log: LogName, isObsolete: (entry: DamageEntry) => boolean = () => true): void {
     const remaining = this.entriesOf(log).filter((entry) => !isObsolete(entry));
     if (remaining.length === this.entriesOf(log).length) return;
-    if (remaining.length === 0) this.#entries.delete(keyOf(log));
-    else this.#entries.set(keyOf(log), remaining);
+    if (remaining.length === 0) this.#entries.delete(nameOfPartition(log));
+    else this.#entries.set(nameOfPartition(log), remaining);
     this.save();
   }
 

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { LeaderEpochCache } from '../leader-epoch-cache.ts';
 import type { LogEnvironment, OpenLogOptions } from '../partition-log-types.ts';
@@ -70,7 +71,7 @@ export class LogLoader {
     this.#options = options;
     this.#environment = options.environment;
     this.#context = {
-      topicPartition: `${options.topic}-${options.partition}`,
+      topicPartition: nameOfPartition(options),
       origin: 'replication',
       transactionVersion: 0,
     };

@@ -6,8 +6,8 @@
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { unwrapResults } from '../../../client/results.ts';
-import type { TopicPartition } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { PartitionView } from '../../../server/broker/operations.ts';
 import type { Session } from '../session.ts';
 import { leaderOf, requireTopology, retryTransient } from './brokers.ts';
@@ -18,7 +18,7 @@ export async function moveLeader(
   topicPartition: TopicPartition,
   node: number | undefined,
 ): Promise<LeaderMove> {
-  const name = `${topicPartition.topic}-${topicPartition.partition}`;
+  const name = nameOfPartition(topicPartition);
   const read = async (): Promise<PartitionView> =>
     leaderOf(await requireTopology(session, topicPartition.topic), topicPartition.partition);
   const before = await retryTransient(session, read);

@@ -2,6 +2,7 @@
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
@@ -50,5 +51,5 @@ export async function expireLocks(session: Session, groupId: string): Promise<Ex
 }
 
 function sorted<T extends { readonly topic: string; readonly partition: number }>(partitions: T[]): T[] {
-  return partitions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+  return partitions.sort(comparePartitions);
 }

@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { waitText } from '../../../common/base/text/durations.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
 import type { Session } from '../session.ts';
 import { StaleMemberGuard } from '../snapshots/stale-members.ts';
@@ -91,7 +92,7 @@ export function waitForGroup(
       if (missing.length === 0) return result;
       const blockedByFault = missing.filter(({ blockedUntilMs }) => nowMs - blockedUntilMs < FIRST_FETCH_TIMEOUT_MS);
       reached = blockedByFault.length === 0 ? { result, sinceMs } : undefined;
-      const names = formatList(blockedByFault, ({ topic, partition }) => `${topic}-${partition}`);
+      const names = formatList(blockedByFault, nameOfPartition);
       mismatch = `a fault keeps the group ${groupId} from its position in ${names}, so it could miss the next record,`;
       return undefined;
     };

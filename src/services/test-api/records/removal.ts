@@ -12,10 +12,10 @@ import {
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { nameOfPartition, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { isRetriable } from '../../../common/network/errors.ts';
 import type { LogStart } from '../../../server/broker/operations.ts';
 import { alterConfigsAndWait, type TopicIds, topicIdsOf } from '../changes.ts';
@@ -69,7 +69,7 @@ async function findNonEmpty(client: KafkaClient, topics: TopicIds): Promise<NonE
   const offsetsAt = (time: number) => listOffsetsAt(client, partitions, time);
   const [starts, ends] = await Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
   return partitions.flatMap((found) => {
-    const [start, end] = [starts, ends].map((offsets) => offsets.get(partitionName(found.topic, found.partition)));
+    const [start, end] = [starts, ends].map((offsets) => offsets.get(nameOfPartition(found)));
     if (start instanceof KafkaError || end instanceof KafkaError) throw end instanceof KafkaError ? end : start;
     return end === undefined || end.offset === start?.offset ? [] : { ...found, offset: end.offset };
   });

@@ -5,10 +5,10 @@ import { describeTopics, type TopicDescription } from '../../../client/admin/top
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { unwrapResults } from '../../../client/results.ts';
-import { partitionName } from '../../../client/types.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 
 export const POLL_MS = 50;

@@ -3,10 +3,10 @@ import { type FetchResult, fetchOnce, type PartitionData } from '../../../client
 import { checkBatch, completeBatches } from '../../../client/consumer/fetch-partition.ts';
 import { topicAuthorizationError } from '../../../client/diagnostics/authorization-errors.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { partitionName } from '../../../client/types.ts';
 import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../../common/network/errors.ts';
 import * as batch from '../../../common/records/record-batch.ts';

@@ -1,9 +1,9 @@
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { partitionName } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import { type ClearOptions, clearWith } from '../clear.ts';
 import { checkOwnedGroups } from '../external-cluster/owned-groups.ts';
 import { claimTopics } from '../external-cluster/ownership.ts';

@@ -1,9 +1,9 @@
 /** Lets the applications finish their work before `restore` removes the records. */
 
-import { partitionName } from '../../../client/types.ts';
 import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import type { GroupView, LogRange } from '../../../server/broker/operations.ts';
 import { readGroupStatus } from '../groups/status.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
@@ -143,7 +143,7 @@ export function warnOfBusyGroups(context: SnapshotContext, lags: ClientActivity[
 function uncommitted({ topics, offsets }: GroupView, logs: readonly LogRange[]): LogRange[] {
   const commits = new Map(offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]));
   return logs.flatMap((log) => {
-    const start = Math.max(log.start, commits.get(partitionName(log.topic, log.partition)) ?? 0);
+    const start = Math.max(log.start, commits.get(nameOfPartition(log)) ?? 0);
     return topics.includes(log.topic) && start < log.end ? { ...log, start } : [];
   });
 }

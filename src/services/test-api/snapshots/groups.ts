@@ -6,10 +6,10 @@ import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-o
 import { deleteShareGroupOffsets, listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { unwrapResults } from '../../../client/results.ts';
-import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { GroupOffset, GroupView } from '../../../server/broker/operations.ts';
 import { deleteEmptyGroups } from '../changes.ts';
 import { callBroker } from '../force/brokers.ts';
@@ -33,7 +33,7 @@ export function logRangeLookup({
   activeIds,
 }: ClusterView): (topicPartition: TopicPartition) => { start: number; end: number } | undefined {
   const layouts = new Map(topics.map(({ name, partitions }) => [name, partitions]));
-  const ranges = new Map(logs.map((log) => [partitionName(log.topic, log.partition), log]));
+  const ranges = new Map(logs.map((log) => [nameOfPartition(log), log]));
   return ({ topic, partition }) =>
     activeIds.includes(layouts.get(topic)?.[partition]?.leader ?? -1) && !INTERNAL_TOPICS.has(topic)
       ? (ranges.get(partitionName(topic, partition)) ?? { start: 0, end: 0 })

@@ -1,8 +1,8 @@
 import type { CountedLog } from '../../../admin/inspect/record-counter.ts';
-import { partitionName } from '../../../client/index.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { isLoopback } from '../../../common/base/hosts.ts';
 import { type FindOwners, findSocketOwners, machineKey } from '../../../common/base/system/processes/socket-owners.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { BrokerView, ConnectionView } from '../../../server/broker/broker-view.ts';
 import type { WebUiContext } from '../context.ts';
 import { RateTracker } from '../rates.ts';

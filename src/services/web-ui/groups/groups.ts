@@ -1,7 +1,7 @@
 import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts';
 import { planGroupDeletion } from '../../../admin/operations/delete-groups.ts';
 import { applyReset } from '../../../admin/operations/reset-group.ts';
-import { partitionName } from '../../../client/index.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { EventStream, RouteRequest } from '../../../http/route.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
 import { runAdminChange, singleItemResult } from '../changes.ts';

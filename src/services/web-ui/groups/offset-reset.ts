@@ -1,7 +1,7 @@
 import type { AdminContext } from '../../../admin/operations/outcome.ts';
 import { planReset, type ResetPlan, type ResetSpec, readGroup } from '../../../admin/operations/reset-plan.ts';
-import { nameOfPartition } from '../../../client/types.ts';
 import type { JsonObject } from '../../../common/base/json-object.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { HttpError } from '../../../http/route.ts';
 import type { OffsetChange, OffsetReset } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';

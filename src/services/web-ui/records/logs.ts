@@ -1,10 +1,11 @@
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../../client/consumer/replica-fetch.ts';
-import { isRetriable, type KafkaClient, partitionName } from '../../../client/index.ts';
+import { isRetriable, type KafkaClient } from '../../../client/index.ts';
 import { successfulResults } from '../../../client/results.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { BrokerView, ReplicaView } from '../../../server/broker/broker-view.ts';
 import type { TransactionState } from '../api.ts';
 import type { WebUiContext } from '../context.ts';

@@ -1,8 +1,8 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 
-import { nameOfPartition, partitionName } from '../../../client/index.ts';
 import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../../common/records/control-record.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
@@ -84,7 +84,7 @@ export async function currentTransactionStates(
   const byPartition = groupBy(requested, nameOfPartition);
   const states = new Map<string, ReadonlyMap<number, TransactionState>>();
   for (const log of logs) {
-    const name = partitionName(log.topic, log.partition);
+    const name = nameOfPartition(log);
     const records = byPartition.get(name);
     if (records !== undefined) states.set(name, await transactionStates(log, records));
     if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();

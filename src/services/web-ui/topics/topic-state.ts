@@ -6,10 +6,10 @@ import {
   readTopics,
   type TopicInfo,
 } from '../../../admin/inspect/topics.ts';
-import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { successfulResults } from '../../../client/results.ts';
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
+import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 import type { RateTracker } from '../rates.ts';

@@ -2,8 +2,8 @@ import { describeConsumerGroups } from '../../../../client/admin/groups/describe
 import { listConsumerGroupOffsets } from '../../../../client/admin/groups/group-offsets.ts';
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
-import { nameOfPartition, partitionName, type TopicPartition } from '../../../../client/index.ts';
 import { unwrapResults } from '../../../../client/results.ts';
+import { nameOfPartition, partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
 import type { RangeLookup } from '../partitions/range-lookup.ts';
 import { StallTimeout } from '../partitions/stall-timeout.ts';
@@ -97,7 +97,7 @@ export class GroupRangeSource implements RecordSource {
 
   #isAssignmentFinished(): boolean {
     const remaining = this.#consumer.owned.filter((owned) => {
-      const name = partitionName(owned.topic, owned.partition);
+      const name = nameOfPartition(owned);
       if (this.#positionOf(owned) >= this.#endOf(name)) this.#finished.add(name);
       else this.#finished.delete(name);
       return !this.#finished.has(name);

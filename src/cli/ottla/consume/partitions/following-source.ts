@@ -1,7 +1,7 @@
 import type { Assignment } from '../../../../client/consumer/fetch-partition.ts';
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
-import { partitionName } from '../../../../client/index.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
 import type { TopicRange } from './range-source.ts';
 import type { TopicLayouts, TopicWatcher } from './topic-watcher.ts';

@@ -1,8 +1,9 @@
 /** Messages about out-of-range offsets, and about topics that change while they are consumed. */
 
 import type { OffsetResetEvent } from '../../../../client/consumer/fetcher-config.ts';
-import { type KafkaClient, partitionName } from '../../../../client/index.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import { fetchLogRanges, type OffsetRange } from '../../../records/offset-ranges.ts';
 import { partitionsText } from '../../../records/partitions.ts';
 import type { TopicChange } from './topic-watcher.ts';

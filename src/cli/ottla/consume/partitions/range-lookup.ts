@@ -1,8 +1,9 @@
 import { listOffsetsAt, OffsetSpec } from '../../../../client/admin/topics/offsets.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
-import { type KafkaClient, partitionName } from '../../../../client/index.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
 import { InterruptibleSleep } from '../../../../client/timers.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
+import { nameOfPartition } from '../../../../common/base/topic-partition.ts';
 import { isRetriable } from '../../../../common/network/errors.ts';
 import type { TopicRange } from './range-source.ts';
 
@@ -31,7 +32,7 @@ export class RangeLookup {
     this.#client = client;
     this.startMs = client.environment.clock.nowMs();
     this.#wakeup = new InterruptibleSleep(client.environment.clock);
-    this.pending = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+    this.pending = new Map(partitions.map((entry) => [nameOfPartition(entry), entry]));
     this.#run(config.isReadCommitted).catch((error: unknown) => this.#fail(error));
   }
 

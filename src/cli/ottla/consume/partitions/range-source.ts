@@ -1,6 +1,6 @@
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
-import { nameOfPartition, partitionName } from '../../../../client/index.ts';
+import { nameOfPartition, partitionName } from '../../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import type { OffsetRange } from '../../../records/offset-ranges.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';

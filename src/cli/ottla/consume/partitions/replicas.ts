@@ -1,9 +1,10 @@
 /** Reading from a chosen replica or rack (KIP-392). */
 
 import type { ServedPartition } from '../../../../client/consumer/fetcher-config.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../../../client/index.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
+import { partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
 
 const MAX_NAMED = 10;
 

@@ -1,5 +1,6 @@
-import type { KafkaClient, TopicPartition } from '../../../../client/index.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
 import { InterruptibleSleep } from '../../../../client/timers.ts';
+import type { TopicPartition } from '../../../../common/base/topic-partition.ts';
 import { type Uuid, ZERO_UUID } from '../../../../common/base/uuid.ts';
 import { errorOf } from '../../../../common/network/errors.ts';
 import type { TopicSelection } from './topic-selection.ts';

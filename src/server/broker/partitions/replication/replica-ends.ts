@@ -1,4 +1,5 @@
 import { groupBy } from '../../../../common/base/get-or-insert.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import type { NodeLink } from '../../../../common/network/node-network.ts';
 import { ErrorCode } from '../../../../common/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
@@ -46,7 +47,7 @@ export function queryReplicaLogEnds(
     const endOffsets = new Map<string, number>();
     for (const { name, partitions: results } of response?.topics ?? []) {
       for (const { partitionIndex, errorCode, offset } of results) {
-        if (errorCode === ErrorCode.NONE) endOffsets.set(`${name}-${partitionIndex}`, offset);
+        if (errorCode === ErrorCode.NONE) endOffsets.set(partitionName(name, partitionIndex), offset);
       }
     }
     const searches = partitions.flatMap((partition) => {

@@ -3,8 +3,8 @@
 import { setOffsets } from '../../../../admin/operations/reset-group.ts';
 import { listGroups } from '../../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
-import { partitionName, type TopicPartition } from '../../../../client/types.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
+import { partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
 import { hintFor } from '../parse/field.ts';
 import { checkPartition, type ParsedGroup } from '../parse/parse.ts';
 import { seedError } from '../parse/source-location.ts';

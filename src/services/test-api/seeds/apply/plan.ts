@@ -3,9 +3,9 @@
 import { listOffsetsAt, OffsetSpec } from '../../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
 import { unwrapResults } from '../../../../client/results.ts';
-import { partitionName } from '../../../../client/types.ts';
 import { StepBudget } from '../../../../common/base/async/steps.ts';
 import { sleep } from '../../../../common/base/clock.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import { checkOwnedGroups } from '../../external-cluster/owned-groups.ts';
 import { claimTopics } from '../../external-cluster/ownership.ts';
 import { needsOttlaBrokerError } from '../../external-cluster/unsupported.ts';

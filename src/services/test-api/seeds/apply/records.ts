@@ -3,11 +3,11 @@
 import { withCause } from '../../../../admin/inspect/cause.ts';
 import { partitionOfKey } from '../../../../client/producer/partitioner.ts';
 import type { BatchResult, Producer } from '../../../../client/producer/producer.ts';
-import { partitionName } from '../../../../client/types.ts';
 import { StepBudget } from '../../../../common/base/async/steps.ts';
 import { sleep, systemClock } from '../../../../common/base/clock.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { guessTimestampUnit, timestampUnitWarning, unitHint } from '../../../../common/base/text/time-units.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import { BatchBuilder } from '../../../../common/records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
 import type { Session } from '../../session.ts';

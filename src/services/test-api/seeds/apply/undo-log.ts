@@ -13,10 +13,10 @@ import {
 } from '../../../../client/admin/groups/group-offsets.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
 import { unwrapResults } from '../../../../client/results.ts';
-import { partitionName } from '../../../../client/types.ts';
 import { parseObject } from '../../../../common/base/json-object.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
+import { partitionName } from '../../../../common/base/topic-partition.ts';
 import type { SchemaRegistry } from '../../../../schema-registry/index.ts';
 import { deleteEmptyGroups, topicIdsOf } from '../../changes.ts';
 import { checkOwnedTopics, deleteOwnedTopics } from '../../external-cluster/ownership.ts';

@@ -2,8 +2,9 @@
 import { describeConsumerGroups } from '../../../../../src/client/admin/groups/describe-groups.ts';
 import { listConsumerGroupOffsets } from '../../../../../src/client/admin/groups/group-offsets.ts';
 import { createTopics } from '../../../../../src/client/admin/topics/topic-changes.ts';
-import { KafkaClient, partitionName } from '../../../../../src/client/index.ts';
+import { KafkaClient } from '../../../../../src/client/index.ts';
 import { unwrapResults } from '../../../../../src/client/results.ts';
+import { partitionName } from '../../../../../src/common/base/topic-partition.ts';
 import type { MetadataResponse } from '../../../../../src/common/protocol/messages/03-metadata.ts';
 import type { JoinGroupResponse } from '../../../../../src/common/protocol/messages/11-join-group.ts';
 import { TestCluster } from '../../../../support/clusters.ts';
