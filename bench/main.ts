@@ -25,13 +25,12 @@ import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { mainUses } from './main-uses.ts';
-import { firstScreenAlone, flow, pageAndFriends } from './page.ts';
 import { pytestTimes } from './pytest.ts';
 import { costOfRequests } from './requests/cost.ts';
 import { restartTimes } from './restart.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
-import { scramLogins } from './security/logins.ts';
+import { scramLogins } from './security/sasl.ts';
 import { comparisonOfSecrets } from './security/secrets.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { execTime, libraryTime, memory, startTime, toolTime } from './start.ts';
@@ -39,6 +38,7 @@ import { hasApacheKafka, type Row, table } from './support.ts';
 import { largeReads } from './test-api/reads.ts';
 import { costOfSeeds } from './test-api/seeds.ts';
 import { testCalls } from './test-calls.ts';
+import { firstScreenAlone, flow, pageAndFriends } from './web-ui.ts';
 
 // With this variable, Node reads all root certificates at every start. That takes about 70 ms and would distort the
 // results.

@@ -8,9 +8,9 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeLaunchers } from './build/launchers.mjs';
 import { writeLicenses } from './build/licenses.mjs';
-import { buildPage } from './build/page.mjs';
 import { build, manifest, oldestNode, root } from './build/project.mjs';
 import { writeTypes } from './build/types.mjs';
+import { buildPage } from './build/web-ui.mjs';
 
 const dist = join(root, 'dist');
 const common = {

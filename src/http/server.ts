@@ -2,13 +2,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../common/base/clock.ts';
 import type { Logger } from '../common/base/logger.ts';
-import { schemeOf } from './addresses.ts';
 import { RECHECK_MS } from './authenticator.ts';
 import { crossSiteRejection, SECURITY_HEADERS } from './cross-site.ts';
 import { ResponseEvents } from './event-stream.ts';
 import type { HttpGuard } from './guard.ts';
 import type { Mount, Peer } from './mount.ts';
 import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './route.ts';
+import { schemeOf } from './scheme.ts';
 import { sendFile, sendJsonChunks } from './streamed-responses.ts';
 
 /** A request must be complete within this time, so that slow clients do not hold connections. */

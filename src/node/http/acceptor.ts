@@ -5,7 +5,7 @@ import { hostAndPort, isLoopback, isWildcard } from '../../common/base/hosts.ts'
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { listenOn } from '../../common/base/system/listen.ts';
 import { CONTAINER_LISTENER } from '../../common/configs/container-listener.ts';
-import { schemeOf } from '../../http/addresses.ts';
+import { schemeOf } from '../../http/scheme.ts';
 import type { ConnectionView, ListenerInfo } from '../../server/broker/broker-view.ts';
 import type { AcceptedStream } from '../../server/broker/index.ts';
 import type { ContainerAccess } from '../containers.ts';

@@ -3,7 +3,7 @@ import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { READ_ONLY_SETTING } from '../../client/read-only.ts';
 import { packageVersion } from '../../common/base/package-version.ts';
-import { schemeOf } from '../../http/addresses.ts';
+import { schemeOf } from '../../http/scheme.ts';
 import { permissionOf } from '../test-api/http/context.ts';
 import type { ServerInfo, ServerInfoJson } from './api.ts';
 import type { RouteFactory, WebUiContext } from './context.ts';

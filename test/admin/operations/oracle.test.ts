@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { ConfigResourceType } from '../../../src/client/admin/configs.ts';
 import { type Random, seededRandom } from '../../../src/common/base/random.ts';
 import type { FaultRule } from '../../../src/server/broker/faults/types.ts';
-import { pageServers } from '../../services/web-ui/page-server.ts';
+import { pageServers } from '../../services/web-ui/web-ui-server.ts';
 import { loadTolerantClock } from '../../support/load-tolerant-clock.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';

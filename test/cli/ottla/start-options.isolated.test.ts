@@ -149,7 +149,7 @@ async function firstNodeOf(
     .replaceAll(/\b\d{4,5}\b/g, (port) => (port === String(PORT) ? 'PORT' : '*'));
 }
 
-/** These options act after the first node has started. `test-api/seeds/fronts.test.ts` and the tests of each command run them. */
+/** These options act after the first node has started. `test-api/seeds/interfaces.test.ts` and the tests of each command run them. */
 const LATER: Partial<Record<StartEntryPoint, OptionName[]>> = {
   serve: ['seed', 'untilStdinEnds'],
   cluster: ['seed'],

@@ -16,7 +16,7 @@ import * as batch from '../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import type { KafkaConnection } from '../../support/raw-client.ts';
 import type { FoundPartition, FoundRecord } from './ledger.ts';
-import { type Lane, type Topic, textOf, type World } from './world.ts';
+import { type Lane, type Topic, textOf, type World } from './model.ts';
 
 const EARLIEST = -2;
 const SOURCE_TOPIC = 1;

@@ -1,11 +1,11 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { seededRandom } from '../../../src/common/base/random.ts';
+import { Life } from './broker-process.ts';
 import { checkWorld } from './check.ts';
 import { FAULT_KINDS, type FaultKind, planRound, type RoundPlan } from './fault-plan.ts';
-import { Life } from './life.ts';
+import { type Lane, World } from './model.ts';
 import { type Clients, endedWithBroker, work } from './workload.ts';
-import { type Lane, World } from './world.ts';
 
 /** A start, a stop or a response that takes longer than this counts as a hang, even on a busy machine. */
 const PATIENCE_MS = 30_000;

@@ -32,7 +32,7 @@ import {
   type Topic,
   textOf,
   type World,
-} from './world.ts';
+} from './model.ts';
 
 const LONG_MS = 3_600_000;
 const GROUPS = ['simple-a', 'simple-b', 'simple-c'];

@@ -14,12 +14,12 @@ import { Reader } from '../../../src/common/protocol/reader.ts';
 import type { MessageSchema } from '../../../src/common/protocol/schema.ts';
 import { cpuMs, type ServedBroker } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
-import { Bystander } from './bystander.ts';
+import { Bystander } from './canary-producer.ts';
 import { Findings } from './findings.ts';
 import { type GeneratedRequest, RequestGenerator } from './generator.ts';
-import { Insider } from './insider.ts';
 import { BYSTANDER_TOPIC, INSIDER_TOPIC, KnownValues } from './known-values.ts';
 import { type Outcome, Requester } from './requester.ts';
+import { Insider } from './stateful-client.ts';
 import type { Target } from './target.ts';
 import { wideRequests } from './wide.ts';
 

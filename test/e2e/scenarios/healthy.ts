@@ -1,7 +1,7 @@
 /** The scenes in which an application is healthy, but odd. */
 import type { Settings } from './applications.ts';
-import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scene.ts';
-import type { Stage } from './stage.ts';
+import type { Stage } from './environment.ts';
+import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scenario.ts';
 
 const NO_COMMITS = { commitEvery: 1_000_000 };
 

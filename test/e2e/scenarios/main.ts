@@ -4,10 +4,10 @@
  * code 1 when a status is wrong.
  */
 import { parseArgs } from 'node:util';
-import { playLive } from './fronts.ts';
+import { playLive } from './interfaces.ts';
 import { checkRecording, described, statusAt } from './oracle.ts';
 import { type Moment, play, readRecording, writeRecording } from './recording.ts';
-import type { Scene } from './scene.ts';
+import type { Scene } from './scenario.ts';
 import { SCENES, sceneNamed } from './table.ts';
 
 const SCENES_AT_ONCE = 5;

@@ -3,7 +3,7 @@
 import { statusOf } from '../../../src/admin/inspect/status/group-status.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Moment } from './recording.ts';
-import { GROUP, type Scene, TOPIC, type Trouble } from './scene.ts';
+import { GROUP, type Scene, TOPIC, type Trouble } from './scenario.ts';
 
 /** These kinds accuse an application, also in a note. */
 const ACCUSING_KINDS: readonly GroupStatus['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];

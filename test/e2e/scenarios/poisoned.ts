@@ -1,5 +1,5 @@
 /** The scenes in which an application stands still or crashes. */
-import { BYSTANDER, CLIENT, on, type Scene } from './scene.ts';
+import { BYSTANDER, CLIENT, on, type Scene } from './scenario.ts';
 import {
   crashes,
   DEFAULT_CLIENT_ID,

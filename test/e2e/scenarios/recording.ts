@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import type { GroupEvidence } from '../../../src/admin/inspect/status/types.ts';
 import { repository } from '../../support/processes.ts';
-import { BYSTANDER, GROUP, type Scene } from './scene.ts';
-import { Stage } from './stage.ts';
+import { Stage } from './environment.ts';
+import { BYSTANDER, GROUP, type Scene } from './scenario.ts';
 
 export const RECORDINGS = join(repository, 'test/e2e/scenarios/recordings');
 

@@ -1,7 +1,7 @@
 /** The scripts and settings that several troubled scenes share. */
 import type { Settings } from './applications.ts';
-import type { Place } from './scene.ts';
-import { LONG_SESSION_MS, type Stage } from './stage.ts';
+import { LONG_SESSION_MS, type Stage } from './environment.ts';
+import type { Place } from './scenario.ts';
 
 export const LONG_SESSION = { 'session.timeout.ms': LONG_SESSION_MS };
 /** A group waits for a killed member until its session ends. Kafka allows no shorter one. */

@@ -1,7 +1,7 @@
 import { HEALTHY } from './healthy.ts';
 import { POISONED } from './poisoned.ts';
-import type { Scene } from './scene.ts';
-import { TROUBLED } from './troubled.ts';
+import type { Scene } from './scenario.ts';
+import { TROUBLED } from './unhealthy.ts';
 
 export const SCENES: readonly Scene[] = [...POISONED, ...TROUBLED, ...HEALTHY];
 

@@ -1,7 +1,7 @@
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { flipBitOf } from './flipped-bit.ts';
-import { loseFolder } from './lost-folder.ts';
+import { loseFolder } from './lost-log-dir.ts';
 import type { SimulatedCluster, SimulatedNode } from './simulated-cluster.ts';
 import { CALM_LINKS } from './simulated-internet.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Goal: the coordinator acts only on replicated records, finishes what it has prepared, and fences every producer but the
- * newest. Its error codes in each state are compared with Kafka's in test/e2e/interop/kafka/answers.
+ * newest. Its error codes in each state are compared with Kafka's in test/e2e/interop/kafka/responses.
  */
 
 import { describe, expect, test } from 'vitest';

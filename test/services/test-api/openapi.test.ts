@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { repository } from '../../support/processes.ts';
-import type { Fields } from './fronts.ts';
 import { call } from './harness.ts';
+import type { Fields } from './interfaces.ts';
 
 const ajv = new Ajv2020();
 /** An address has only texts. */

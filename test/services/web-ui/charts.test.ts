@@ -12,7 +12,7 @@ import { createKafka } from '../../support/kafkajs.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { skipTime } from '../../support/skip-time.ts';
 import { LONG_TIMEOUT, untilTrue } from '../../support/wait.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const { start } = brokers();
 /** The page's wall clock, and its waits between two looks at another Kafka. */

@@ -13,7 +13,7 @@ import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts'
 import { StreamThread, type TopologyInput, topologyOf } from '../../support/streams.ts';
 import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 import { EventReader } from './event-reader.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const { start } = brokers();
 const servePage = pageServers();

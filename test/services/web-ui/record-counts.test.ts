@@ -23,7 +23,7 @@ import { connectTo, readAll } from '../../support/raw-client.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { runTool } from '../../support/tool-io.ts';
 import { EventReader } from './event-reader.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const observerWith = (counter: RecordCounter) =>
   new GroupObserver(NO_DIAGNOSTICS, { command: 'ottla', bootstrapServers: '' }, { counter });

@@ -4,7 +4,7 @@ import type { RecordsHistory } from '../../../src/services/web-ui/api.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { EventReader } from './event-reader.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const { start } = brokers();
 const servePage = pageServers();

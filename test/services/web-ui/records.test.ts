@@ -17,7 +17,7 @@ import type {
 import { avroRecord } from '../../schema-registry/harness.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { EventReader } from './event-reader.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const { start } = brokers();
 const servePage = pageServers();

@@ -4,7 +4,7 @@ import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-
 import { messageOf } from '../../../common/base/errors.ts';
 import { isLoopback } from '../../../common/base/hosts.ts';
 import { bindFailureReason, listenOn } from '../../../common/base/system/listen.ts';
-import { schemeOf } from '../../../http/addresses.ts';
+import { schemeOf } from '../../../http/scheme.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { RegistryConnection } from '../../../schema-registry/sources/http-client.ts';
 import { withOttlaAdmin } from '../../connection/ottla-session.ts';

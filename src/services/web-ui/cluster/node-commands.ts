@@ -1,6 +1,6 @@
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
-import { schemeOf } from '../../../http/addresses.ts';
 import { HttpError, type RouteRequest } from '../../../http/route.ts';
+import { schemeOf } from '../../../http/scheme.ts';
 import { ClusterError } from '../../../local/cluster/layout.ts';
 import { findCluster, nodeControlForRequest } from '../../test-api/http/context.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';

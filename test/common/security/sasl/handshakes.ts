@@ -1,6 +1,6 @@
 /**
  * Conversations with SASL listeners, good and bad, with the answers of Apache Kafka 4.4. `handshakes.test.ts` holds them with
- * ottla, and `test/e2e/interop/kafka/logins.test.ts` with Apache Kafka.
+ * ottla, and `test/e2e/interop/kafka/sasl.test.ts` with Apache Kafka.
  */
 import { constants, createHmac, generateKeyPairSync, sign } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

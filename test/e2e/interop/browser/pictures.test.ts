@@ -14,7 +14,7 @@ import { type Broker, startBroker } from '../../../../src/index.ts';
 import type { ClientsEvent } from '../../../../src/services/web-ui/api.ts';
 import type { ChartData, SeriesName } from '../../../../src/services/web-ui/charts/api.ts';
 import { EventReader } from '../../../services/web-ui/event-reader.ts';
-import { pageServers } from '../../../services/web-ui/page-server.ts';
+import { pageServers } from '../../../services/web-ui/web-ui-server.ts';
 import {
   accessibilityFindings,
   disabledReason,

@@ -2,7 +2,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { pageServers } from '../../../services/web-ui/page-server.ts';
+import { pageServers } from '../../../services/web-ui/web-ui-server.ts';
 import { disabledReason, findChromium, openPage, startBrowser } from '../../../support/browser.ts';
 
 const schemaOf = (fields: readonly object[]): string => JSON.stringify({ type: 'record', name: 'Order', fields });

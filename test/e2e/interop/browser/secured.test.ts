@@ -3,7 +3,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { pageServers } from '../../../services/web-ui/page-server.ts';
+import { pageServers } from '../../../services/web-ui/web-ui-server.ts';
 import { disabledReason, findChromium, openPage, startBrowser } from '../../../support/browser.ts';
 import { clientOf } from '../../../support/secured-http.ts';
 

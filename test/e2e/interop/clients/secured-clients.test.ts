@@ -337,7 +337,7 @@ describe('clients of a secured broker', () => {
     async () => {
       const attempts = attemptsOf('python');
       const args = [
-        join(repository, 'test/e2e/interop/clients/secured/logins.py'),
+        join(repository, 'test/e2e/interop/clients/secured/sasl_clients.py'),
         JSON.stringify(attempts.map(librdkafkaProperties)),
       ];
       expectOutcomes(attempts, await linesOf(python, args));
@@ -349,7 +349,7 @@ describe('clients of a secured broker', () => {
     'franz-go',
     async () => {
       const attempts = attemptsOf('go');
-      const args = ['run', '-C', 'test/e2e/interop/clients/franz-go', './logins', JSON.stringify(attempts)];
+      const args = ['run', '-C', 'test/e2e/interop/clients/franz-go', './sasl', JSON.stringify(attempts)];
       const { stdout, stderr } = await run('go', args, { timeoutMs: 290_000 });
       expect(stdout, stderr).not.toBe('');
       expectOutcomes(attempts, stdout.trim().split('\n'));

@@ -11,7 +11,7 @@ import { createTempDir, isMissing, removeTempDir } from '../../../support/proces
 import { seedsOf } from '../../../support/seeds.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { generatedProject } from './compose/generator.ts';
-import { askDocker, judge, type Project, type Verdict } from './compose/judge.ts';
+import { askDocker, judge, type Project, type Verdict } from './compose/oracle.ts';
 
 const SEEDS = seedsOf(1, 100, 'OTTLA_COMPOSE_SEEDS');
 /** ottla's own warnings about things that Docker passes over. */

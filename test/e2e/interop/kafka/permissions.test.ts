@@ -13,10 +13,10 @@ import { scriptOf } from './permissions/api-case.ts';
 import { CLUSTER_CASES, TOKEN_CASES } from './permissions/cluster-cases.ts';
 import { GROUP_CASES, TRANSACTION_CASES } from './permissions/group-cases.ts';
 import { apiOf, CLUSTER_ID, expectSame, LISTENER_TYPES, Side } from './permissions/harness.ts';
+import { ALICE, CLUSTER_USERS, createWorld, POWERLESS, propertiesOf, stateOf } from './permissions/resources.ts';
 import { rules } from './permissions/rules.ts';
 import { scripts } from './permissions/scripts.ts';
 import { TOPIC_CASES } from './permissions/topic-cases.ts';
-import { ALICE, CLUSTER_USERS, createWorld, POWERLESS, propertiesOf, stateOf } from './permissions/world.ts';
 
 const CASES = [...TOPIC_CASES, ...GROUP_CASES, ...TRANSACTION_CASES, ...TOKEN_CASES, ...CLUSTER_CASES];
 const NAMED_CASES = CASES.map((apiCase) => [apiOf(apiCase.apiKey).request.name, apiCase] as const);

@@ -9,9 +9,9 @@ import { apacheKafka, isMissing } from '../../../support/processes.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 import { testAdminCommands } from './shared-cluster/admin-commands.ts';
 import { testDailyCommands } from './shared-cluster/daily-commands.ts';
-import { testRequestCounts, testTunnels } from './shared-cluster/distance.ts';
 import { SharedCluster } from './shared-cluster/harness.ts';
 import { RELEASES } from './shared-cluster/releases.ts';
+import { testRequestCounts, testTunnels } from './shared-cluster/remote-access.ts';
 import { testRestrictedUser } from './shared-cluster/restricted-user.ts';
 
 describe.skipIf(isMissing(apacheKafka)).each(RELEASES)('Apache Kafka $version', { timeout: 240_000 }, (release) => {

@@ -138,8 +138,8 @@ const PROGRAMS = {
   npm12: ['package-managers', 'npm/bin/npm-cli.js'],
   npx12: ['package-managers', 'npm/bin/npx-cli.js'],
   yarn: ['package-managers', '@yarnpkg/cli-dist/bin/yarn.js'],
-  publint: ['judges', 'publint/src/cli.js'],
-  attw: ['judges', '@arethetypeswrong/cli/dist/index.js'],
+  publint: ['linters', 'publint/src/cli.js'],
+  attw: ['linters', '@arethetypeswrong/cli/dist/index.js'],
 } as const;
 
 /** The path of a program that test/e2e/interop/packages/programs pins, for Linux on x64. The first use installs it. */

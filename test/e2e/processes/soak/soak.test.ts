@@ -100,7 +100,7 @@ test.each([
 test('the soak finds generated tests, also those whose cases are in a directory', () => {
   const files = generatedTestFiles();
   expect(files).toEqual(
-    expect.arrayContaining(['test/server/raft/hostile.test.ts', 'test/e2e/interop/kafka/answers.test.ts']),
+    expect.arrayContaining(['test/server/raft/hostile.test.ts', 'test/e2e/interop/kafka/responses.test.ts']),
   );
   expect(files).not.toContain('test/server/raft/voter-changes.test.ts');
 });

@@ -4,7 +4,7 @@ import { originOf, textAt } from '../clients/simulated-record.ts';
 import type { ClusterObserver, SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 import { TransactionLedger } from '../transactions/ledger.ts';
 import { batchesOf, CommittedPartition, type DamagedRecords, type HeldRecords } from './committed-partition.ts';
-import { KeptLogs } from './kept-logs.ts';
+import { KeptLogs } from './durability.ts';
 import { Promptness } from './promptness.ts';
 
 /** The state of a replica at the last check. A restarted broker has new ones. */

@@ -1,4 +1,4 @@
-/** Goal: `restore` gives back the records, seeds, faults, users and groups of a broker. returns.test.ts judges the rest. */
+/** Goal: `restore` gives back the records, seeds, faults, users and groups of a broker. restore.test.ts judges the rest. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -9,7 +9,7 @@ import { produceBatch, readAll } from '../../../support/raw-client.ts';
 import { busyQueue } from '../../../support/share-queue.ts';
 import { LONG_TIMEOUT } from '../../../support/wait.ts';
 import { EventReader } from '../event-reader.ts';
-import { pageServers } from '../page-server.ts';
+import { pageServers } from '../web-ui-server.ts';
 
 const { start, connect } = brokers();
 let skippedMs = 0;

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of compose files.
 /** Makes a compose project from a seed. About a third of the projects have a mistake. */
 import { type Random, seededRandom } from '../../../../../src/common/base/random.ts';
-import type { Project } from './judge.ts';
+import type { Project } from './oracle.ts';
 
 const words = (text: string): string[] => text.split(' ');
 const VARIABLES = words('VA VB VC VD constructor COMPOSE_PROJECT_NAME');

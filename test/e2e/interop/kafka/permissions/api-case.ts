@@ -2,7 +2,7 @@
 
 import type { Body } from '../../../../support/side-by-side.ts';
 import { apiOf, type Leeway, LISTENER_TYPES, type ListenerType, type Script, type Side } from './harness.ts';
-import { CLUSTER_USERS, POWERLESS } from './world.ts';
+import { CLUSTER_USERS, POWERLESS } from './resources.ts';
 
 export interface Sender {
   readonly side: Side;

@@ -4,8 +4,8 @@ import { ZERO_UUID } from '../../../../../src/common/base/uuid.ts';
 import type { Body } from '../../../../support/side-by-side.ts';
 import type { ApiCase, Sender } from './api-case.ts';
 import { allow, CLUSTER_ID, creationOf, filterOf } from './harness.ts';
+import { ALICE, partitionsOf } from './resources.ts';
 import { envelopeOf } from './scripts.ts';
-import { ALICE, partitionsOf } from './world.ts';
 
 const SOME_UUID = 'c29tZS1vdGhlci11dWlkLg';
 const timeoutMs = 60_000;

@@ -15,7 +15,7 @@ import {
   TOPICS_BY_ID,
   TRANSACTIONS,
   transactionsNamed,
-} from './world.ts';
+} from './resources.ts';
 
 const UNKNOWN_PRODUCER = { producerId: 1e12, producerEpoch: 0 };
 

@@ -15,8 +15,8 @@ import type { MetadataResponse } from '../../../../../src/common/protocol/messag
 import { seedsOf } from '../../../../support/seeds.ts';
 import type { RawRequest } from '../../../../support/side-by-side.ts';
 import { ADMIN, ANONYMOUS, allow, creationOf, deny, expectSame, filterOf, type Script, type Sides } from './harness.ts';
+import { commitBody, GUESTS } from './resources.ts';
 import { askInEnvelope } from './scripts.ts';
-import { commitBody, GUESTS } from './world.ts';
 
 const UNORDERED = { unordered: ['resources', 'acls', 'matchingAcls'] };
 const PLAIN = allow('odd', 'READ', 'TOPIC', 'odd');

@@ -11,7 +11,7 @@ import { batchOf } from '../../../../support/batches.ts';
 import type { Body, RawRequest } from '../../../../support/side-by-side.ts';
 import { wordCount } from '../../../../support/streams.ts';
 import { ADMIN, allow, apiOf, deny, expectSame, type Script, type Side, type Sides } from './harness.ts';
-import { ALICE, commitBody, heartbeatBody, joinUntil, partitionsOf, produceBody } from './world.ts';
+import { ALICE, commitBody, heartbeatBody, joinUntil, partitionsOf, produceBody } from './resources.ts';
 
 const SIZE_BYTES = 4;
 const BOB = 'bob';

@@ -13,7 +13,7 @@ import {
   TOPICS_AND_MISSING,
   TOPICS_BY_ID,
   topicsNamed,
-} from './world.ts';
+} from './resources.ts';
 
 const ALL = [...TOPICS_AND_MISSING, '__consumer_offsets'];
 const timeoutMs = 60_000;

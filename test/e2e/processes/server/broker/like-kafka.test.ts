@@ -1,6 +1,6 @@
 /**
  * Goal: `likeKafka` turns each leniency off, the default keeps it, and the doctor names only clients that would fail on Kafka.
- * test/e2e/interop/kafka/answers/leniencies.ts compares the first answers with Apache Kafka's.
+ * test/e2e/interop/kafka/responses/leniencies.ts compares the first answers with Apache Kafka's.
  */
 
 import { type Kafka, Partitioners } from 'kafkajs';

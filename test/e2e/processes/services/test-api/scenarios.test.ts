@@ -10,7 +10,7 @@ import {
   http,
   library,
   type Steered,
-} from '../../../../services/test-api/fronts.ts';
+} from '../../../../services/test-api/interfaces.ts';
 import { IS_FULL_RUN } from '../../../../support/full-run.ts';
 import { createKafka } from '../../../../support/kafkajs.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';

@@ -6,10 +6,10 @@ import type { GroupDetail, GroupsEvent } from '../../../src/services/web-ui/api.
 import type { FlowEdge, FlowEvent } from '../../../src/services/web-ui/flow/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';
 import { ottla } from '../../support/processes.ts';
+import type { Stage } from './environment.ts';
 import { described, falsehoodsIn, falsehoodsOf, gapsOf, statusAt } from './oracle.ts';
 import { groupsOf, type Moment, play } from './recording.ts';
-import { GROUP, type Scene, type Trouble } from './scene.ts';
-import type { Stage } from './stage.ts';
+import { GROUP, type Scene, type Trouble } from './scenario.ts';
 
 /** The time in which the verdict must come, and all fronts must agree. */
 const PATIENCE_MS = 150_000;

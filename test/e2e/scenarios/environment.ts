@@ -8,7 +8,7 @@ import { createKafka } from '../../support/kafkajs.ts';
 import { type BackgroundProcess, repository } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { commandOf, type Settings, startApplication } from './applications.ts';
-import { CLIENT, GROUP, type Scene, TOPIC } from './scene.ts';
+import { CLIENT, GROUP, type Scene, TOPIC } from './scenario.ts';
 
 /** A session that outlasts a scene, also on a slow machine. */
 export const LONG_SESSION_MS = 300_000;

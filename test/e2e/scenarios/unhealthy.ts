@@ -1,7 +1,7 @@
 /** The scenes in which an application has a trouble that no record causes. */
 import { Partitioners } from 'kafkajs';
 import { ottla } from '../../support/processes.ts';
-import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scene.ts';
+import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scenario.ts';
 import {
   DEFAULT_CLIENT_ID,
   hasVisitor,

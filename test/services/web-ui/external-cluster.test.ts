@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ServerInfoJson } from '../../../src/services/web-ui/api.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { EventReader } from './event-reader.ts';
-import { pageServers } from './page-server.ts';
+import { pageServers } from './web-ui-server.ts';
 
 const { start } = brokers();
 const servePage = pageServers();

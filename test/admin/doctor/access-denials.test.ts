@@ -6,7 +6,7 @@ import { silentLogger } from '../../../src/common/base/logger.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type { Diagnosis, LiveStatus, ServerInfoJson, TopicDetail } from '../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';
-import { pageServers } from '../../services/web-ui/page-server.ts';
+import { pageServers } from '../../services/web-ui/web-ui-server.ts';
 import { ottla } from '../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { allow, clientOf, http, SECURED, saslSettingsOf, settingsFile } from '../../support/secured-http.ts';

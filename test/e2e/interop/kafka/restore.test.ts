@@ -29,7 +29,7 @@ test.skipIf(isMissing(apacheKafka)).each([
   onTestFinished(() => steered.close());
   const chosen = seedsOf(1, seeds, 'OTTLA_RETURN_SEEDS');
   const [first, count] = [String(chosen[0]), String(chosen.length)];
-  const program = join(import.meta.dirname, 'returns/Changes.java');
+  const program = join(import.meta.dirname, 'restore/Changes.java');
   const args = [join(steered.dataDir, 'client.properties'), steered.url, 'admin:secret', first, count];
   expect((await run(apacheKafka, ['install'])).code).toBe(0);
   const { stdout, stderr, code } = await run('java', [...WITH_KAFKA_LIBRARIES, program, ...args], {

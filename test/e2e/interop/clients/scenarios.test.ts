@@ -4,9 +4,9 @@ import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { isMissing } from '../../../support/processes.ts';
 import { LONG_TIMEOUT } from '../../../support/wait.ts';
 import { type Library, NEEDED_PROGRAMS, type Protocol } from '../../scenarios/applications.ts';
-import { playLive } from '../../scenarios/fronts.ts';
-import { on, TOPIC } from '../../scenarios/scene.ts';
-import { Stage } from '../../scenarios/stage.ts';
+import { Stage } from '../../scenarios/environment.ts';
+import { playLive } from '../../scenarios/interfaces.ts';
+import { on, TOPIC } from '../../scenarios/scenario.ts';
 import { SCENES, sceneNamed } from '../../scenarios/table.ts';
 
 /** These have the three libraries, both protocols, and one broker and three. */

@@ -16,15 +16,15 @@ import {
   removeTempDir,
 } from '../../../support/processes.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
-import { administrationAnswers } from './answers/administration.ts';
-import { cutBatchAnswers } from './answers/cut-batches.ts';
-import { firstAnswers, leniencyAnswers } from './answers/leniencies.ts';
-import { quotaAnswers } from './answers/quotas.ts';
-import { recordAnswers } from './answers/records.ts';
-import { shareDeliveryAnswers } from './answers/share-delivery.ts';
-import { shareGroupAnswers } from './answers/share-groups.ts';
-import { streamsAnswers } from './answers/streams.ts';
-import { transactionAnswers } from './answers/transactions.ts';
+import { administrationAnswers } from './responses/administration.ts';
+import { firstAnswers, leniencyAnswers } from './responses/leniencies.ts';
+import { cutBatchAnswers } from './responses/partial-batches.ts';
+import { quotaAnswers } from './responses/quotas.ts';
+import { recordAnswers } from './responses/records.ts';
+import { shareDeliveryAnswers } from './responses/share-delivery.ts';
+import { shareGroupAnswers } from './responses/share-groups.ts';
+import { streamsAnswers } from './responses/streams.ts';
+import { transactionAnswers } from './responses/transactions.ts';
 
 const CONFIG = {
   // The records have old timestamps: the first retention check, after 30 s, would delete them on a slow machine.

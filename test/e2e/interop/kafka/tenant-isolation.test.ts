@@ -32,7 +32,7 @@ import { AUTHORIZER, clientOf, plainUsers, saslSettingsOf, settingsFile } from '
 import { seedsOf } from '../../../support/seeds.ts';
 import { tempDirEnv } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
-import { Party } from './guest/party.ts';
+import { Party } from './tenant-isolation/other-tenant.ts';
 
 const NAMES = ['test-orders', 'test-users', 'test-audit'];
 const GROUPS = ['billing', 'shipping'];

@@ -24,9 +24,9 @@ import {
 import { untilSettled } from '../../../support/settled.ts';
 import { expectSameRecording } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
-import { shareGroupState } from './states/share-groups.ts';
-import { streamsState } from './states/streams.ts';
-import { transactionState } from './states/transactions.ts';
+import { shareGroupState } from './coordinator-state/share-groups.ts';
+import { streamsState } from './coordinator-state/streams.ts';
+import { transactionState } from './coordinator-state/transactions.ts';
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** kcat learns of the end from an empty response, for which it would wait half a second. */

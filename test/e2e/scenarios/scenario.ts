@@ -1,6 +1,6 @@
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Library, Protocol } from './applications.ts';
-import type { Stage } from './stage.ts';
+import type { Stage } from './environment.ts';
 
 /** The names that all scenes use. */
 export const TOPIC = 'orders';

@@ -18,7 +18,7 @@ import {
 } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { until } from '../../../support/wait.ts';
-import { tryLogin } from '../../crash/try-login.ts';
+import { tryLogin } from '../../crash/try-authentication.ts';
 
 const SEED = seedOf(1, 'OTTLA_CRASH_SEED');
 const ROUNDS = Number(process.env['OTTLA_CRASH_ROUNDS'] ?? 14);
