@@ -11,7 +11,7 @@ import { partitionName, type TopicPartition } from '../../common/base/topic-part
 import type { BrokerView, CommittedOffsets } from '../../server/broker/broker-view.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
-/** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */
+/** How long a scrape waits for remote end offsets and share group offsets before it uses the cached ones. */
 const LOOKUP_TIMEOUT_MS = 500;
 /** A share group whose state cannot be read must not hold up the next lookup for long. */
 const SHARE_TIMEOUT_MS = 5000;

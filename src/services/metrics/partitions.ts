@@ -6,7 +6,6 @@ import { type Exposition, labelsOf } from './exposition.ts';
 /** The number of partitions between checks whether to yield to the event loop. */
 const PARTITIONS_PER_CHECK = 64;
 
-// The names of topics need no escapes, and these labels are written thousands of times.
 
 /** The partitions that have a replica on this broker, with the names of Kafka's own metrics. */
 export async function writeReplicas(
@@ -33,6 +32,7 @@ export async function writeReplicas(
   const counts = { leader: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 };
   for (const [i, { topic, partition, log, leadership, isr, registration }] of partitions.entries()) {
     if (i % PARTITIONS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+    // Not labelsOf: topic names need no escaping, and this runs thousands of times.
     const labels = `{topic="${topic}",partition="${partition}"}`;
     const isLeader = leadership !== undefined;
     const minIsr = leadership?.minInsyncReplicas ?? 0;

@@ -14,6 +14,10 @@ import { findings, listRejections } from './findings.ts';
 import { toGroupWaitJson } from './groups/status.ts';
 import { waitForGroup } from './groups/wait.ts';
 
+/**
+ * A finding of the doctor, ottla's diagnostic checks. `sentence` is its message, and `about` the resources that it
+ * concerns.
+ */
 const finding = v.object({
   rule: name('The name of the rule.'),
   severity: oneOf('A note says that all is well.', ['problem', 'warning', 'note']),
@@ -114,6 +118,7 @@ export const BROKER_CALLS = {
     run: (session, options) => clear(session, options).then(() => ({})),
   }),
 
+  // The authentication, TLS and authorization failures of clients.
   refusals: defineCall({
     summary: 'Returns a message for each client that failed authentication, the TLS handshake or authorization.',
     method: 'GET',

@@ -23,8 +23,8 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Session } from './session.ts';
 
 /**
- * Runs a call that changes one topic, and adds an `outcome` to its error. An error without one was thrown by
- * validation.
+ * Runs a call that changes one topic, and adds an `outcome` to its error: whether the change was applied. By default it
+ * is 'refused' (rejected), or 'unknown' once the session has ended.
  */
 export function withOutcome<T>(session: Session, action: (client: KafkaClient) => Promise<T>): Promise<T> {
   return session.withClient(action).catch((error: unknown) => {

@@ -51,7 +51,7 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
   await withClusterLock(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
-    // Keeps the doctor from reporting the deleted records or the seeded offsets against a test.
+    // Resets the diagnostics, so that the doctor does not report the deleted records or seeded offsets as problems.
     if (external === undefined) await clearFaultsAndDiagnostics(session);
     // A restart must not resume the pending seeds of an earlier call.
     removePendingMarker(session.target);
@@ -63,7 +63,7 @@ async function clearFaultsAndDiagnostics({ target }: Session): Promise<void> {
   await Promise.allSettled(target.brokers().map(({ operations }) => operations.resetTestState()));
 }
 
-/** {@link clear} without the reseed. */
+/** {@link clear} without writing the seeds (test fixtures) again. */
 export async function clearWith(
   session: Session,
   client: KafkaClient,

@@ -9,7 +9,7 @@ import { DEFAULT_TIMEOUT_MS } from './waiting.ts';
 const MAX_NAME_LENGTH = 32_767;
 const MAX_INT32 = 0x7fffffff;
 
-/** A name that is not empty. */
+/** A non-empty string that fits the Kafka protocol. */
 export function name(description: string): v.GenericSchema<string> {
   const message = `a string of 1 to ${MAX_NAME_LENGTH} characters`;
   return v.pipe(

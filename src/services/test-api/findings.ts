@@ -1,4 +1,7 @@
-/** The doctor's findings and the rejected clients. A client often hides its problem, and a test only sees that nothing happens. */
+/**
+ * Collects the findings of the doctor (ottla's diagnostic checks) and the rejected clients; `sentence` is the message
+ * of each. Clients often hide their errors, so a test only sees a timeout.
+ */
 
 import type { Finding } from '../../admin/doctor/types.ts';
 import { STATUS_RULE_NAMES } from '../../admin/inspect/status/kinds.ts';
@@ -6,7 +9,7 @@ import type { ClientProblemKind } from '../../server/broker/broker-view.ts';
 import type { Session } from './session.ts';
 
 const FINDINGS_TIMEOUT_MS = 10_000;
-/** The problems of clients that are rejections. The doctor's rules have the same names. */
+/** TLS, SASL ("login") and authorization failures. The doctor's rules have the same names. */
 const REJECTION_KINDS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'tls-client',
   'missing-login',

@@ -13,6 +13,7 @@ import type { BrokerOperations } from '../../server/broker/operations.ts';
 import type { AsyncOperations, BrokerHandle } from './test-cluster.ts';
 import { fromWire, type OperationName, toWire, wireNameOf } from './wire-names.ts';
 
+/** The path of broker operations: the internal RPCs through which the test API inspects and manipulates a broker. */
 export const OPERATIONS_PATH = '/_/steer/';
 /** The header with which a cluster's launcher authenticates. */
 export const KEY_HEADER = 'x-ottla-key';

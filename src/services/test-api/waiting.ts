@@ -1,6 +1,6 @@
 /**
- * Polling waits with a timeout. The timeout error lists what was missing, the rejected clients, and the doctor's
- * findings.
+ * Polling waits with a timeout. The timeout error lists what was missing, the rejected clients, and the findings of the
+ * doctor (ottla's diagnostic checks), whose message is `sentence`.
  */
 
 import type { Finding } from '../../admin/doctor/types.ts';

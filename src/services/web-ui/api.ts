@@ -227,7 +227,9 @@ export interface ClientSummary {
   /** The user from SASL or the client certificate; null when there is neither. */
   readonly user: string | null;
   readonly connectedMs: number;
+  /** The topics that the client produces to. */
   readonly writes: readonly string[];
+  /** The topics that it consumes. */
   readonly reads: readonly string[];
   /** The groups that the client is a member of, and those in its requests since the web UI was opened. */
   readonly groups: readonly string[];
@@ -363,9 +365,9 @@ export interface NewTopic {
 }
 
 // GET /_/topics returns the names of all topics.
-// PUT /_/topics/TOPIC/configs with { NAME: VALUE or null for the default }; POST /_/topics/TOPIC/partitions with {
-// count };
-// POST /_/topics/TOPIC/empty deletes all records; DELETE /_/topics/TOPIC.
+// PUT /_/topics/TOPIC/configs takes { NAME: VALUE or null for the default }.
+// POST /_/topics/TOPIC/partitions takes { count }.
+// POST /_/topics/TOPIC/empty deletes all records; DELETE /_/topics/TOPIC deletes the topic.
 
 // ---- Cluster ----
 
@@ -382,7 +384,7 @@ export interface ClusterNode {
   readonly partitionsLed: number;
   readonly partitionsFollowed: number;
   readonly partitionsOutOfSync: number;
-  /** The process, when `ottla cluster` started it. */
+  /** The process, when `ottla cluster` started it. `cutOffFrom` lists the peers that it is partitioned from. */
   readonly process: { readonly state: 'running' | 'paused' | 'stopped'; readonly cutOffFrom: readonly number[] } | null;
   /** The address of the web UI on this node; null when it is unknown. */
   readonly page: string | null;

@@ -32,6 +32,7 @@ const HINTS: Partial<Record<PlanErrorReason, string>> = {
 
 async function errorResponseOf(client: KafkaClient, error: KafkaError): Promise<ErrorResponse> {
   if (error instanceof ChangeFailure) return { error: error.message, outcome: error.outcome };
+  // `mistake` is the reason code of the validation error.
   const hint = error instanceof PlanError ? HINTS[error.mistake] : undefined;
   const text =
     error.errorName === 'REQUEST_TIMED_OUT' ? `nothing was changed: ${await causeOf(client, error)}` : error.message;

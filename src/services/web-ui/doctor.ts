@@ -24,7 +24,10 @@ const PEER_TIMEOUT_MS = 4000;
 /** `ottla doctor` passes on the user's timeout for probing the advertised addresses. */
 const MAX_PROBE_MS = 30_000;
 
-/** The routes of the Doctor screen, and of the findings about one group. */
+/**
+ * The routes of the doctor, ottla's diagnostic checks of the cluster and of one group. `?now` bypasses the cache, and
+ * `?own` limits the findings to this broker.
+ */
 export const doctorRoutes: RouteFactory = (context) => {
   const cache = DiagnosisCache.of(context);
   return [
@@ -125,6 +128,7 @@ export class DiagnosisCache {
     try {
       const examine = async (): Promise<Diagnosis> => {
         const { findings, skipped, checked, context: ruleContext } = await (await this.doctor()).examine();
+        // `verdicts` are the group statuses.
         return { findings: [...findings, ...skipped], checked, verdicts: [...ruleContext.statuses.values()] };
       };
       const diagnosis = await (this.#addresses?.diagnose(examine, { timeoutMs: probeMs }) ?? examine());

@@ -67,6 +67,7 @@ export class LiveLoop {
     this.#timer = clock.schedule(delayMs, () => void this.#run(), true);
   }
 
+  /** Notifies the browsers that the cluster is unreachable ('lost') or reachable again ('back'). */
   #broadcast(event: 'lost' | 'back'): void {
     for (const stream of this.streams) stream.send(event, {});
   }

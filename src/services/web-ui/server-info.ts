@@ -24,6 +24,7 @@ async function readServerInfo(context: WebUiContext): Promise<ServerInfoJson> {
     bootstrapServers,
     clusterId,
     nodeId: broker?.node.nodeId ?? null,
+    // True when the web UI is embedded in a broker.
     isInside: broker !== undefined,
     isLimited,
     readOnlyProfile,

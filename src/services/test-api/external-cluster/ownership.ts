@@ -66,7 +66,7 @@ export async function checkOwnedTopics(
   throw new KafkaError('TOPIC_ALREADY_EXISTS', `${problem}, so it is left alone`);
 }
 
-/** Creates topics for the tests, and waits until every broker knows the new ones. Each has its own report. */
+/** Creates topics for the tests, and waits until their metadata has propagated. Returns one report per topic. */
 export async function createOwnedTopics(
   client: KafkaClient,
   target: TestCluster,
@@ -108,7 +108,7 @@ export async function createOwnedTopics(
   return reports;
 }
 
-/** Deletes the named topics that the tests own, and waits until no broker knows them. */
+/** Deletes the named topics that the tests own, and waits until the deletion has propagated. */
 export async function deleteOwnedTopics(
   client: KafkaClient,
   target: TestCluster,

@@ -16,16 +16,19 @@ const LOCK_FILE_NAME = '.lock';
 const RUN_FILES: FilePatterns = [...SEEDS_FILES, [/^run-notes$/]];
 
 /**
- * A run's marker: the config value that tags its topics. Markers of earlier releases begin with 807, and those releases
- * would delete such a topic.
+ * A run's marker: the config value that tags its topics. It begins with 808, because earlier releases, whose markers
+ * begin with 807, would delete a topic with their prefix.
  */
 export const RUN_MARKER_PATTERN = /^80[78]\d{13}$/;
 
 /** The first word of a journal line. */
 type EntryKind =
+  /** The run's marker. */
   | 'mark'
   | 'address'
-  /** The name of a topic whose creation has begun, has ended, or has succeeded. */
+  /**
+   * A topic name: CreateTopics is about to be sent ('creating'), got a response ('answered'), or succeeded ('created').
+   */
   | 'creating'
   | 'answered'
   | 'created'

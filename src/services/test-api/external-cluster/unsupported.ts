@@ -2,8 +2,8 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { ExternalCluster } from '../test-cluster.ts';
 
 /**
- * The hidden member of the library's `Broker` that holds the marker that tags its run's topics, for the test runner
- * integrations.
+ * The key under which the library's `Broker` exposes its run marker to the test runner integrations. The marker is the
+ * config value that tags a test run's topics on an external cluster.
  */
 export const RUN_MARKER = Symbol('ottla.run-mark');
 

@@ -1,4 +1,7 @@
-/** The input fields of fault rules and request filters, and validation of their combinations. */
+/**
+ * The input fields of fault injection rules and request filters, and validation of their combinations. `RequestChoice`
+ * is a request matcher, and `GivenRule` a rule before normalization.
+ */
 import * as v from 'valibot';
 import { classifyClient } from '../../../common/base/client-ids.ts';
 import { messageOf } from '../../../common/base/errors.ts';

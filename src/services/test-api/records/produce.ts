@@ -38,7 +38,10 @@ function needsIdempotence({ kind, nodes }: TestCluster): boolean {
   return 2 * present > all;
 }
 
-/** Writes records, and resolves when they are in the topic. Nothing is written when one does not fit its schema or has no partition. */
+/**
+ * Produces records, and resolves when they are acknowledged. Nothing is written if one violates its schema or names an
+ * unknown partition.
+ */
 export async function produce(session: Session, topic: string, records: readonly RecordToProduce[]): Promise<void> {
   const all = await encodeRecords(session, topic, withTimestamps(session, records));
   if (session.target.external !== undefined)

@@ -1,4 +1,4 @@
-/** Compares two versions of a seed. */
+/** Compares two versions of a seed (a test fixture). */
 import { createHash } from 'node:crypto';
 import { StepBudget } from '../../../common/base/async/steps.ts';
 import { sleep, systemClock } from '../../../common/base/clock.ts';

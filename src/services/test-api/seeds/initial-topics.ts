@@ -1,4 +1,4 @@
-/** Stores the library's `topics` option as the first seed. */
+/** Stores the library's `topics` option as the first seed (test fixture), so that a reseed writes it again. */
 import { type RecordToWrite, recordToProduce } from '../records/records.ts';
 import type { TestCluster } from '../test-cluster.ts';
 import { readSeedStore, type StoredSeed, writeSeedStore } from './store/seed-store.ts';

@@ -1,3 +1,7 @@
+/**
+ * A reseed clears the cluster and writes all stored seeds (test fixtures) again. `store.shapes` holds the topic specs
+ * from the time of seeding.
+ */
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
@@ -188,7 +192,7 @@ export async function reseed(session: Session, options: ClearOptions, { keepsFau
           .then((plan) => executeSeedPlan(session, client, plan))
           .catch(failed(`the records are cleared, but only ${i} of ${seeds.length} seeds are written`));
       }
-      // Any unfinished seed is now complete.
+      // Any unfinished seed is now complete: replace its entry (`like`) with a finished one (`by`).
       for (const seed of store.seeds)
         if (seed.unfinished) updateSeedStore(target, { like: seed, by: withWritten(seed, seed.unfinished) });
     });

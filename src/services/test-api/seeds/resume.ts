@@ -1,4 +1,7 @@
-/** At startup, resumes a seed, reseed or restore that a kill or a failure interrupted. */
+/**
+ * At startup, resumes a seed, reseed or snapshot restore that a kill or a failure interrupted. The pending marker file
+ * records the operation (`work`) and, if the broker kept running after the failure, a digest of its data (`left`).
+ */
 
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';

@@ -1,4 +1,7 @@
-/** Writes and stores a seed: on each `seed` call, or at startup once per data directory. */
+/**
+ * Writes and stores a seed (a test fixture): on each `seed` call, or at startup once per data directory. The pending
+ * marker records an interrupted operation (`work`). A store update replaces the entries that match `like` with `by`.
+ */
 
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';

@@ -4,6 +4,10 @@ import { flag, integerField, name } from '../fields.ts';
 import { restore } from './restore.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 
+/**
+ * The calls that take (`remember`) and restore a snapshot. Their `state` field is the snapshot id, and `notes` are
+ * warnings.
+ */
 export const SNAPSHOT_CALLS = {
   remember: defineCall({
     summary: 'Takes a snapshot of the topics, configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes.',

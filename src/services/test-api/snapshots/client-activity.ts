@@ -174,7 +174,7 @@ export async function readActivity(
   }
   // A group that has caught up since the view has written records that the view lacks.
   const progress = progressOf(hasQueried ? await context.refresh() : view);
-  // A stale consumer never completes its rebalance.
+  // A stale member (`yields`) was left unclosed by an earlier test, and never completes its rebalance.
   const isStale = ({ members, polledIds }: GroupView): boolean =>
     polledIds.length === 0 && members.every(({ yields }) => yields);
   const busy = groups.filter(({ groupId }) => lags.has(groupId));

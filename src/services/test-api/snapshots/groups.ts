@@ -52,7 +52,7 @@ export async function restoreGroups(
   isEmptied: (topic: string) => boolean,
 ): Promise<void> {
   const currentGroups = new Map(context.view.groups.map((group) => [group.groupId, group]));
-  // A group that had only stale members belongs to the test that left them.
+  // A group that had only stale members (`yields`: left unclosed by an earlier test) belongs to that test.
   const savedGroups = new Map(
     [...snapshot.groups].filter(([, { members }]) => members.length === 0 || members.some(({ yields }) => !yields)),
   );

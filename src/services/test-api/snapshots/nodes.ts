@@ -1,4 +1,7 @@
-/** Restores the node states and network partitions of a local cluster from a snapshot. */
+/**
+ * Restores the node states and network partitions of a local cluster from a snapshot. `cutOffFrom` lists the peers that
+ * a node is partitioned from.
+ */
 import type { TestCluster } from '../test-cluster.ts';
 import type { ClusterView, SnapshotContext } from './context.ts';
 import type { ClusterSnapshot } from './snapshot.ts';

@@ -1,6 +1,8 @@
 /**
  * Restores a snapshot. There is no undo log: each step diffs one section of the snapshot against the cluster and
  * applies the difference, so a restore after a test that changed nothing only reads.
+ * A pending marker file records the restore in progress (`work`), with the snapshot id (`state`) and the topics that
+ * existed (`present`), so that it can resume after a crash.
  */
 
 import { KafkaError } from '../../../common/base/kafka-error.ts';
@@ -95,7 +97,7 @@ async function restoreRepaired(
   // The work in flight ends without faults, but with the ACLs and configs under which it began.
   const rules = context.view.brokers.flatMap(({ view }) => view.faults);
   if (rules.length > 0) await setFaults(context.view, []);
-  // Requests that a rule was delaying take effect now.
+  // Requests that a rule was delaying take effect now. `chosenCount` is the number of requests that it has matched.
   const mayHaveDelayed = rules.some(({ add, chosenCount }) => chosenCount > 0 && add.delayMs !== undefined);
   if (!keepMembers) await expireNewMembers(context, snapshot);
   await drainClients(context, snapshot, mayHaveDelayed, timeoutMs);

@@ -1,4 +1,7 @@
-/** Rewrites a snapshot's seeds into topics that are already restored and empty. */
+/**
+ * Rewrites a snapshot's seeds (test fixtures) into topics that are already restored and empty. `shapes` and
+ * `seedShapes` are the specs of the seeded topics.
+ */
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { executeSeedPlan } from '../seeds/apply/execute.ts';
 import { planSeed } from '../seeds/apply/plan.ts';

@@ -34,6 +34,7 @@ export function settingsOf(view: ClusterView): Settings {
     quotas: keyBy(view.quotas, ({ entity, name }) => [entity, name]),
     credentials: keyBy(view.credentials, ({ user, mechanism }) => [user, mechanism]),
     tokens: new Map(view.tokenIds.map((id) => [id, true])),
+    // The log directory of each replica.
     folders: keyBy(
       view.brokers.flatMap(({ view: { folders } }) => folders),
       ({ brokerId, topic, partition }) => [brokerId, topic, partition],

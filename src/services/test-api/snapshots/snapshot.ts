@@ -52,12 +52,14 @@ interface Sections {
   /** The records of the registry, by their keys. */
   readonly subjects: string;
   readonly seeds: StoredSeed;
+  /** The partition counts, replication factors and configs of the seeded topics. */
   readonly seedShapes: SeededTopicSpec;
   readonly faults: FaultSnapshot;
   /** The log directory of each replica. */
   readonly folders: ReplicaDirectory;
   /** By node id, as are the nodes. */
   readonly loggers: readonly (readonly [name: string, level: string])[];
+  /** `cutOffFrom` lists the peers that the node is partitioned from. */
   readonly nodes: { readonly state: NodeState; readonly cutOffFrom: readonly number[] };
 }
 

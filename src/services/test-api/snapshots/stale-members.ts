@@ -69,6 +69,7 @@ export class StaleMemberGuard {
     const nowMs = clock.monotonicMs();
     this.#suspected = { firstMs: this.#suspected?.firstMs ?? nowMs, lastMs: nowMs };
     const waitedMs = nowMs - this.#suspected.firstMs;
+    // 'unasked': not probed yet. 'unpolled': a probe has shown that no application polls the member.
     const mayProbe = suspects.pollStatus === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
     if (suspects.pollStatus !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
       if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.markMembersPolled({ groupId, memberIds }));

@@ -15,6 +15,7 @@ import type { Marker } from './api.ts';
 const TIMEOUT_MS = 1500;
 
 export interface HistoryQuery {
+  /** The range of sampling intervals ("steps") to return. */
   readonly steps: StepRange;
   readonly topics: readonly string[];
   readonly groupIds: readonly string[];
@@ -32,6 +33,7 @@ export interface BrokerHistory {
   readonly startMs: number;
   /** One list for each topic of the query. */
   readonly leaderChanges: readonly ReturnType<BrokerView['recent']['leaderChanges']>[];
+  /** The cumulative traffic counters of the first topic; null in a query for lag. */
   readonly sums: RecentTopic | null;
   /** One entry for each topic of the query. */
   readonly logs: readonly RecentLogs[];

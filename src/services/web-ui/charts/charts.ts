@@ -1,3 +1,4 @@
+/** Builds the charts from the brokers' metrics histories. A step is one sampling interval of STEP_MS. */
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { STEP_COUNT, STEP_MS, stepOf } from '../../../common/base/recent-values.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';

@@ -7,6 +7,7 @@ import { limitNames } from './client-summaries.ts';
 
 /** The limit of connections that the screen lists. */
 const MAX_CLIENTS = 500;
+/** The display names of the internal client kinds; `page` is the web UI. */
 const INTERNAL_NAMES = { broker: 'brokers', page: 'ottla web UI and tools' } as const;
 
 type Entry = Omit<ApplicationSummary, 'connections'> & { readonly clients: readonly ClientSummary[] };

@@ -18,6 +18,7 @@ export function isKafkaClient({ clientId, clientSoftwareName, isPastBootstrap }:
   return isPastBootstrap || clientId !== '' || clientSoftwareName !== 'unknown';
 }
 
+/** 'page' stands for ottla's own clients: the web UI and its tools. */
 export function connectionKindOf({ clientId, listener }: ConnectionView): ClientSummary['kind'] {
   if (BROKER_CLIENT_ID.test(clientId) || listener.type === 'controller') return 'broker';
   return classifyClient(clientId) === 'internal' ? 'page' : 'client';

@@ -77,6 +77,7 @@ class PartitionSummary {
             partitionsFollowed: count?.followed ?? 0,
             partitionsOutOfSync: count?.outOfSync ?? 0,
             process: null,
+            // The URL of the node's web UI; `withProcesses` sets it.
             page: null,
           };
         })

@@ -8,9 +8,13 @@ import type { WebUiContext } from '../context.ts';
 
 type Action = NodeCommand['action'];
 
+/** `cut` isolates a node with a network partition, and `heal` removes all network partitions. */
 const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
 
-/** Adds the process state and the web UI URL to each node. */
+/**
+ * Adds to each node its process state, the peers that it is partitioned from (`cutOffFrom`), and its web UI URL
+ * (`page`).
+ */
 export async function withProcesses(view: ClusterView, context: WebUiContext): Promise<ClusterView> {
   const cluster = findCluster(context);
   if (cluster === undefined) return view;

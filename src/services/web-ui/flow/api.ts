@@ -45,7 +45,7 @@ export interface FlowEdge {
   readonly isLagEstimate?: true | undefined;
   /** The status label that explains why the consumer makes no progress; null when it is not stuck. */
   readonly stuck: string | null;
-  /** The status of its group, unless that concerns only the group's other topics. */
+  /** The status of its group, unless that concerns only the group's other topics. `sentence` is the status message. */
   readonly status?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
   /** Set for a producer whose open transaction blocks a read_committed group. */
   readonly blocksConsumers?: true | undefined;

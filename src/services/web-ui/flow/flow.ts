@@ -59,6 +59,7 @@ function fetchesOf({ clients }: Application): Map<string, Fetches> {
 
 function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'stuck' | 'status'> {
   if (status === undefined || (status.topics.length > 0 && !status.topics.includes(topic))) return { stuck: null };
+  // `sentence` is the status message.
   const { kind, severity, label, sentence, lagMs } = status;
   const isStuck = severity !== 'note' && kind !== 'falling-behind' && kind !== 'working';
   return { stuck: isStuck ? label : null, status: { kind, severity, label, sentence, lagMs } };

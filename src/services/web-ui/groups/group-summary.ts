@@ -17,7 +17,10 @@ export async function readGroups(client: KafkaClient, groupId?: string): Promise
   return readListedGroups(client, listings, { ...OPTIONS, includeAuthorizedOperations: groupId !== undefined });
 }
 
-/** @param group with its lag already computed */
+/**
+ * The summary without the group's status (`verdict`).
+ * @param group with its lag already computed
+ */
 export function summarizeGroup(
   group: GroupInfo,
   rates: RateTracker,

@@ -88,7 +88,7 @@ async function offsetBefore(log: ReadableLog, offset: number): Promise<number | 
   return null;
 }
 
-/** The details of a record that are available from any Kafka cluster. */
+/** The details of a record that are available from any Kafka cluster, so without its producer (`writer`). */
 export async function describeRecord(
   log: ReadableLog,
   { record, bytes, batchPosition }: FoundRecord,

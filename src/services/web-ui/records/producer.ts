@@ -1,6 +1,7 @@
 import type { RecordDetail } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 
+/** The API fields for a record's producer: the client, the reason why it is unknown, and the broker that knows it. */
 type ProducerDetails = Pick<RecordDetail, 'writer' | 'writerUnknown' | 'writerKnownBy'>;
 
 function unknownProducer(reason: string): ProducerDetails {

@@ -1,4 +1,7 @@
-/** Executes a seed plan. When a step fails, the earlier steps are rolled back. */
+/**
+ * Writes a planned seed (a test fixture of topics, schemas, records and group offsets). When a step fails, the earlier
+ * steps are rolled back.
+ */
 
 import { waitUntilTopicsKnown } from '../../../../client/admin/topics/known-topics.ts';
 import type { KafkaClient } from '../../../../client/index.ts';

@@ -1,4 +1,4 @@
-/** Checks and commits the group offsets of a seed. */
+/** Validates and commits the group offsets of a seed (a test fixture). */
 
 import { setOffsets } from '../../../../admin/operations/reset-group.ts';
 import { listGroups } from '../../../../client/admin/groups/list-groups.ts';

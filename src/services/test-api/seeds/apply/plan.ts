@@ -1,4 +1,4 @@
-/** Plans a seed: validates all of it and changes nothing. `executeSeedPlan` then writes it. */
+/** Plans a seed (a test fixture): validates all of it and changes nothing. `executeSeedPlan` then writes it. */
 
 import { listOffsetsAt, OffsetSpec } from '../../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
@@ -155,6 +155,7 @@ export async function planSeed(
       return range === now && now !== undefined && now.end > now.first;
     });
   const ends = Object.fromEntries(Array.from(ranges, ([name, { first }]) => [name, first]));
+  // The topics that are skipped because they already have records.
   const filled = progress.topics.filter((name) => counts.get(name)?.some((count) => count > 0) && isFilled(name));
   return {
     ...{

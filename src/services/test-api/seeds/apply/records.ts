@@ -1,4 +1,7 @@
-/** The two passes over the records of a topic. The first checks them as the broker will, and the second writes them. */
+/**
+ * The two passes over a topic's records in a seed (a test fixture). The first validates them as the broker will, and
+ * the second produces them.
+ */
 
 import { withCause } from '../../../../admin/inspect/cause.ts';
 import { partitionOfKey } from '../../../../client/producer/partitioner.ts';
@@ -37,7 +40,7 @@ export interface TopicWrite {
   readonly hasExistingRecords: boolean;
 }
 
-/** A config that is a limit. */
+/** The value of a numeric limit config; Infinity when it is not set. */
 function limitOf({ effectiveConfigs }: KnownTopic, name: string): number {
   return Number(effectiveConfigs.get(name) ?? Number.POSITIVE_INFINITY);
 }

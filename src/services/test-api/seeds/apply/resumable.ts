@@ -1,4 +1,7 @@
-/** Writes a seed, and records its progress in the seed store. */
+/**
+ * Writes a seed (a test fixture), and records its progress in the seed store, a file in the data directory. A store
+ * update replaces the entries that match `like` with `by`; `shapes` are the topic specs.
+ */
 import type { KafkaClient } from '../../../../client/index.ts';
 import type { Session } from '../../session.ts';
 import { openSeed, removeSeedCopies } from '../store/copies.ts';
@@ -7,7 +10,10 @@ import { isVersionOf, readSeedStore, type StoredSeed, updateSeedStore, withWritt
 import { executeSeedPlan, PartialSeedError } from './execute.ts';
 import { planSeed, type SeedPlan } from './plan.ts';
 
-/** Keeps the pending marker of an earlier operation. A seed's marker is removed once no seed is unfinished. */
+/**
+ * Runs the steps under a pending marker, the file that records the operation (`work`) in progress. An existing marker
+ * is kept. A seed's marker is removed once no seed is unfinished.
+ */
 async function withSeedMarker<T>(session: Session, steps: () => Promise<T>): Promise<T> {
   const { target } = session;
   try {

@@ -1,4 +1,7 @@
-/** Parses a seed, with all validation that needs no broker. */
+/**
+ * Parses a seed (a test fixture of topics, schemas, records and group offsets), with all validation that needs no
+ * broker.
+ */
 
 import { dirname, isAbsolute, join } from 'node:path';
 import * as v from 'valibot';

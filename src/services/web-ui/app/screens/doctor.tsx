@@ -11,7 +11,10 @@ const TITLES: readonly (readonly [Finding['severity'], string])[] = [
   ['note', 'Notes'],
 ];
 
-/** Everything that is wrong with the cluster, its groups and clients, with the commands that fix it. */
+/**
+ * The findings of the doctor, ottla's diagnostic checks of the cluster, its groups and clients, with suggested
+ * commands.
+ */
 export function Doctor(): JSX.Element {
   const { value: diagnosis, errorMessage } = useFetch<Diagnosis>('/_/doctor?display', {
     refreshMs: REFRESH_INTERVAL_MS,

@@ -55,7 +55,7 @@ export function Cluster({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   );
 }
 
-/** True when a node cannot reach a majority, so that its metadata is stale. */
+/** True when a node is partitioned from (`cutOffFrom`) a majority, so that its metadata is stale. */
 function isIsolatedFromMajority(process: ClusterNode['process'], nodeCount: number): boolean {
   return process !== null && process.cutOffFrom.length >= nodeCount / 2;
 }

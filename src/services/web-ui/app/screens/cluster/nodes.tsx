@@ -9,6 +9,7 @@ import { TableHead } from '../../components/table.tsx';
 import { request } from '../../server.ts';
 import { disabledReason, majorityWarning } from './majority.ts';
 
+/** `cut` isolates a node with a network partition; `process.cutOffFrom` then lists the unreachable peers. */
 type NodeAction = NodeCommand['action'];
 
 const LABELS: Readonly<Record<NodeAction, string>> = {
@@ -51,7 +52,7 @@ function actionsFor({ process }: ClusterNode): NodeAction[] {
   return ['kill', 'stop', 'pause', process.cutOffFrom.length > 0 ? 'heal' : 'cut'];
 }
 
-/** The nodes with their roles and states. Buttons control those that `ottla cluster` started. */
+/** The nodes with their roles, states and web UI links (`page`). Buttons control those that `ottla cluster` started. */
 export function Nodes(props: {
   readonly view: ClusterView;
   readonly serverInfo: ServerInfo;

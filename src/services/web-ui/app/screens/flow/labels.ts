@@ -4,7 +4,7 @@ import type { FlowApplication, FlowEdge, FlowTopic } from '../../../flow/api.ts'
 import { pathTo } from '../../route.ts';
 import type { FlowBox } from './graph.ts';
 
-/** The statuses whose label does not begin with their `kind`. */
+/** The labels of group statuses whose released `kind` is not the usual term. Other kinds are their own label. */
 const STATUS_LABELS: Readonly<Record<string, string>> = { standing: 'stalled', held: 'blocked' };
 
 const sum = <T>(items: readonly T[], select: (item: T) => number): number =>

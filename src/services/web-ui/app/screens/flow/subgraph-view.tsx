@@ -119,6 +119,7 @@ function BoxView(props: {
   );
 }
 
+/** The label of an arrow. Its tooltip is the group's status message (`sentence`), if there is one. */
 function Label(props: {
   readonly arrow: FlowArrow;
   readonly subgraph: Subgraph;

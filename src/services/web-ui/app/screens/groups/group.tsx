@@ -57,7 +57,10 @@ export function lagText({ lag, isLagPartial, isLagEstimate }: GroupSummary): str
   return `${isLagPartial ? '≥ ' : ''}${approxPrefix(isLagEstimate)}${formatCount(lag)}`;
 }
 
-/** One group: its status and findings, its partitions and members, and its timeline. */
+/**
+ * One group: its status (`verdict`, with the message in `sentence`), the doctor's findings, its partitions and members,
+ * and its timeline.
+ */
 export function Group({
   groupId,
   serverInfo,

@@ -58,6 +58,7 @@ function GroupList({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Ele
   );
 }
 
+/** The cells of a group's row. The status has its message (`sentence`) as a tooltip. */
 function groupCells(group: GroupSummary): JSX.Element {
   const { verdict: groupStatus } = group;
   const status = statusOf(group);

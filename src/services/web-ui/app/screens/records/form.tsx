@@ -85,6 +85,7 @@ function isFilled({ name, value, originalIndex }: HeaderDraft): boolean {
   return name !== '' || value.text !== '' || originalIndex !== undefined;
 }
 
+/** False for content that is binary, undecodable or truncated (`isCut`). */
 function isEditable(content: Content | null | undefined): boolean {
   return content == null || (content.text !== null && content.problem === null && !content.isCut);
 }
