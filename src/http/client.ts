@@ -28,7 +28,7 @@ export interface HttpTarget {
   readonly address: NodeAddress;
   readonly route: HttpRoute;
   readonly clock: Clock;
-  /** The options of Java, which may name a JAAS file. */
+  /** The JVM options, which may name a JAAS file. */
   readonly javaOptions?: string | undefined;
 }
 

@@ -29,7 +29,7 @@ export interface Peer extends Pick<ConnectionView, 'listener' | 'principal' | 'r
   readonly restriction: string | undefined;
 }
 
-/** A user who is no super user, on a broker with an authorizer. */
+/** A user other than a super user, on a broker with an authorizer. */
 interface LimitedUser {
   /** The principal, such as `User:bob`. */
   readonly name: string;

@@ -32,13 +32,16 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly security: SecurityRequest;
   /** Undefined for a node without web UI, schema registry and metrics. */
   readonly http: HttpOptions | undefined;
-  /** True to serve calls by HTTP that destroy data or disturb clients, although the directory is not ephemeral. */
+  /** True to serve the test API calls that destroy data or disrupt clients, although the directory is not ephemeral. */
   readonly allowsControl?: boolean;
   /** Set to accept clients in containers. */
   readonly containers?: ContainerOptions | undefined;
-  /** Set when the start will end before it locks its directory. It opens free ports instead of `ownPorts`. */
+  /**
+   * Set for a dry run, which stops before it locks the directory. It binds free ports instead of `ownPorts`, which the
+   * running node holds.
+   */
   readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
-  /** True for a broker of tests, whose groups get short heartbeats by default. */
+  /** True for a test broker, whose groups get a short heartbeat interval by default. */
   readonly isForTests?: boolean;
   /** The directory of the cluster that this node belongs to, when a launcher has started it. */
   readonly clusterDirectory?: string | undefined;

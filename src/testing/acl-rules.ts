@@ -60,7 +60,10 @@ export function aclsOfRule(rule: AclRule): Acl[] {
   });
 }
 
-/** Creates the ACLs of the option `acls`. Resolves when every broker has them, because a client gives up at its first rejection. */
+/**
+ * Creates the ACLs of the option `acls`. Resolves when every broker has them, because authorization errors are not
+ * retriable.
+ */
 export async function createAclRules(helpers: SuiteHelpers, rules: SecurityOptions['acls']): Promise<void> {
   const acls = Array.isArray(rules) ? rules.flatMap(aclsOfRule) : [];
   if (acls.length === 0) return;

@@ -1,6 +1,6 @@
 /**
  * Writes the initial data of a broker or cluster that the library starts: the records of the `topics` option, and the
- * seed.
+ * seed (a fixture of topics, schemas, records and offsets).
  */
 
 import type { SeedSource } from '../services/test-api/seeds/source.ts';

@@ -26,7 +26,7 @@ export interface FaultOptions {
   readonly times?: number;
 }
 
-/** Emits a warning of the process, which Node.js prints. */
+/** Emits a process warning, which Node.js prints. */
 export function warnProcess(text: string): void {
   process.emitWarning(text, 'OttlaWarning');
 }
@@ -68,7 +68,7 @@ const topic = v.pipe(
   v.transform((input) => topicSpecOf(input as TopicDefinition | string, warnProcess)),
 );
 
-/** The schemas of the types that the library has. Each gives the value that `StartOptions` has. */
+/** The validation schema for each option type of the library. Its output is the value in `StartOptions`. */
 const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
   switch: flag(''),
   text: v.string('a string'),

@@ -192,7 +192,7 @@ async function keepProcessAlive<T>(promise: Promise<T>): Promise<T> {
   }
 }
 
-/** Keeps the process running until the broker is closed, or a test call shows that the program is a test. */
+/** Keeps the process running until the broker is closed, or a test API call shows that the process is a test. */
 class KeepAlive {
   #timer: Timer | undefined;
 

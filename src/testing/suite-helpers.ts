@@ -101,7 +101,7 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
   restore(state: string, options?: RestoreOptions): Promise<Restored>;
 }
 
-/** Runs a call of the table. The table and its schemas are loaded with the first such call. */
+/** Runs a test API call by name. The handlers and their schemas are loaded on first use. */
 async function call<Name extends CallName>(session: Session, name: Name, input: unknown): Promise<ResultOf<Name>> {
   const { runCall } = await import('../services/test-api/calls.ts');
   const result = await runCall(session, name, input);

@@ -18,7 +18,9 @@ const LOOP_COUNT = 3;
 
 type Address = { readonly host: string; readonly port: number };
 
-/** `unknown`: the lookup of the name has not ended in time. `elsewhere`: none of its addresses may be tried. */
+/**
+ * `unknown`: the DNS lookup timed out. `elsewhere`: the name resolves only to other machines, which must not be probed.
+ */
 type Reachability = { readonly at: string } | 'unknown-name' | 'unreachable' | 'unknown' | 'elsewhere';
 
 interface ProbeOptions {
@@ -76,7 +78,7 @@ async function clusterIdAt(address: string, clock: Clock, timeoutMs = PROBE_TIME
   return (await response).clusterId ?? undefined;
 }
 
-/** Knows whether clients can reach the addresses that one broker advertises. */
+/** Checks whether clients can reach the addresses that one broker advertises. */
 export class AddressCheck {
   readonly #broker: BrokerView;
   readonly #clock: Clock;

@@ -61,8 +61,8 @@ async function collectBrokers(client: KafkaClient, ids: readonly number[], mayDe
 }
 
 /**
- * True when a broker has held DescribeQuorum because it knows no leader. A broker that is slow with other requests too, or that is
- * itself the only controller, was only late.
+ * True when DescribeQuorum timed out because the broker knows no quorum leader. A broker that also times out other
+ * requests, or that is itself the only controller, was merely slow.
  */
 async function lacksLeader(client: KafkaClient, node: number, brokerCount: number): Promise<boolean> {
   const resource = { type: ConfigResourceType.BROKER, name: String(node) };

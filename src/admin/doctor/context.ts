@@ -41,6 +41,7 @@ export interface ClusterHealth {
   readonly isDescribeDenied?: boolean;
   /** True when the user may not describe the configs of some topics. */
   readonly hasDeniedConfigs?: boolean;
+  /** The data that could not be collected, so that some checks were skipped. */
   readonly gaps: readonly DataGap[];
 }
 

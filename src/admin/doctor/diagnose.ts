@@ -40,7 +40,7 @@ export interface DoctorResult {
   readonly context: RuleContext;
 }
 
-/** Examines a cluster. The status of each group comes from `inspect`. */
+/** Runs health checks (rules) on a cluster and its groups, and reports their findings. */
 export class Doctor {
   readonly #client: KafkaClient;
   readonly #options: DoctorOptions;

@@ -1,4 +1,4 @@
-/** Merges the findings of several doctors into one diagnosis. */
+/** Merges the doctor's findings from the client and from each broker into one diagnosis. */
 import { pluralize } from '../../common/base/text/counts.ts';
 import { showsRecordOf } from '../inspect/status/messages.ts';
 import { gapNotes } from './gaps.ts';

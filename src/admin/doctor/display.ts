@@ -25,7 +25,11 @@ interface CausalLink {
 
 const groupText = ({ about }: Finding): string => `Group ${nameText(about.group ?? '')}`;
 
-/** The rules that can cause the findings of another rule. The first matching link applies. There are no cycles. */
+/**
+ * The rules that can cause the findings of another rule. The first matching link applies. There are no cycles.
+ * `broker-silent` is an unresponsive broker, `group-stands-still` a stalled group, and `client-refused` an error
+ * response to a client.
+ */
 const CAUSAL_LINKS: readonly CausalLink[] = [
   { effect: 'broker-missing', subject: 'node', causes: ['disk-full', 'disk-failed', 'no-active-controller'] },
   { effect: 'broker-silent', subject: 'node', causes: ['no-active-controller'] },

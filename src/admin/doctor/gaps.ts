@@ -8,6 +8,7 @@ import type { Finding } from './types.ts';
 
 export const CLIENTS_NOT_EXAMINED = 'clients-not-examined';
 export const TIMED_OUT = 'no response in time';
+/** The rule name of the note for a missing source. `inside` is a broker's internal state. */
 const NOTE_RULES: Partial<Record<DataSource, string>> = {
   inside: CLIENTS_NOT_EXAMINED,
   history: 'history-not-examined',

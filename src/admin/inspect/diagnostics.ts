@@ -23,7 +23,7 @@ export async function readDiagnostics(
   return {
     groups: all.flatMap(({ groups }) => groups),
     fetchHistories: all.flatMap(({ fetchHistories }) => fetchHistories),
-    // A broker of an earlier release reports none of these three.
+    // A broker of an earlier release may omit these fields.
     missedSubscriptions: all.flatMap(({ missedSubscriptions }) => missedSubscriptions ?? []),
     shareRanges: all.flatMap(({ shareRanges }) => shareRanges ?? []),
     deliveries: all.flatMap(({ deliveries }) => deliveries ?? []),

@@ -5,7 +5,10 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { formatList, nameText, subcommandLine } from '../inspect/format.ts';
 import type { InitialMetadata } from '../inspect/unresponsive-brokers.ts';
 
-/** `done`: the change is made. `refused`: nothing is changed. `unknown`: it may be made, wholly or in part, now or later. */
+/**
+ * `done`: the change was applied. `refused`: it was rejected, and nothing changed. `unknown`: it may be applied, wholly
+ * or in part, now or later.
+ */
 export type Outcome = 'done' | 'refused' | 'unknown';
 
 export type ResourceKind = 'topic' | 'group';

@@ -6,7 +6,7 @@ import { containerListenerOf, containerPortsOf } from './spec/container-ports.ts
 
 export const HOST_ENTRY = `${CONTAINER_HOST}:host-gateway`;
 
-/** How a container reaches the brokers. It is also the field `containers` of a ready line. */
+/** How a container reaches the brokers. It is also the field `containers` of the JSON ready event. */
 export interface ContainerAddresses {
   /** `host.docker.internal:port,...` of all brokers. */
   readonly bootstrapServers: string;

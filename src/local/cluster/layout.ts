@@ -104,9 +104,9 @@ export interface ClusterSpec {
   readonly replicationFactor: number;
   /** The user's properties for every node. */
   readonly overrides: Readonly<Record<string, string>>;
-  /** The name with which it was created, in case its record is lost. */
+  /** The instance name at creation, in case the instance's registration is lost. */
   readonly name?: string | undefined;
-  /** The KAFKA_* variables of its starts. */
+  /** The KAFKA_* environment variables saved from earlier starts. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** The origin of these properties in messages, when it is not `--override`. */
   readonly configOrigin?: string | undefined;
@@ -116,7 +116,7 @@ export interface ClusterSpec {
   readonly hasPage?: boolean;
   /** The user's options that each node gets. */
   readonly nodeFlags?: NodeFlags | undefined;
-  /** True for a cluster of tests, whose groups get short heartbeats by default. */
+  /** True for a test cluster, whose groups get a short heartbeat interval by default. */
   readonly isForTests?: boolean | undefined;
   /** Host names that browsers may use for the brokers, beside those of this machine. */
   readonly allowedHosts?: readonly string[];
@@ -135,7 +135,7 @@ export function webUiUrlOf(
   return `${hasTls ? 'https' : 'http'}://${listener?.advertisedHost ?? broker.host}:${broker.port}`;
 }
 
-/** A launcher's error that the user can correct. Its message is the whole explanation. */
+/** An error in starting or managing a local cluster that the user can correct. Its message is the whole explanation. */
 export class ClusterError extends Error {
   /** The build shortens the names of classes, and Node prints this one with each error. */
   static override readonly name: string = 'ClusterError';

@@ -49,7 +49,7 @@ function isReadOnly(request: RequestHead): boolean {
   return !isSchemaChange(request) || (request.method === 'POST' && READ_ONLY_POST.test(request.path));
 }
 
-/** The mounts, with the Kafka clients and the schema registry that they share. */
+/** The HTTP handlers (one mount per set of paths), with the Kafka clients and the schema registry that they share. */
 export class HttpApp {
   readonly #context: WebUiContext;
   readonly #mounts: readonly Mount[];

@@ -23,7 +23,10 @@ import type { HttpApp } from './app.ts';
 const DIAGNOSTICS_ONLY =
   'This broker serves no web UI, schema registry or test calls over HTTP. Start it with startBroker({ page: true }) to get them.';
 
-/** True for the two read-only requests that `ottla doctor`, `groups` and `topics` send. */
+/**
+ * True for the two read-only requests that `ottla doctor`, `groups` and `topics` send. `/_/steer/account` returns the
+ * broker's diagnostics.
+ */
 function isDiagnosticsRequest({ method, path }: RequestHead): boolean {
   if (method === 'POST') return path === '/_/steer/account';
   return method === 'GET' && /^\/_\/doctor(?:\/groups\/[^/]+)?$/.test(path);
@@ -39,7 +42,7 @@ export interface HttpServiceOptions {
   readonly logger: Logger;
   /** The broker in this process; undefined for `ottla ui`, which is attached to an external cluster. */
   readonly broker?: ServedBroker;
-  /** True to serve the calls that destroy data or disturb clients. */
+  /** True to serve the test API calls that destroy data or disrupt clients. */
   readonly allowsControl?: boolean;
   /** The client properties for an external cluster, with `bootstrap.servers`. */
   readonly clientProperties?: ReadonlyMap<string, string>;

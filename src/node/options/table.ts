@@ -237,7 +237,10 @@ const TABLE = {
   keepAlive: option('switch', '', ['startBroker'], { onExternalCluster: 'ignored' }),
   onFatal: option('callback', '', ['startBroker']),
 
-  /** The address of the registry's own ports. The image gives it, because `--host` would replace the listeners. */
+  /**
+   * The bind address of the registry's own ports. The container image sets it, because `--host` would replace the
+   * listeners.
+   */
   registryHost: option('text', '--schema-registry-host <host>', ['serve']),
   // Only the launcher of a cluster gives the remaining options, to its nodes.
   /** Registry ports with the security of the broker's PLAINTEXT listener. */
@@ -259,7 +262,7 @@ export type OptionName = keyof typeof TABLE;
 /** The parsed startup options. */
 export type StartOptions = { readonly [Name in OptionName]?: Values[(typeof TABLE)[Name]['type']] };
 
-/** The options of a command line. `start-values.ts` reads the four that are still texts. */
+/** The options as given on a command line. Four are still unparsed strings. */
 export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'users' | 'seed'> {
   readonly topics?: readonly string[];
   readonly faults?: readonly string[];

@@ -14,9 +14,9 @@ import type { AllowedDowngrade } from './security-state.ts';
 export interface SecurityRequest {
   readonly choice: SecurityFlags;
   readonly downgrade: AllowedDowngrade;
-  /** The users of `choice` who keep the credentials that the metadata log has for them, or stay deleted. */
+  /** The users in `flags` whose credentials in the metadata log are left as they are, even if they were deleted. */
   readonly repeatedUsers?: readonly string[] | undefined;
-  /** More names for the certificate than those of the listeners. */
+  /** Host names for the certificate, in addition to those of the listeners. */
   readonly otherHosts?: readonly string[];
   /** A listener that only the launcher of a cluster uses. */
   readonly ownListener?: string | undefined;

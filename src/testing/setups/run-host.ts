@@ -31,7 +31,9 @@ interface RunBrokerInfo {
   readonly options: RunOptions;
 }
 
-/** The operations that a worker has beside those of every broker. */
+/**
+ * The operations that a worker can call, in addition to the standard broker operations. `remember` takes a snapshot.
+ */
 export interface RunOperations extends Pick<Broker, 'clear' | 'remember'> {
   /** Describes the worker's broker, which the host has just replaced. */
   start(): Promise<RunBrokerInfo>;

@@ -116,7 +116,7 @@ function optionsOf(project: string): RunOptions {
   return last;
 }
 
-/** The main process has the options of the last call here. A worker has a part of those of its file. */
+/** In the main process, the options of the last `ottla()` call; in a worker, a subset of its file's options. */
 function optionsFromEnv(): RunOptions {
   return JSON.parse(process.env[OPTIONS] ?? '{}');
 }

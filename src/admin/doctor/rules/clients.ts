@@ -34,6 +34,7 @@ export const CLIENT_RULES: readonly Rule[] = [
   clientRule('connection-closed', 'no client loses its connection to a limit of the broker'),
   clientRule('throttled', 'no client is throttled'),
   clientRule('starved', 'no batch is too large for the quota of a consumer'),
+  // A leniency is a case in which ottla accepts what Apache Kafka rejects.
   clientRule('relies-on-kindness', 'no client relies on a leniency'),
   { ...clientRule('unreachable-address', 'clients can reach the advertised addresses'), isInconclusive: true },
 ];

@@ -1,4 +1,4 @@
-/** Shows the statuses of groups as findings. */
+/** Reports group statuses as findings. The rule `group-stands-still` means a stalled group. */
 
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';

@@ -132,7 +132,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       }
     },
   }),
-  // Records that a share group has given up, although no member has accepted or rejected them.
+  // Records that a share group archived at the delivery count limit, although no member accepted or rejected them.
   rule({
     names: ['records-dropped'],
     needs: ['groups', 'history'],

@@ -39,6 +39,7 @@ function findingsOf(context: RuleContext): Finding[] {
     if (isLookup && context.cluster.topics.has(topic ?? '')) return [];
     const finding: Finding = {
       rule: 'client-refused',
+      // `lasts` is the category of retriable errors that have persisted.
       severity: category === 'failed-change' || (host === '' && category === 'lasts') ? 'warning' : 'problem',
       about: {
         ...(topic !== null && { topic }),

@@ -103,7 +103,8 @@ export const STREAMS_RULES: readonly Rule[] = [
       const causes = mismatched.filter(({ inputs }) => !inputs.some((input) => mismatchedNames.has(input)));
       for (const topic of causes) yield mismatchFinding(groupId, topic, partitionCountOf, context.prefix);
       if (causes.length > 0) return;
-      // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
+      // On a first start, the group is NotReady from the creation of its internal topics until the next heartbeat, 5
+      // seconds later. `standing` means stalled.
       const isStalled = context.statuses.get(groupId)?.kind === 'standing';
       const reason = isStalled
         ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."

@@ -1,4 +1,9 @@
-/** Classifies the offsets of one partition for one group as read, waiting, skipped, deleted or unknown. It sends no request. */
+/**
+ * Classifies the offsets of one partition for one group as read, waiting (lag), skipped, deleted or unknown, by
+ * comparing its commits with the fetches that brokers recorded. A delivery is a contiguous offset range sent to one
+ * connection, a fetch chain is all deliveries of one connection, and a commit series is the consecutive commits of one
+ * consumer.
+ */
 import { isOffsetTool, TEST_API_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import type { BrokerDiagnostics, CommitSeries, OffsetSample } from '../../../server/broker/operations.ts';
 import type { LogOffsets } from '../topics.ts';
@@ -232,7 +237,10 @@ function classifySeries(
   classifyGaps(classification, subtract(passed, received), session, matching, history, log);
 }
 
-/** Only a member's first connection may begin anywhere. While it reconnects, another application with its client id fits as well. */
+/**
+ * True when the current chains prove the consumer's position. Only a member's first connection may start at any offset;
+ * during a reconnect, another application with its client id matches too.
+ */
 function showsPosition(
   current: readonly FetchChain[],
   { memberId, connectedMs, beforeOffset }: ConsumerSession,

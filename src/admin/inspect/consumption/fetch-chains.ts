@@ -1,6 +1,7 @@
 /**
- * Attributes fetches to groups. A Fetch names no group, and many applications keep their library's default client id, so a connection
- * may fit several consumers. Only the order of events and the offsets decide which ones fit; no duration does.
+ * Attributes fetches to groups. A Fetch request has no group id, and many applications keep their library's default
+ * client id, so a connection may match several consumers. Matching uses only the order of events and the offsets, never
+ * a duration.
  */
 
 import { groupBy } from '../../../common/base/get-or-insert.ts';
@@ -12,7 +13,7 @@ export type Member = Omit<PartitionOwner, 'partitions'>;
 
 /** The fetches of one connection from one partition. */
 export interface FetchChain {
-  /** Oldest first; each seek begins a new one. */
+  /** The contiguous offset ranges that the broker sent, oldest first; each seek begins a new one. */
   readonly deliveries: readonly DeliveryView[];
   readonly first: DeliveryView;
   /** The members of any group that may have opened it. Empty for a consumer that no coordinator has seen joining. */
@@ -57,7 +58,10 @@ function takesOver({ first }: FetchChain, earlier: FetchChain): boolean {
   return continues && !first.isFromEnd && lastActiveMs(earlier) <= first.firstMs;
 }
 
-/** The chains of a partition, oldest first. A member fits a chain if it had the partition by then, and no other connection for it. */
+/**
+ * The chains of a partition, oldest first. A member matches a chain if it was assigned the partition by then, and had
+ * no other connection for it.
+ */
 export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Member[]): FetchChain[] {
   const chains: FetchChain[] = [];
   // A takeover may also be another application, so it does not count as a member's connection.

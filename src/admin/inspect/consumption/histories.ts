@@ -72,6 +72,7 @@ export class PartitionHistories {
     this.#replicas = groupBy(diagnostics.deliveries, nameOfPartition);
   }
 
+  /** The first offset after the last test cleanup. Earlier records do not count. */
   floorOffsetOf(topicPartition: TopicPartition): number {
     return Math.max(
       0,

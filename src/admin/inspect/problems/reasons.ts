@@ -61,7 +61,7 @@ function isAboutReplicas({ brokerError }: Wait): boolean {
   return brokerError?.errorName.startsWith('NOT_ENOUGH_REPLICAS') === true;
 }
 
-/** The topics that the probe must describe for {@link reasonFor}. */
+/** The topics that the probe must describe for {@link findBlockingCause}. */
 export function topicsFor(wait: Wait): readonly string[] | 'all' {
   const { topic, topics = [], coordinatorKey } = wait.subject;
   if (coordinatorKey !== undefined) return [COORDINATORS[coordinatorKey.kind].topic];
@@ -69,7 +69,10 @@ export function topicsFor(wait: Wait): readonly string[] | 'all' {
   return isAboutReplicas(wait) ? 'all' : topics;
 }
 
-/** @param local the controllers as their processes show them, when they run on this machine */
+/**
+ * @param wait the retry state of the blocked request
+ * @param local the controller counts from the process states, when the cluster runs on this machine
+ */
 export function reasonFor(wait: Wait, probe: ClusterProbe, local: ControllerCount | undefined): Reason | undefined {
   if (probe.responsive.size === 0) {
     if (probe.unresponsive.size === 0 || probe.nodes !== undefined) return undefined;
@@ -254,7 +257,7 @@ function lostQuorumText(probe: ClusterProbe, local: ControllerCount | undefined)
   return `the cluster has no active controller: ${quorumText(all, present)}`;
 }
 
-/** Clients cannot reach controllers. But in a cluster whose nodes have both roles, the brokers stand for them. */
+/** Clients cannot reach controllers, but in combined mode a responsive broker implies a running controller. */
 function countControllers(probe: ClusterProbe): { all: number; present?: number } {
   const { quorum, responsive, nodes, holdsDescribeQuorum } = probe;
   const unresponsive = unresponsiveIds(probe);

@@ -19,7 +19,11 @@ import type { RejectionSummary } from '../../../server/broker/operations.ts';
 export interface UnexpectedRejection extends RejectionSummary {
   readonly apis: readonly string[];
   readonly topics: readonly string[];
-  /** The reason why the rejection is unexpected. */
+  /**
+   * Why the rejection is unexpected. `never-normal`: healthy clients never get this error. `lost-records`: a Produce
+   * failed for good. `lasts`: a normally transient error persists. `repeated-fencing`: producers keep fencing each
+   * other. `failed-change`: an admin request failed.
+   */
   readonly category: 'never-normal' | 'lost-records' | 'lasts' | 'repeated-fencing' | 'failed-change';
 }
 

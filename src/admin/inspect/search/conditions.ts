@@ -1,3 +1,4 @@
+/** The predicates from which a record search query is built. */
 import type { RecordHeader } from '../../../common/records/record-cursor.ts';
 import { sizeOfVarint } from '../../../common/records/varint.ts';
 

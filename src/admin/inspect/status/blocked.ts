@@ -1,4 +1,7 @@
-/** Decides whether a group's lag is caused by an open transaction rather than by its application. */
+/**
+ * Decides whether a group's lag is caused by an open transaction rather than by its application. That status has the
+ * kind `held`.
+ */
 
 import { formatCount } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';

@@ -1,4 +1,7 @@
-/** The statuses of a consumer that processes records for so long that the group evicts it. */
+/**
+ * The statuses of a consumer that processes records for so long that the group evicts it. The status kind `standing`
+ * means stalled.
+ */
 import { formatCount } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import type { MemberSession } from '../../../server/broker/operations.ts';

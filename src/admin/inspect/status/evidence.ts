@@ -1,4 +1,7 @@
-/** Joins what every Kafka reports about groups with the histories that ottla's brokers keep. */
+/**
+ * Builds a group's evidence, the input from which its status is derived: what any Kafka reports, joined with the
+ * histories that ottla brokers keep.
+ */
 
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';

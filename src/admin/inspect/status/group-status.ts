@@ -1,4 +1,8 @@
-/** Derives the status of a group from its evidence. docs/reference/doctor.md describes the rules. */
+/**
+ * Derives the status of a group from its evidence: its members, offsets, and commit and fetch history. The kind
+ * `standing` means stalled, and `held` means blocked by an open transaction. docs/reference/doctor.md describes the
+ * rules.
+ */
 
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import {
@@ -238,7 +242,7 @@ function emptyGroupStatus(
       sentence: `${group} has no active members.${lastMember}`,
     };
   const lag = messages.lagText(lagging, nowMs);
-  // A job joins, commits and leaves at intervals.
+  // A periodic job joins, commits and leaves at intervals.
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
   const isPeriodic = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
   const joinedMs = last?.joinedMs ?? 0;

@@ -74,8 +74,8 @@ export interface PartitionOffset {
 }
 
 /**
- * The doctor rules that report statuses. A status with one of the `names` fails the `checkName` check. Some checks need a
- * broker's `history`.
+ * The doctor rules that report statuses. A status with one of the `names` fails the `checkName` check. Some checks need
+ * a broker's `history`. `group-refused`: it gets error responses. `group-stands-still`: it is stalled.
  */
 export const STATUS_RULES = [
   { names: ['group-refused'], needs: ['groups', 'history'], checkName: 'no group gets error responses' },

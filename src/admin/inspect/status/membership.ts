@@ -64,7 +64,7 @@ function runsEndedAt(
   return consecutiveRuns([...memberRuns, ...standaloneRuns].filter(({ endMs }) => endMs >= sinceMs));
 }
 
-/** The number of times that an application which has ended had fetched the next record, if it went back to it again and again. */
+/** How often an exited application fetched the next record, if it kept seeking back to it; otherwise 0. */
 function attemptsAt({ fetchHistories, next }: LaggingPartition, { clientId, endMs }: ConsumerRun): number {
   const ended = fetchHistories.filter(
     (fetchHistory) =>
@@ -93,7 +93,7 @@ function isCrashLoop(partition: LaggingPartition, restarts: readonly ConsumerRun
   );
 }
 
-/** Assesses an application that starts and ends again and again. The status names the record at which it ends, if there is one. */
+/** Assesses an application in a crash loop. The status names the record at which it exits, if there is one. */
 export function crashLoopStatus(
   evidence: GroupEvidence,
   dead: readonly DeadMember[],

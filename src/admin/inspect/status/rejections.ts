@@ -1,4 +1,7 @@
-/** Derives a group's status from error responses that explain its state: a rejected join, commit or fetch. */
+/**
+ * Derives a group's status from error responses that explain its state: a rejected join, commit or fetch. The status
+ * kind `standing` means stalled.
+ */
 
 import type { ErrorName } from '../../../common/protocol/error-codes.ts';
 import { LOST_MEMBERSHIP_ERRORS, MAX_STREAK_GAP_MS } from '../../../common/protocol/expected-errors.ts';

@@ -1,6 +1,7 @@
 /**
- * Decides whether a consumer is stalled. A broker sees only fetches and commits, and a slow batch or a rare commit looks like a
- * hang for a while. So a pause is first `unknown`, and a stall only when no healthy application explains it.
+ * Decides whether a consumer is stalled (the status kind `standing`). A broker sees only fetches and commits, and a
+ * slow batch or a rare commit looks like a hang for a while. So a pause is first `unknown`, and a stall only when no
+ * healthy application explains it.
  */
 
 import { durationText } from '../../../common/base/text/durations.ts';

@@ -72,7 +72,7 @@ export interface GroupEvidence {
   readonly history: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
   /** Without that history: the time of the first observation. Nothing is known about earlier commits. */
   readonly watchedSinceMs: number | null;
-  /** True when a share group has finished records in the last seconds. */
+  /** True when a share group has acknowledged records in the last seconds. */
   readonly hasShareMoved: boolean;
   /** The rejections that may concern the group; missing when there are none. */
   readonly rejections?: readonly RejectionSummary[];

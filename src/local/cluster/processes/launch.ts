@@ -37,7 +37,7 @@ interface LaunchOptions {
   readonly stopsWithParent?: boolean;
 }
 
-/** The node's side. The launcher may have stopped waiting, which is no error. */
+/** Called in the node's process. The launcher may have stopped waiting, which is not an error. */
 export function sendToLauncher(event: StartEvent): Promise<void> {
   return new Promise((resolve) => {
     if (process.connected) process.send?.(event, () => resolve());

@@ -55,7 +55,7 @@ export class NodeProcess {
   }
 
   /**
-   * Starts the node in its own session, with its output in its log file. With `exitsWithParent` the node stops when
+   * Starts the node in its own session, with its output in its log file. With `stopsWithParent` the node stops when
    * this process exits for any reason, because its stdin closes. Throws ClusterError when the node is already running.
    */
   start(

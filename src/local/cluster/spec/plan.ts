@@ -24,7 +24,7 @@ export interface ClusterPlan extends ContainerPlan {
   readonly page?: boolean;
   /** The flags for each node. The value false removes a flag. */
   readonly nodeFlags?: NodeFlags;
-  /** True for a cluster of tests, whose groups get short heartbeats by default. */
+  /** True for a test cluster, whose groups get a short heartbeat interval by default. */
   readonly isForTests?: boolean;
   /** Omitted fields are unchanged; a new cluster is unsecured by default. */
   readonly security?: Partial<SecurityFlags>;

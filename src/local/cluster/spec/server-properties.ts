@@ -54,6 +54,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
   const listeners = listenersOf(spec, node);
   const bound = listeners.filter(({ port }) => port !== undefined);
   const overrides = { ...spec.overrides, ...node.overrides };
+  // Leniencies are defaults in which ottla is quicker or more tolerant than Apache Kafka.
   const leniencies = lenienciesOf(spec.nodeFlags?.['--like-kafka'] === true);
   const hasQuickGroups = spec.isForTests === true && leniencies.has('quick-groups');
   const containsNodeData = ([first = '']: readonly string[]): boolean =>

@@ -22,7 +22,7 @@ export interface FileScope {
   readonly parents: readonly string[];
 }
 
-/** The services of one layer, with variables replaced and absolute paths. */
+/** The services of one layer (a YAML document of a compose file), with variables replaced and absolute paths. */
 interface Services {
   readonly path: string;
   readonly scope: FileScope;
