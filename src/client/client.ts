@@ -40,7 +40,7 @@ export interface Call<T> {
   readonly node: NodeChoice;
   /** The timeout for all attempts together. */
   readonly timeoutMs?: number | undefined;
-  /** The subject of the call, for the cause of a timeout. */
+  /** The broker, topic or group that the call depends on; used to diagnose a timeout. */
   readonly subject?: WaitSubject;
   /** True when controllers serve the call, too (`bootstrap.controllers`). */
   readonly servedByControllers?: boolean;
@@ -67,6 +67,7 @@ export class KafkaClient {
   readonly environment: ClientEnvironment;
   readonly network: Network;
   readonly metadata = new ClusterMetadata();
+  /** Tracks pending calls, so that a timeout can report its cause. */
   readonly waits: WaitTracker;
   readonly #bootstrap: readonly Node[];
   readonly #retryBackoff: ExponentialBackoff;

@@ -51,7 +51,7 @@ export interface ClientLogger extends Logger {
   warn(message: string, event?: LogEvent): void;
   error(message: string, cause?: unknown, event?: LogEvent): void;
   readonly onConnectionEvent?: (event: ConnectionEvent) => void;
-  /** Sees every response, to explain the authorization failures in it. */
+  /** Called for every response, to explain the authorization failures in it. */
   readonly onResponse?: (exchange: Exchange) => void;
   /** Called when the client was closed. No more events follow. */
   readonly closed?: () => void;
@@ -78,13 +78,13 @@ export interface ClientEnvironment {
   readonly usesKafkaMessages?: boolean;
   /** Pins the cluster id across clients. By default the client's own first response pins it. */
   readonly guard?: ClusterGuard | undefined;
-  /** Sees each new client, to watch its waits. */
+  /** Called for each new client, so that its pending calls can be monitored. */
   readonly onClient?: ((client: KafkaClient) => void) | undefined;
   /** Counts the processes of a cluster's controllers; undefined when they do not run on this machine. */
   readonly localControllers?: (clusterId: string | null) => Promise<ControllerCount | undefined>;
-  /** Sees each change that a read-only client rejects, before the caller gets the error. */
+  /** Called for each write that a read-only client rejects, before the caller gets the error. */
   readonly onReadOnlyViolation?: (error: KafkaError) => void;
-  /** Sees the settings of each new client. */
+  /** Called with the settings of each new client. */
   readonly onSettings?: ((properties: ReadonlyMap<string, string>, kind: ClientKind) => void) | undefined;
   /** The value of KAFKA_OPTS. Its JAAS file counts when a client has no `sasl.jaas.config`. */
   readonly javaOptions?: string | undefined;

@@ -87,7 +87,7 @@ class KeyedCallDriver<K, V> {
     return settled.result;
   }
 
-  /** The wait of the first key without a result. */
+  /** What the first key without a result is waiting for, to diagnose delays. */
   get firstWait(): Wait | undefined {
     const [first] = this.#pending();
     return first && this.#waitOf(...first);

@@ -75,7 +75,7 @@ export async function callCoordinators<V>(
   });
 }
 
-/** The subject of a wait for the coordinator of a key. */
+/** Identifies the group or transactional id whose coordinator a call waits for, to diagnose a timeout. */
 export function coordinatedSubject(keyType: number, id: string): WaitSubject {
   return { coordinatorKey: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
 }

@@ -1,6 +1,6 @@
 /**
- * Enforces read-only profiles: connections check each request here before they send it.
- * The APIs are on an allowlist, so a new API is rejected until it is added.
+ * Enforces read-only profiles (a profile is a named set of client settings): connections check each request here before
+ * they send it. The APIs are on an allowlist, so a new API is rejected until it is added.
  */
 
 import type { RequestGate } from '../common/network/connection.ts';

@@ -19,7 +19,9 @@ export interface LifecycleContext {
   warn(message: string): void;
   /** Gets the warnings of a start that is about to throw. */
   reportWithError(messages: readonly string[]): void;
-  /** Reads the options that need files or passwords. `directory` may have the seed already. */
+  /**
+   * Resolves the options that need files or passwords. `directory` is the data directory, which may be seeded already.
+   */
   readValues(flags: StartFlags, directory?: () => string | undefined): Promise<StartOptions>;
   /** Returns the function that removes the hook. */
   onInterrupt(run: (signal: NodeJS.Signals) => void, waitsFor?: string): () => void;

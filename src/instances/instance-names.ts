@@ -91,7 +91,7 @@ export function checkDirectory(
     );
 }
 
-/** A directory has one record, so it cannot hold both a broker and a cluster. Throws InstanceError. */
+/** A directory has one instance record, so it cannot hold both a broker and a cluster. Throws InstanceError. */
 export function checkDirectoryKind(
   directory: string | undefined,
   kind: 'broker' | 'cluster',
@@ -132,7 +132,7 @@ export function directoryOfCluster(
   return explicitDir || (existing?.dataDirs[0] ?? defaultDir());
 }
 
-/** An instance outside the data home is only known by its record. */
+/** Warnings about unreadable instance records. An instance outside ottla's data home is only known by its record. */
 export function damagedRecordsText(env: NodeJS.ProcessEnv): string[] {
   return damagedRecords(env).map((file) =>
     safeLine(

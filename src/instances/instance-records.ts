@@ -30,7 +30,7 @@ export interface InstanceRecord {
     readonly clusterId?: string | undefined;
     readonly bootstrapServers?: string | undefined;
   };
-  /** The entry of a broker's last process; undefined for a cluster. */
+  /** The process registry entry of a broker's last process; undefined for a cluster. */
   readonly node?: RunningNode | undefined;
   /** The options of a broker. Releases before 0.5.0 recorded none. */
   readonly start?: LastStart | undefined;
@@ -95,8 +95,8 @@ export function readClusterId(dataDir: string): string | undefined {
 }
 
 /**
- * True when a data directory is one of this cluster, or of any. Apache Kafka or a later broker may have formatted it anew.
- * Without meta.properties, a partition is enough.
+ * True when a data directory belongs to this cluster or, without an id, to any. Apache Kafka or a later broker may have
+ * reformatted it. Without meta.properties, a partition directory is enough.
  */
 export function containsClusterData(dataDir: string, clusterId: string | undefined): boolean {
   const found = readClusterId(dataDir);

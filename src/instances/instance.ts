@@ -1,4 +1,7 @@
-/** The model of a local instance: a name, a cluster id, its start options and a list of nodes. A broker is a list of one. */
+/**
+ * A local instance: a named broker, cluster or compose project on this machine, with its cluster id, start options and
+ * nodes. Its instance record is the file that registers it, also while it is stopped.
+ */
 import type { JsonObject } from '../common/base/json-object.ts';
 import type { ClusterSpec } from '../local/cluster/layout.ts';
 import { ClusterError, type ClusterLayout } from '../local/cluster/layout.ts';
@@ -49,9 +52,9 @@ export interface InstanceNode extends Pick<LocalInstance, 'clusterId' | 'isMissi
   readonly directory: string;
   readonly dataDirs: readonly string[];
   readonly logPath: string | undefined;
-  /** The registry entry of its process. A stopped node with its own options keeps that of its last process. */
+  /** The registry entry of its process. A stopped node that was started individually keeps that of its last process. */
   readonly entry: RunningNode | undefined;
-  /** The start options of a node that has its own. */
+  /** The start options of an individually started node. */
   readonly lastStart?: LastStart | undefined;
   /** The start options of a node whose properties are generated. */
   readonly cluster?: LocalCluster;
@@ -63,6 +66,7 @@ export interface ClusterOptions {
   readonly spec?: ClusterSpec | undefined;
   /** Metadata about the compose project, such as its service names. */
   readonly composeNotes?: JsonObject | undefined;
+  /** True when the test API is enabled (`--allow-control`). */
   readonly allowControl?: boolean | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds the running nodes of releases before 0.6.0 that were started with another TMPDIR, and so have no entry that this process
- * can see. The lock file of a data directory names the process that uses it.
+ * Finds the running nodes of releases before 0.6.0 that were started with another TMPDIR, and so have no process
+ * registry entry that this process can see. The lock file of a data directory names the process that uses it.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';

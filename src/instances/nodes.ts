@@ -1,4 +1,6 @@
-/** Reads the nodes in a directory from its files, its record and the entries of the running processes. */
+/**
+ * Reads the nodes in a directory from its files, its instance record and the registry entries of the running processes.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../common/base/clock.ts';
@@ -27,7 +29,7 @@ function stateOf(entry: RunningNode | undefined): InstanceNode['state'] {
 
 export const portOfAddress = (address = ''): number | undefined => Number(/:(\d+)$/.exec(address)?.[1]) || undefined;
 
-/** A node with its own options. */
+/** Reads an individually started node, as opposed to one of `ottla cluster` or of a compose project. */
 export function readNode(path: string, entry?: RunningNode, isRunning = false, record?: InstanceRecord): InstanceNode {
   const directory = path && realDirectory(path);
   // The entries of releases before 0.6.0 have no ports.

@@ -1,4 +1,7 @@
-/** The names of the profiles, which no instance may take, and the selected one. Every command without an address loads this file. */
+/**
+ * Locates profiles (named client settings for a cluster) and the selected one. No instance may take a profile's name.
+ * Every command without an address loads this file.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { configDirectory } from '../common/base/system/files/user-directories.ts';

@@ -1,4 +1,7 @@
-/** Keeps the instance records in sync with the brokers and clusters that exist. */
+/**
+ * Keeps the instance records in sync with the local brokers and clusters. A record is the file with an instance's name,
+ * data directory and start options.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '../common/base/clock.ts';
@@ -78,7 +81,7 @@ export function relocateInstance(name: string, path: string, env: NodeJS.Process
   removeInstanceRecord(record.directory, env);
 }
 
-/** True while a node has an entry, which may be one of another machine or container. */
+/** True while a node has a process registry entry, which may be from another machine or container. */
 function hasEntry({ scope, pid }: RunningNode, env: NodeJS.ProcessEnv): boolean {
   return scope !== undefined && existsSync(join(defaultDirectory('run', env) ?? '', scope, `${pid}.json`));
 }

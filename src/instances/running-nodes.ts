@@ -1,6 +1,7 @@
 /**
- * The running nodes of the registry. Each node writes an entry into the runtime directory, and a copy into the temporary directory.
- * Releases before 0.6.0 use only the latter, and it outlasts the deletion of the data home. Every client command loads this file.
+ * The registry of running node processes. Each node writes an entry into the runtime directory, and a copy into the
+ * temporary directory. Releases before 0.6.0 use only the latter, which survives the deletion of the data home (ottla's
+ * per-user data directory). Every client command loads this file.
  */
 
 import {

@@ -1,4 +1,6 @@
-/** Marks a local cluster that is loading its startup seed. Its brokers already respond, but it is not ready. */
+/**
+ * Marks a local cluster that is loading its initial data (`--seed`). Its brokers already respond, but it is not ready.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -30,6 +30,7 @@ export interface StartupInfo {
   /** The lines about the web UI, the registry and containers. */
   readonly details?: string;
   readonly securityProtocol?: string;
+  /** A warning about the broker's advertised address. */
   readonly wrongAddress?: string | undefined;
   /** True omits the getting-started commands. */
   readonly hasTopics?: boolean;

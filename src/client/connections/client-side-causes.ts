@@ -1,4 +1,7 @@
-/** The causes of a wait that only the client can know, because the cluster is healthy: a wrong tunnel, or a quota. */
+/**
+ * Explains a stalled call by causes that only the client can know, because the cluster is healthy: a wrong tunnel, or a
+ * quota.
+ */
 import { PeerError } from '../../common/network/errors.ts';
 import { tunnelTo } from '../../common/network/tunnels.ts';
 import type { KafkaClient } from '../client.ts';

@@ -50,7 +50,7 @@ export interface GuardOptions {
   readonly otherProcessAt?: ((address: NodeAddress) => { readonly clusterId?: string } | undefined) | undefined;
 }
 
-/** The cluster of all clients that share this object. */
+/** Holds the pinned cluster id of all clients that share this object. */
 export class ClusterGuard {
   clusterId: string | undefined;
   /** The last rejection of an address, until the cluster is back there. */

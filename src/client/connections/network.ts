@@ -288,8 +288,8 @@ export class Network {
   }
 
   /**
-   * Checks whether all advertised addresses are unreachable, not only this broker's. The guard's `addresses` then has
-   * the result.
+   * Checks whether all advertised addresses are unreachable, not only this broker's. The guard's reachability tracker
+   * then has the result.
    */
   async probeAddress(broker: Node): Promise<void> {
     const { bootstrap } = this.#nodes;

@@ -60,7 +60,7 @@ interface ClusterAddresses {
   readonly tunnels: readonly Tunnel[];
 }
 
-/** The cluster as one client sees it. */
+/** One client's view of the cluster addresses, with what is needed to probe them. */
 export interface ClusterView extends ClusterAddresses {
   readonly setupTimeoutMs: number;
   /** Aborts when the client closes. */

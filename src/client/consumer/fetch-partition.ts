@@ -35,7 +35,10 @@ export class FetchPartition implements TopicPartition {
   fetchEpoch = -1;
   /** True when the last request had that epoch. */
   hasSentEpoch = false;
-  /** The start position to look up while `position` is not known. */
+  /**
+   * The start position to look up while `position` is not known. `nearest` is the nearer end of the log; `policy`
+   * follows `auto.offset.reset`.
+   */
   resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
   /** The position that was out of range, while a new one is looked up. */
   outOfRangeOffset: number | undefined;

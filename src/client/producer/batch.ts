@@ -231,7 +231,7 @@ export class PartitionQueue {
       .recordError(failures?.connectionError);
   }
 
-  /** The wait of the oldest batch that is ready to be sent; undefined when there is none. */
+  /** What the oldest closed or in-flight batch is waiting for; undefined when there is none. */
   get wait(): Wait | undefined {
     const batch = this.inFlight[0] ?? this.closed[0];
     return batch && this.waitOf(batch);

@@ -73,13 +73,13 @@ export class IdempotenceFallback {
     return this.#partitionCauses.has(queue);
   }
 
-  /** Takes an error of InitProducerId. True when the producer continues without an id. */
+  /** Handles an error of InitProducerId. True when the producer continues without an id. */
   acceptsInitError(error: KafkaError): boolean {
     if (this.#config.idempotenceRequiredBy === undefined) this.#clusterCause = causeOf(error);
     return this.coversCluster;
   }
 
-  /** Takes the error of a batch. True when the batch is to be sent again. */
+  /** Handles the error of a batch. True when the batch is to be sent again. */
   acceptsBatchError(batch: ProducerBatch, error: KafkaError): boolean {
     const { queue, identity } = batch;
     const cause = causeOf(error, queue.topic);

@@ -4,7 +4,10 @@ export interface TopicPartitions {
   readonly partitions: readonly number[];
 }
 
-/** A set of partitions. One key of topic and number would be the slowest part of a request with long topic names. */
+/**
+ * A set of partitions, nested by topic: building a combined key would be the slowest part of a request with long topic
+ * names.
+ */
 export class PartitionSet {
   readonly #byTopic = new Map<string, Set<number>>();
 

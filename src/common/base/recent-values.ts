@@ -13,7 +13,7 @@ export function stepOf(timeMs: number): number {
 
 /** An object whose numeric values are sampled over time. */
 export interface Sampled {
-  /** The step of its last change. Belongs to {@link RecentValues}. */
+  /** The step of its last change. Managed by {@link MetricHistory}. */
   sampledStep: number;
 }
 

@@ -4,7 +4,9 @@
  */
 
 interface Leniency {
+  /** What ottla does. */
   readonly here: string;
+  /** What Apache Kafka does. */
   readonly kafka: string;
   /** The applications that pass here and fail on Kafka. */
   readonly noticedBy: string;

@@ -130,7 +130,9 @@ export class Loggers {
   readonly #levels: Map<string, string>;
   readonly #loggers = new Map<string, ComponentLogger>();
 
-  /** @param hasPackages the leniency `package-loggers` */
+  /**
+   * @param hasPackages true to accept packages as loggers that Apache Kafka rejects (the leniency `package-loggers`)
+   */
   constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG', hasPackages = true) {
     this.names = hasPackages ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !NON_KAFKA_LOGGERS.includes(name));
     this.#output = output;

@@ -1,6 +1,6 @@
 /**
- * Short heartbeat and assignment intervals for a test broker, so that tests need not sleep (the leniency
- * `quick-groups`).
+ * Short heartbeat and assignment intervals for a test broker, so that tests need not sleep. This is the leniency
+ * (deliberate deviation from Kafka) `quick-groups`.
  */
 
 /** The time between two heartbeats in consumer, share and streams groups. Kafka's default is 5 s. */

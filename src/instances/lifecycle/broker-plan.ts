@@ -28,7 +28,10 @@ import { portsOfOtherInstances } from '../ports.ts';
 import { brokerLogPath, relocateInstance, syncInstances } from '../registry.ts';
 import { checkParentExists } from './missing-data.ts';
 
-/** Named brokers leave 9092 to the default broker. With 20000 more, for containers, these ports are still not ephemeral ones. */
+/**
+ * Named brokers leave 9092 to the default broker. Even with the container offset of 20000, these ports are below the
+ * ephemeral range.
+ */
 const NAMED_PORTS = { first: 10_300, count: 900 };
 
 export interface BrokerPlan {
@@ -47,7 +50,10 @@ export interface BrokerPlan {
   readonly ports: readonly number[];
   /** True when the properties decide the port. */
   readonly hasListeners: boolean;
-  /** Two command lines that claim the same name or directory share one of these. All starts take them in this order. */
+  /**
+   * Two command lines that claim the same name or directory share one of these locks. All starts acquire them in this
+   * order.
+   */
   readonly lockNames: readonly string[];
 }
 
@@ -165,7 +171,9 @@ export function planBroker(cliOptions: ServeOptions, callerContext: LifecycleCon
   };
 }
 
-/** The first port of a name. It depends only on the name, so a team has the same address on all its machines. */
+/**
+ * The initial port of a named broker. It is derived from the name, so a team has the same address on all its machines.
+ */
 async function firstPortOf(name: string, { env }: LifecycleContext): Promise<number> {
   const taken = portsOfOtherInstances(name, env);
   const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);

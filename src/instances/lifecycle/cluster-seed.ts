@@ -1,4 +1,7 @@
-/** Writes the seed of a local cluster whose nodes have just been started, and resumes an interrupted one. */
+/**
+ * Writes the seed (the initial data of `--seed`) to a local cluster whose nodes have just been started, and resumes
+ * interrupted seeding.
+ */
 import type { Cluster } from '../../local/cluster/cluster.ts';
 import { ClusterNodes } from '../../local/cluster/node-control.ts';
 import { launcherProperties, launcherServers } from '../../local/cluster/security/access.ts';

@@ -105,7 +105,9 @@ export class DetachedBroker extends Launch<StartupInfo> {
     return new InstanceError('INSTANCE_ERROR', `the broker ${this.crashReport()}`, { exitCode: this.exitCode || 1 });
   }
 
-  /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
+  /**
+   * Waits for the next startup state; `starting` after a timeout. `waiting` is a node that waits for its controllers.
+   */
   async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'exited' | 'waiting' | 'starting'> {
     const { clock, env } = this.#context;
     let nextCheckMs = clock.monotonicMs() + REGISTRY_POLL_MS;

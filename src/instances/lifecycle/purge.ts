@@ -40,7 +40,7 @@ export async function purgeInstance(
 ): Promise<Map<string, string[]>> {
   const { name, nodes } = instance;
   const clusters = clustersOf(instance);
-  // A node with its own options may run in a terminal, or belong to a cluster that stays.
+  // An individually started node may run in a terminal, or belong to a cluster that stays.
   if (clusters.length === 0) await stopInstance(instance, context);
   else await settleAll(nodes.map((node) => terminateNode(node, 'kill', context)));
   const remainingFiles = new Map<string, string[]>();

@@ -1,4 +1,4 @@
-/** Starts a node that has its own options, unless it is running already. */
+/** Starts an individual broker (not a node of `ottla cluster`), unless it is running already. */
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
@@ -201,7 +201,7 @@ export async function launchDaemon(
   return { name: plan.name, launch: DetachedBroker.of(plan, logPath) };
 }
 
-/** On a full disk, a broker starts only with the space of its `.reserve`. */
+/** On a full disk, a broker can start only by freeing its preallocated `.reserve` file. */
 function checkFreeSpace({ directory, entry }: InstanceNode): void {
   const { blocks = 0, bfree = 1 } = attempt(() => statfsSync(directory)) ?? {};
   if (blocks === 0 || bfree > 0 || entry?.isEphemeral || attempt(() => statSync(join(directory, '.reserve')).size))

@@ -107,7 +107,7 @@ function optionsToReuse(
   return {};
 }
 
-/** Plans a cluster with a new id. With `last` options, only the nodes follow the plan. */
+/** Plans a cluster with a new id. With a `last` spec, only the nodes are taken from the plan. */
 async function newSpec(
   { name }: ClusterLocation,
   plan: ClusterPlan,

@@ -1,4 +1,4 @@
-/** The option `--seed` of the commands that start brokers. */
+/** Implements `--seed` of the commands that start brokers: loads the initial data from a seed file. */
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { SeedSource } from '../../services/test-api/seeds/source.ts';
 import { hasPendingMarker } from '../../services/test-api/seeds/store/pending.ts';

@@ -16,7 +16,7 @@ export interface PreparedStart {
   /** Throws the error with which the start is known to fail. It disturbs no running node. */
   check(): Promise<void>;
   run(): Promise<unknown>;
-  /** The fixed ports in the properties of a node that has its own. */
+  /** The fixed listener ports of an individually started node. */
   readonly ports?: readonly number[];
 }
 

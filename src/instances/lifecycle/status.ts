@@ -1,4 +1,4 @@
-/** The state and the logs of an instance. They come from the registry, without a connection. */
+/** The state and the logs of an instance. They come from the local instance registry, without a connection. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { groupBy } from '../../common/base/get-or-insert.ts';

@@ -14,7 +14,10 @@ import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejectionError } from '../error.ts';
 import { controllerProperties } from './zookeeper-files.ts';
 
-/** The command line of `ottla serve`, with all that was read for it. It is plain data, so a launcher can hand it over. */
+/**
+ * The options of `ottla serve`, with the files and passwords that were read for them. They are plain data, so a
+ * launcher can pass them to its child process.
+ */
 export interface ServeOptions extends StartFlags {
   readonly name?: string | undefined;
   readonly detach?: boolean | undefined;
@@ -26,7 +29,10 @@ export interface ServeOptions extends StartFlags {
   readonly isServerScript?: boolean | undefined;
   /** True for `zookeeper-server-start`: `--config` is a zookeeper.properties. */
   readonly isZooKeeper?: boolean | undefined;
-  /** The content of `--config`, and the seed. A pipe gives them only once, and only to the process that the user has started. */
+  /**
+   * The content of `--config` and of `--seed`. A pipe can be read only once, and only by the process that the user has
+   * started.
+   */
   readonly fileProperties?: Readonly<Record<string, string>> | undefined;
   readonly seedSource?: SeedSource | undefined;
   /** The `log.dirs` of a named broker, unless its options name others. */
@@ -41,7 +47,7 @@ export interface ServeOptions extends StartFlags {
   readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
   /** True for `ottla start`, whose options add to those of the last start instead of replacing them. */
   readonly extendsLastOptions?: boolean | undefined;
-  /** True when `--config` is no file that can be read again. */
+  /** True when `--config` is a pipe or device, which cannot be read again. */
   readonly isFilePiped?: boolean | undefined;
 }
 

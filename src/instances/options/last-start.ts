@@ -100,7 +100,10 @@ export function lastStartOf(
   };
 }
 
-/** The options that enable something, and that a start by name would reuse. OTTLA_USERS replaces the last users. */
+/**
+ * The options that enable something, and that a start by name would reuse. OTTLA_USERS replaces the last users. `page`
+ * is the web UI option, which counts also when it is false.
+ */
 function activePersistentOptions(options: Options, { env }: LifecycleContext): OptionName[] {
   return PERSISTENT_OPTIONS.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
     (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),

@@ -52,7 +52,7 @@ export interface ScramUpsertion extends ScramCredentialInfo {
   readonly salt?: Uint8Array | undefined;
 }
 
-/** A credential as a controller has stored it. Only a controller of ottla takes it. */
+/** A credential in the form in which a controller stores it. Only ottla's controller accepts it. */
 interface StoredUpsertion extends ScramCredentialInfo {
   readonly user: string;
   readonly salt: Uint8Array;

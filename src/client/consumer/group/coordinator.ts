@@ -66,8 +66,8 @@ export class Coordinator {
 
   /**
    * Sends one request without retries. The caller must check the error code of the response. Rejects with
-   * NETWORK_EXCEPTION when the connection ends; the coordinator is then looked up again.
-   * @param apart uses the broker's ordinary connection, because a request is still waiting on the separate one
+   * NETWORK_EXCEPTION when the connection ends; the coordinator is then looked up again. `useBrokerConnection` uses the
+   * broker's ordinary connection, for when a request is still waiting on the separate one.
    */
   async send<Q extends Fields, P extends Fields>(
     request: MessageSchema<Q>,

@@ -1,7 +1,7 @@
 const INSERT_COST = 1;
 const SUBSTITUTE_COST = 2;
 const DELETE_COST = 4;
-/** The cost from which on a name is not similar any more. */
+/** Names with at least this edit cost are not similar. */
 const DISSIMILAR_COST = 7;
 
 /** The cost of turning `from` into `to`, as git and argparse4j compute it: swapping two neighbours is free. */

@@ -1,4 +1,4 @@
-/** The values of a file in YAML or JSON. Each has its line, and a scalar has its text as it was written. */
+/** The parse tree of a YAML or JSON file. Each node has its line, and a scalar has its text as it was written. */
 import { StepBudget, type Steps } from '../async/steps.ts';
 import { TextError } from './decode.ts';
 import { JsonReader, unquoted } from './json-reader.ts';
@@ -15,7 +15,7 @@ interface NodeProps {
 }
 
 export interface Scalar extends NodeProps {
-  /** `plain` has no quotes, so it may be a number, a flag or null. The text of `binary` is base64. */
+  /** `plain` has no quotes, so it may be a number, a boolean or null. The text of `binary` is base64. */
   readonly kind: 'plain' | 'quoted' | 'binary';
   readonly text: string;
   /** The string with its quotes and escapes, when the file is JSON. */

@@ -9,7 +9,7 @@ import type { ComposeFile } from './file.ts';
 import type { ComposeService } from './service.ts';
 
 const MAX_SHOWN = 30;
-/** The search for a misspelt name takes time with the square of the number of services. */
+/** The search for a misspelt name is quadratic in the number of services. */
 const MAX_COMPARED_SERVICES = 200;
 
 export function isActive({ profiles }: ComposeService, activeProfiles: readonly string[]): boolean {

@@ -3,7 +3,6 @@
  * an error: unexpected tokens are skipped.
  */
 
-/** An input redirection. */
 export interface Input {
   /** `<<< word`, a here-document with or without variables, `< file`, or `< <(script)`. */
   readonly kind: 'word' | 'heredoc' | 'literal' | 'file' | 'script';

@@ -1,6 +1,7 @@
 /**
- * The directory for state that ends with a process: the entries of running nodes, start locks and seeding markers. It is
- * `ottla/run/SCOPE` in the user's data home, so it does not depend on TMPDIR, and two data homes share nothing.
+ * The directory for state that ends with a process: the registry entries of running nodes, start locks, and the markers
+ * of clusters that are loading `--seed` data. It is `ottla/run/SCOPE` in the user's data home (XDG_DATA_HOME), so it
+ * does not depend on TMPDIR, and two data homes share nothing.
  */
 
 import { createHash } from 'node:crypto';

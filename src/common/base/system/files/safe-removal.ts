@@ -41,7 +41,7 @@ export const SECURITY_FILES: FilePatterns = [
   [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
 ];
 
-/** The file in which a broker or cluster records its seeds. */
+/** The file in which a broker or cluster records its seeds, the initial data of `--seed`. */
 export const SEEDS_FILE_NAME = 'ottla-seeds.json';
 /** The name prefix of the files with the contents of seeds. */
 export const SEED_COPY_PREFIX = 'ottla-seed-';
@@ -50,7 +50,6 @@ export const SEED_COPY_PREFIX = 'ottla-seed-';
  * dir.
  */
 export const SNAPSHOT_FILE_PREFIX = 'ottla-state-';
-/** The files of the test API. */
 export const SEEDS_FILES: FilePatterns = [
   [/^ottla-(seeds|state-\w+)\.json(\.tmp)?$/],
   [/^ottla-seed-([0-9a-f]{64}\.(json|records|held)(\.tmp)?|[\w-]+\.upload)$/],

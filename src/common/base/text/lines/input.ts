@@ -29,8 +29,8 @@ export interface InputSettings {
 const UTF8_BOM = Buffer.from('\uFEFF');
 
 /**
- * Splits the input of `ottla produce`, or a seed file, into the entries that become records. Its methods throw
- * LineError and TextError.
+ * Splits the input of `ottla produce`, or of a seed (a file of initial data), into the entries that become records. Its
+ * methods throw LineError and TextError.
  */
 export class RecordInput {
   readonly #encoding: InputEncoding;
