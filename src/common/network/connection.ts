@@ -35,7 +35,10 @@ export type RequestGate = (apiName: string, version: number, body: object) => Ka
 
 /** Verifies a node by its first response. */
 export interface PeerCheck {
-  /** Sees each request until then, and may send its own before it. Returns true when the request must wait for that response. */
+  /**
+   * Called for each request until the node is verified, and may send a probe first. Returns true when the request must
+   * wait for the verification.
+   */
   mustWait(apiName: string, version: number, body: object): boolean;
   /** Returns the error with which the connection closes. */
   verify(response: object): KafkaError | undefined;
@@ -93,12 +96,12 @@ export class Connection {
   onServed: () => void = () => {};
   /** Called once when the connection ends, with the reason. */
   onClose: (error: KafkaError) => void = () => {};
-  /** Sees each decoded response, with the body of its request or the function that has made that. */
+  /** Called for each decoded response, with its request body or the function that built it. */
   onResponse: ((apiName: string, request: object, response: object) => void) | undefined;
   onThrottle: ((apiName: string, throttleTimeMs: number) => void) | undefined;
   /** A longer throttle time than this does not extend a request's timeout. */
   maxThrottleMs = Number.POSITIVE_INFINITY;
-  /** Sees each request before it is encoded. */
+  /** Called for each request before it is encoded. */
   gate: RequestGate | undefined;
   peerCheck: PeerCheck | undefined;
   pacer: Pacer | undefined;

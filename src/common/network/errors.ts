@@ -8,7 +8,8 @@ export type { ErrorName };
  * parses the message.
  */
 export type FailureReason =
-  // The port has another protocol than the client's settings.
+  // The listener's protocol does not match the client's settings. The `login` reasons: it requires SASL, or has no
+  // SASL.
   | 'speaks-http'
   | 'speaks-tls'
   | 'speaks-plaintext'
@@ -32,15 +33,17 @@ export type FailureReason =
   | 'advertised-unreachable'
   // Each bootstrap address has refused the first connection.
   | 'no-broker'
+  // OAUTHBEARER: no token could be obtained, or the broker rejected it.
   | 'no-token'
   | 'token-refused'
+  // A request to all brokers, such as ListGroups, found no broker.
   | 'no-broker-to-list'
   | 'coordinator-lookup-denied'
-  // The message only lists the leaderless partitions. The diagnosis of the wait also says why.
+  // The message only lists the leaderless partitions, without the cause.
   | 'no-leader'
   // The client itself has rejected a change.
   | 'read-only'
-  // A wrong setting that Kafka's clients notice in their constructor, and not in the check of single settings.
+  // An invalid config that Kafka's clients detect in their constructor, not in ConfigDef validation.
   | 'found-by-constructor';
 
 interface FailureDetails extends ErrorOptions {
@@ -115,7 +118,7 @@ export function closedError(): ClientError {
  * until its broker is ready. They do not retry after an invalid response, because the peer speaks another protocol.
  */
 export class PeerError extends ClientError {
-  /** The peer closed the connection or is unreachable, does not respond in time, or speaks another protocol. */
+  /** `gone`: disconnected or unreachable. `silent`: timed out. `wrong answer`: sent an invalid response. */
   readonly kind: 'gone' | 'silent' | 'wrong answer';
   /** `host:port`; the message starts with it. */
   readonly address: string;

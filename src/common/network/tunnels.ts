@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { hostAndPort } from '../base/hosts.ts';
 
-/** The client setting with the tunnels, separated by commas. The first one for an address counts. */
+/** The client setting with the comma-separated tunnels. The first match for an address wins. */
 export const CONNECT_TO_SETTING = 'ottla.connect.to';
 
 interface Address {

@@ -1,6 +1,4 @@
-/**
- * The error responses that healthy clients get, and for how long. Any other error response is a finding of the doctor.
- */
+/** The error responses that healthy clients get, and for how long. `ottla doctor` reports any other error response. */
 
 import { isOttlaClient } from '../base/client-ids.ts';
 import { isNamedLikeStreamsTopic } from '../base/internal-topics.ts';
@@ -8,15 +6,18 @@ import type { ErrorName } from './error-codes.ts';
 
 /** Context of a rejected request that its error code does not show. */
 export type RejectionContext =
-  /** The client is a node, or a part of ottla that watches or controls a broker. */
+  /** An internal client: another node, or a part of ottla that monitors or controls a broker. */
   | 'own'
   /** A fault rule has injected the error. */
   | 'fault'
   /** The request has validateOnly set. */
   | 'dry-run'
-  /** `restore` or `clear` has deleted state that a connected client still uses. */
+  /**
+   * Stale client state: a snapshot restore or a reset of the broker has deleted state that a connected client still
+   * uses.
+   */
   | 'leftover'
-  /** The request asks for the metadata of many topics, like that of a tool. */
+  /** A bulk Metadata request for many topics, as admin tools send. */
   | 'survey'
   /** The request asks for the metadata of a topic, and lets the broker create it. */
   | 'auto-creation'
@@ -38,6 +39,7 @@ export interface RejectionKind {
   readonly error: ErrorName;
   readonly clientId: string;
   readonly topic: string | null;
+  /** The context of the rejection; null when there is no special one. */
   readonly circumstance: RejectionContext | null;
 }
 

@@ -1,4 +1,7 @@
-/** The actions of a fault rule, each by the name of its field. A rule has one at most; without any it only counts requests. */
+/**
+ * The actions of a fault injection rule, by field name; `silence` never responds. A rule has at most one; without any
+ * it only counts requests.
+ */
 export const FAULT_ACTIONS = ['error', 'delayMs', 'disconnect', 'silence'] as const;
 
 export type FaultAction = (typeof FAULT_ACTIONS)[number];

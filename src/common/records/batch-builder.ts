@@ -60,7 +60,7 @@ export class BatchBuilder {
   #offsetDelta = -1;
   #source: Uint8Array | undefined;
   #sourceView: DataView | undefined;
-  // Reading these two from the source takes as long as a copy.
+  // Cached, because reading `buffer` and `byteOffset` of the source takes as long as a copy.
   #sourceMemory: ArrayBufferLike = EMPTY_VIEW.buffer;
   #sourceOffset = 0;
   #lastFinishedBuffer: Buffer = EMPTY_BUFFER;

@@ -76,14 +76,14 @@ export interface BrokerView {
   lostReplicas(): ReplicaLoss[];
   /** The unclean elections, and the acknowledged records that this broker's replicas have truncated. */
   dataLosses(): DataLoss[];
-  /** The damage that this node has found in its files. */
+  /** The corruption that this node has found in its files. */
   storageDamage(): StorageDamage[];
   /** The records that this broker has rejected with a retriable error, and that are not in their topics. */
   unwrittenRecords(): Promise<UnwrittenRecords[]>;
   /** True when this process has created the topic because a client named it. */
   isAutoCreated(topic: string): boolean;
   readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
-  /** The last 15 minutes. */
+  /** Time series for the last 15 minutes. */
   readonly recent: RecentView;
   /** The client that produced a record through this broker; undefined when that is no longer tracked. */
   producerOf(topic: string, partition: number, offset: number): RecordProducer | undefined;

@@ -1,7 +1,7 @@
 /**
  * The broker's interface for the HTTP server: accepting connections, checking credentials, and sending Kafka requests
- * with the broker's own permissions. Only src/http and src/node get it. This file has only types; `httpGateway`
- * implements them.
+ * with the broker's own permissions. Only the HTTP server and the code that assembles a node get it. This file has only
+ * types; `httpGateway` implements them.
  */
 import type { Callback } from '../../common/base/callback.ts';
 import type { Logger } from '../../common/base/logger.ts';
@@ -25,7 +25,10 @@ export interface HttpGateway {
   adoptSocket(listenerName: string, socket: AcceptedStream): void;
   /** Checks a password or a token with the mechanisms of a listener. Error: SASL_AUTHENTICATION_FAILED. */
   checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void;
-  /** Logs a failed authentication and records it for the doctor. `description` is appended to the client's name. */
+  /**
+   * Logs missing or wrong credentials and records them for `ottla doctor`. `description` is appended to the client's
+   * name.
+   */
   reportFailedAuthentication(
     logger: Logger,
     address: string,

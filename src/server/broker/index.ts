@@ -1,4 +1,6 @@
-/** The entry of the broker, for src/node, which assembles a node. All other code reads a broker through `broker-view.ts`. */
+/**
+ * The broker's entry point, for the code that assembles a node. All other code reads a broker through `broker-view.ts`.
+ */
 export type { BrokerServerOptions } from './broker-server.ts';
 export { BrokerServer } from './broker-server.ts';
 export { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';

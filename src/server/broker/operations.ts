@@ -53,7 +53,7 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   findSuspectMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
   /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
   markMembersPolled(input: GroupMemberIds): void;
-  /** The problems of clients since {@link resetTestState}, the newest last. */
+  /** The client problems since {@link resetTestState}, newest last; `sentence` is the message. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 

@@ -38,7 +38,7 @@ const CLIENT_SECTION = 'KafkaClient';
 interface SaslEnvironment {
   readonly clock: Clock;
   readonly random: Random;
-  /** The options of Java, which may name a JAAS file. It counts when the settings have no `sasl.jaas.config`. */
+  /** The JVM options, which may name a JAAS file. It is used when the settings have no `sasl.jaas.config`. */
   readonly javaOptions?: string | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -155,7 +155,10 @@ function required({ options }: SaslAttempt, option: string): string {
   return value;
 }
 
-/** The last keys of each client or node. They take milliseconds, and all brokers have the same salt for a user. */
+/**
+ * The cached SCRAM keys of each client or node. Deriving them takes milliseconds, and all brokers have the same salt
+ * for a user.
+ */
 const derivedKeys = new WeakMap<Settings, { readonly input: string; readonly keys: Promise<ScramKeys> }>();
 
 function keysOf(hash: ScramHash, attempt: SaslAttempt, salt: string, iterations: number): Promise<ScramKeys> {

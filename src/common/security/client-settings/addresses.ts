@@ -5,7 +5,7 @@
 import { normalizeName, similarName } from '../../base/text/closest.ts';
 
 const COMMON_NAMES = ['bootstrap.servers', 'metadata.broker.list', 'brokers'];
-/** The names of Kafka, librdkafka and rpk. The first one that is set counts. */
+/** The property names of Kafka, librdkafka and rpk. The first one that is set wins. */
 export const BOOTSTRAP_PROPERTY_NAMES: readonly string[] = [
   ...COMMON_NAMES,
   'kafka_api.brokers',

@@ -189,7 +189,10 @@ function translateThirdPartyValue(originalName: string, name: string, rawValue: 
   }
 }
 
-/** The settings of a layer in their order. The settings of a Java client keep their names and values. */
+/**
+ * The normalized settings of a layer (one config source, such as a file or `-X`), in order. Those of a Java client keep
+ * their names and values.
+ */
 export function settingsOf(layer: SettingsLayer): Setting[] {
   // A wrong value stays wrong in a file that only Java reads, and in the options of Kafka's own tools.
   const mayBeForKcat = ![...layer.properties.keys()].some((name) => isJavaStoreName(name) || layer.options?.has(name));

@@ -1,5 +1,6 @@
 /**
- * Merges layers of settings, resolving aliases. It reads no file and rejects nothing, so that warnings can use it, too.
+ * Merges layers of client settings (one per source, such as a file or `-X`), resolving aliases. It reads no file and
+ * rejects nothing, so that warnings can use it, too.
  */
 
 import { isRpkName, preferredSetting, type Setting, settingsOf } from './aliases.ts';

@@ -12,7 +12,7 @@ function invalid(setting: Setting, problem: string): KafkaError {
   return new KafkaError('INVALID_CONFIG', `${describeSetting(setting)} ${problem}`);
 }
 
-/** The options of a JAAS line in a lower layer. */
+/** The options of a `sasl.jaas.config` from a source of lower precedence. */
 function inheritedJaasOptions(settings: Settings): Map<string, string> {
   const line = settings.get('sasl.jaas.config');
   return new Map(line?.value.trim() ? parseJaasConfig(line.value, describeSetting(line)).options : []);

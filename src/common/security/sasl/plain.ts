@@ -13,7 +13,7 @@ import { outdatedPasswordCheck, type ScramUsers } from './scram.ts';
 const USER_PREFIX = 'user_';
 const INVALID_CREDENTIALS = 'Authentication failed: Invalid username or password';
 
-/** The passwords by user, from the options `user_<name>="<password>"`. The first module with a user counts. */
+/** The passwords by user, from the options `user_<name>="<password>"`. The first module with a user wins. */
 export function plainUsers(modules: readonly LoginModule[]): ReadonlyMap<string, string> {
   const users = new Map<string, string>();
   for (const { options } of modules.filter(({ className }) => className === PLAIN_MODULE).reverse()) {
@@ -26,7 +26,10 @@ export function plainUsers(modules: readonly LoginModule[]): ReadonlyMap<string,
 
 type PasswordCheck = (user: string, password: string) => boolean;
 
-/** Tells whether the password that the modules have for a user is outdated; see {@link FOLLOWS_SCRAM_OPTION}. */
+/**
+ * Returns a check that is true when a user's PLAIN password no longer matches its SCRAM credentials; see
+ * {@link FOLLOWS_SCRAM_OPTION}.
+ */
 export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () => ScramUsers): PasswordCheck {
   const options = modules.find((module) => module.options.get(FOLLOWS_SCRAM_OPTION) === 'true')?.options;
   const isOutdated = outdatedPasswordCheck(scramUsers);

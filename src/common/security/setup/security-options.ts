@@ -20,7 +20,7 @@ export function isSecured({ users, tls, acls }: SecurityFlags): boolean {
   return users.length > 0 || tls || acls;
 }
 
-/** The super user that nodes and the launcher of a cluster authenticate with. */
+/** The super user that nodes, and the process that launches a local cluster, authenticate as. */
 export const NODE_USER = 'ottla-node';
 
 export function makeNodePassword(random: Random): string {

@@ -25,7 +25,10 @@ export function withoutPendingUsers(all: ScramUsers, { users, droppedNames }: Us
   };
 }
 
-/** The launcher of a cluster gives the changes to its nodes in this variable, because a command line would show the passwords. */
+/**
+ * The process that launches a local cluster passes the changes to its nodes in this variable, because a command line
+ * would show the passwords.
+ */
 const VARIABLE = 'OTTLA_NODE_USER_CHANGES';
 
 export function userChangesVariable(changes: UserChanges | undefined): Record<string, string | undefined> {

@@ -59,7 +59,7 @@ interface Client {
   readonly host: string;
 }
 
-/** The fetches of one connection from one partition; `FetchHistory` documents the fields. */
+/** The fetch history of one connection for one partition; `FetchHistory` documents the fields. */
 export interface FetchHistoryView extends Client {
   readonly nodeId: number;
   /** The client software name (KIP-511). */
@@ -69,11 +69,14 @@ export interface FetchHistoryView extends Client {
   readonly firstMs: number;
   readonly offset: number;
   readonly lastMs: number;
+  /** The offset after the last record sent, and the fetch offset of that response. */
   readonly sentOffset: number;
   readonly sentFromOffset: number;
+  /** The offset to which the consumer last rewound, when, and how many times in a row. */
   readonly repeatedOffset: number;
   readonly repeatedMs: number;
   readonly repeatCount: number;
+  /** The last offset at which the consumer had to wait for records, and the end of that wait. */
   readonly awaitedOffset: number;
   readonly awaitedUntilMs: number;
   readonly closedMs: number | null;
@@ -87,7 +90,7 @@ export interface CoordinatedGroup extends GroupHistory {
     /** The clients that have committed, oldest first. Brokers before release 0.5.0 do not report them. */
     readonly series?: readonly CommitSeries[];
   })[];
-  /** The time at which each client of a member with a closed connection has last connected to the coordinator. */
+  /** For members whose connection has closed: when their client last connected to the coordinator. */
   readonly reconnections: readonly (Client & { readonly timeMs: number })[];
 }
 
@@ -96,7 +99,7 @@ export interface BrokerDiagnostics {
   readonly groups: readonly CoordinatedGroup[];
   /** The fetch history of each consumer connection and partition. */
   readonly fetchHistories: readonly (FetchHistoryView & TopicPartition)[];
-  /** One entry for each replica of the topics on this broker. */
+  /** The offset ranges sent to consumers; one entry for each replica of the topics on this broker. */
   readonly deliveries: readonly ReplicaDeliveriesView[];
   /** The members of any group that have, or have had, partitions of the topics. */
   readonly owners: readonly PartitionOwner[];

@@ -9,7 +9,7 @@ import type { ReplicaManager } from '../partitions/replica-manager.ts';
 export interface DeliveryView extends Omit<Delivery, 'recipient' | 'nextOffset'> {
   readonly nodeId: number;
   readonly clientId: string;
-  /** The deliveries of one connection have the same number. It counts within one replica. */
+  /** Identifies the consumer's connection; unique only within one replica. */
   readonly connection: number;
   readonly connectedMs: number;
   readonly closedMs: number | null;

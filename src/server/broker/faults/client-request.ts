@@ -47,7 +47,7 @@ export function matchesRequest(selector: RequestChoice, request: ClientRequest, 
   return matchesHeader(selector, request, nodeId) && request.resources.some((resource) => overlaps(selector, resource));
 }
 
-/** By API key and version; null for a request without lists. */
+/** The nested resource arrays of each request, by API key and version; null for a request without any. */
 const requestLevels: (NestingLevel | null)[][] = [];
 
 export function requestLevelOf(

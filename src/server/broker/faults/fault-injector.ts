@@ -17,7 +17,8 @@ import { type RuleJournalEntry, RuleRegistry } from './rule-registry.ts';
 import type { FaultRule } from './types.ts';
 
 /**
- * A request reloads shared rules older than this, since a node that was frozen or unreachable has missed their changes.
+ * A request reloads the rules that a local cluster shares when they are older than this, since a node that was paused
+ * or unreachable has missed their changes.
  */
 const MAX_RULES_AGE_MS = 1;
 /**
@@ -149,7 +150,10 @@ export class FaultInjector {
     (this.registry.rules.size === 0 ? serveRequest : this.#serve)(handler, services, reader, context, sink);
   };
 
-  /** Writes an entry, or only reads. Clients are served even when the shared file fails. */
+  /**
+   * Appends an entry to the rule journal, or only catches up with it. Clients are served even when the shared file
+   * fails.
+   */
   #syncRegistry(entry: RuleJournalEntry | undefined): InstalledRule | undefined {
     try {
       if (entry !== undefined) return this.registry.write(entry);
@@ -218,6 +222,7 @@ export class FaultInjector {
     let unaffected = request.resources;
     for (const rule of this.registry.rules.values()) {
       const { fields, replacesResponse } = rule;
+      // `isOfFail` marks a rule of the library's `fail()`, which also applies to inter-node requests.
       if (
         !rule.isActive ||
         !(rule.origin.isOfFail ? expectsResponse : isClient) ||
@@ -228,6 +233,7 @@ export class FaultInjector {
       const isSelected = (resource: RequestResource): boolean =>
         overlaps(fields, resource) && (covers(fields, resource) || this.#exists(fields));
       if (!(replacesResponse ? unaffected : request.resources).some(isSelected)) continue;
+      // A `choose` entry records the match; the rule is returned only when the fault is to be applied.
       if (this.#syncRegistry({ choose: rule.id, by: nodeId }) === undefined) continue;
       hits.push(rule);
       if (replacesResponse)

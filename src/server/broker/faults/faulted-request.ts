@@ -56,7 +56,10 @@ function responseLevelOf(
   return level && hasTransactionKeys ? { ...level, kind: 'transactions' } : level;
 }
 
-/** True when a rule puts its error on individual resources of a request, instead of failing the whole request. */
+/**
+ * True when a rule puts its error on individual resources of a request. A rule of the library's `fail()` (`isOfFail`)
+ * always fails the whole request.
+ */
 export function failsPerResource(
   { fields, origin }: InstalledRule,
   handler: RegisteredHandler,

@@ -1,3 +1,4 @@
+/** The broker operations that add, list and remove fault injection rules, and query recorded requests. */
 import { sleep } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { canonicalErrorName, checkApiName } from '../../../common/protocol/known-names.ts';

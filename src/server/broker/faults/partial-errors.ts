@@ -101,7 +101,7 @@ export class PartialErrors {
     });
   }
 
-  /** A new element for a part. APIs differ in the names of its fields, so it takes those that the schema has. */
+  /** A new response element for a resource. APIs differ in their field names, so it takes those that the schema has. */
   #createElement({ kind, fields }: NestingLevel, resource: RequestResource, extraFields: Struct = {}): Struct {
     const { group, transactionalId, topic, topicId, partition } = resource;
     const names = {

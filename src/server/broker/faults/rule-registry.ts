@@ -3,8 +3,8 @@ import { InstalledRule } from './rule.ts';
 import type { FaultRule, SavedRule } from './types.ts';
 
 /**
- * A change to the fault rules or their counters; `by` is the id of the node that wrote it. The launcher of a cluster
- * writes `add`, too.
+ * A change to the fault injection rules or their counters; `by` is the id of the node that wrote it. The process that
+ * launches a local cluster writes `add`, too.
  */
 export type RuleJournalEntry =
   | (Partial<SavedRule> & { readonly add: FaultRule; readonly by?: number })

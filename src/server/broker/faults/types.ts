@@ -1,6 +1,6 @@
-/** Rules for faults, and recorded requests, as JSON. This file has only types. */
+/** The JSON types of fault injection rules and recorded requests. */
 
-/** Matches requests. A request must match all the given fields. */
+/** A request selector. A request must match all the given fields. */
 export interface RequestChoice {
   /** Kafka's name of the API, such as `Produce`. */
   readonly api?: string | undefined;
@@ -49,7 +49,6 @@ export interface FaultState extends FaultRule {
   readonly hits: number;
   /** False once the rule has reached its limit in `times`. */
   readonly isActive: boolean;
-  /** A description of the rule. */
   readonly description: string;
 }
 

@@ -12,9 +12,9 @@ import type { ReplicaManager } from '../partitions/replica-manager.ts';
 /** A topic as one broker knows it. */
 export interface TopicView {
   readonly nodeId: number;
-  /** The end of the metadata that the broker has read. */
+  /** The last metadata offset that the broker has applied. */
   readonly metadataOffset: number;
-  /** The brokers that are not fenced. */
+  /** The ids of the unfenced brokers. */
   readonly activeIds: readonly number[];
   /** Empty when there is no such topic. */
   readonly partitions: readonly PartitionView[];
@@ -66,7 +66,7 @@ export interface LogOperations {
   compact(input: CleanupInput & TargetOffsets): CleanedPartition[];
   /** Applies the retention to the partitions that this broker leads, and returns them. */
   applyRetention(input: CleanupInput): CleanedPartition[];
-  /** Moves the log start of all replicas on this broker to that of their leaders. */
+  /** Advances the log start offset of all replicas on this broker to that of their leaders. */
   followLogStart(input: TargetOffsets): void;
   /**
    * Deletes the records before the given offsets in all replicas on this broker, whatever the cleanup.policy, and

@@ -27,7 +27,7 @@ export interface SuspectMembers {
 }
 
 export interface StaleMembersInput extends GroupMemberIds {
-  /** The members whose clients were starting when the snapshot was taken. */
+  /** The members whose clients were starting when the test API took its snapshot of the broker. */
   readonly startingIds: readonly string[];
   /**
    * True when the members are about to be evicted. Their clients then stay stale permanently, even those that are still
@@ -112,7 +112,10 @@ export class StaleMembers {
       tracked.polledIds = [...new Set([...tracked.polledIds, ...memberIds])].slice(-MAX_TRACKED_MEMBERS);
   }
 
-  /** Throws KafkaError when this broker no longer coordinates the group. */
+  /**
+   * `armMs` is the window in which a heartbeat starts a poll probe. Throws KafkaError when this broker no longer
+   * coordinates the group.
+   */
   findSuspects({
     groupId,
     memberIds: requestedIds,

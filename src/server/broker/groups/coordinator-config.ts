@@ -16,7 +16,10 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 
 const MINUTE_MS = 60_000;
 
-/** Reads the configs of the group coordinator. */
+/**
+ * Reads the configs of the group coordinator. `leniencies` are the enabled deviations in which ottla is more tolerant
+ * than Kafka.
+ */
 export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Leniencies): GroupCoordinatorConfig {
   validateShareAssignors(config.list('group.share.assignors'));
   return {

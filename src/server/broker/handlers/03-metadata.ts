@@ -73,6 +73,7 @@ export const metadata = defineHandler({
     };
     const isWithinQuota = () => context.meter?.tryRecordMutation(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
+    // A leniency is an optional deviation in which ottla is more tolerant than Kafka.
     const { autoTopics, image, leniencies } = services;
     const { leniencyTracker } = services.monitoring;
     if (toCreate.length === 0) {

@@ -1,7 +1,7 @@
 /**
- * FindCoordinator, key 10: finds the broker that coordinates a group, a transactional id or a share
- * partition. The first request creates the coordinator's topic and waits for it (the leniency `new-coordinator`). The error
- * is COORDINATOR_NOT_AVAILABLE while the key's partition has no leader.
+ * FindCoordinator, key 10: finds the broker that coordinates a group, a transactional id or a share partition. The
+ * first request creates the coordinator's topic and, unlike Kafka, waits for it if the leniency `new-coordinator` is
+ * on. The error is COORDINATOR_NOT_AVAILABLE while the key's partition has no leader.
  *
  * v1: key types (0 group, 1 transaction, 2 share). v4: several keys. v6: share coordinators (KIP-932); older versions
  * get INVALID_REQUEST.

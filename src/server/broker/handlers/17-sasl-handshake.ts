@@ -22,6 +22,7 @@ export const saslHandshake = defineHandler({
     if (saslSession === undefined) {
       const describe = () =>
         'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client';
+      // `needless-login`: SASL on a listener without it. ottla's own protocol probe does that on purpose.
       if (clientId !== PROBE_ID) listeners.problems.record('needless-login', connection, clientId, describe);
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }

@@ -29,7 +29,7 @@ export const alterReplicaLogDirs = defineHandler({
   errorResponse: (error, request) => responseTo(request, () => error.code),
 });
 
-// The last directory counts when a request names a partition twice.
+// The last directory wins when a request names a partition twice.
 function responseTo(
   { dirs }: AlterReplicaLogDirsRequest,
   errorOf: (topic: string, partition: number, path: string) => number,

@@ -14,7 +14,7 @@ export const renewDelegationToken = defineHandler({
   response: renewDelegationTokenResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker', 'controller'],
-  // ACLs do not count here: only the owner and the renewers of the token may do it.
+  // ACLs do not apply: only the owner and the renewers of the token may renew it.
   permissions: [],
   forwarded: true,
   forwardsItself: true,

@@ -14,7 +14,7 @@ export const expireDelegationToken = defineHandler({
   response: expireDelegationTokenResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker', 'controller'],
-  // ACLs do not count here: only the owner and the renewers of the token may do it.
+  // ACLs do not apply: only the owner and the renewers of the token may expire it.
   permissions: [],
   forwarded: true,
   forwardsItself: true,

@@ -17,7 +17,8 @@ export const describeUserScramCredentials = defineHandler({
   listeners: ['broker', 'controller'],
   permissions: [checkedByHandler('DESCRIBE', 'CLUSTER')],
   handle(services, request, context, reply) {
-    // Kafka's controllers advertise this API, but ControllerApis has no case for it.
+    // Kafka's controllers advertise this API, but ControllerApis has no case for it. A leniency (an optional deviation
+    // from Kafka) serves it.
     if (context.listener.type === 'controller' && !services.leniencies.has('users-on-controllers')) {
       throw new KafkaError('UNKNOWN_SERVER_ERROR');
     }

@@ -102,6 +102,10 @@ export class FetchCall {
     );
   }
 
+  /**
+   * While this stays the same, the session's idle (caught-up) partitions need no new validation. Undefined under an
+   * injected fault.
+   */
   #fingerprint(): Fetcher['fingerprint'] {
     const { connection, apiVersion, faultOf } = this.#context;
     if (faultOf !== undefined) return undefined;
@@ -359,6 +363,9 @@ export class FetchCall {
     };
   }
 
+  /**
+   * The set in which a caught-up partition is parked until its log changes; undefined when every fetch must read it.
+   */
   #idleSetFor({ request, highWatermark, logStartOffset }: FetchPartitionResult): IdleFetchSet | undefined {
     const { topicName, fetchOffset, followerLogStartOffset } = request;
     const partition = this.#services.replicaManager.get(topicName ?? '', request.partition);

@@ -39,7 +39,8 @@ export function checkAdvertisedAddress(
   const { remoteAddress, localAddress, localPort } = connection;
   const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
   const advertisesLoopback = isLoopback(host.toLowerCase());
-  // The doctor can try the address for a client on this machine. From another machine, a loopback address is surely wrong.
+  // `ottla doctor` can test the address for a client on this machine. From another machine, a loopback address is
+  // certainly wrong.
   const isUncertain = !isOnThisMachine && !advertisesLoopback;
   if (isUncertain && !mustConnect) return;
   const describe = (): string =>

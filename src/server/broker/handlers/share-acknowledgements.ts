@@ -48,7 +48,7 @@ export function acknowledgeAll(
   done: (results: ByPartition<AcknowledgeResult>) => void,
 ): void {
   const results: ByPartition<AcknowledgeResult> = new Map();
-  // The last entry of a repeated partition counts.
+  // The last entry of a repeated partition wins.
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, acknowledgementBatches: batches } of partitions) {
       getOrInsert(results, topicId, () => new Map()).set(partitionIndex, { batches, errorCode: 0, errorMessage: null });

@@ -9,17 +9,22 @@ import type { ConnectionInfo } from './connection-info.ts';
 
 /** The kinds of problems between a client and a broker that only the broker can see. */
 export type ClientProblemKind =
+  // A failed TLS handshake, or TLS on only one side.
   | 'tls-client'
   | 'old-client'
+  // No SASL authentication on a SASL listener, and SASL on a listener without it.
   | 'missing-login'
   | 'needless-login'
   | 'wrong-mechanism'
   | 'wrong-password'
+  // An authorization failure.
   | 'not-allowed'
   | 'other-broker-expected'
   | 'connection-closed'
   | 'throttled'
+  // The next batch is larger than the consumer's quota ever allows.
   | 'starved'
+  // The client works only because of a leniency, a deviation in which ottla is more tolerant than Kafka.
   | 'relies-on-kindness'
   | 'unreachable-address';
 
@@ -80,7 +85,8 @@ const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 
 /**
- * Tracks client problems for the doctor. It is written only for rejected or unusual requests, never on the normal path.
+ * Tracks client problems for `ottla doctor`. It is written only for rejected or unusual requests, never on the normal
+ * path.
  */
 export class ClientProblems {
   readonly #clock: Clock;

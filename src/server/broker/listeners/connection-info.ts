@@ -82,7 +82,7 @@ export interface PeerLink {
   closeWhenSent?(): void;
 }
 
-/** A response before its encoding, for the count of rejected requests. */
+/** The decoded form of a response that is being sent, for rejection tracking. */
 export interface EncodedResponse {
   readonly body: object;
   /** False when all its error codes are NONE. */

@@ -84,14 +84,14 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #readAhead: ReadAhead | undefined;
   /** True while a handler works on a request of this connection. */
   #isHandling = false;
-  /** True while the client has not taken the last response. */
+  /** True while the client has not read the last response. */
   #isDraining = false;
   /** True while no bytes are read from the socket. */
   #isPaused = false;
   #isInLoop = false;
   /** True while the connection is queued for a time slice. */
   #isWaiting = false;
-  /** Set while a quota makes the client pause. */
+  /** Set while the connection is muted by a quota. */
   #muteTimer: Timer | undefined;
   readonly #smallCost = new DurationEstimate(0);
   readonly #largeCost = new DurationEstimate(LONG_TASK_MS);
@@ -439,8 +439,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #adjustReading(): void {
     if (this.#isClosed) return;
     const { saslSession } = this.info;
-    // Each unauthenticated peer that stalls while holding a receive permit would delay other clients' large requests by
-    // another second.
+    // Under memory pressure only one connection at a time has the permit to receive a large request. Each
+    // unauthenticated peer that stalls with it would delay the others by another second.
     if (
       this.#partialBytes > 0 &&
       saslSession !== undefined &&

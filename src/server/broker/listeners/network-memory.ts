@@ -103,7 +103,7 @@ export class NetworkMemory {
     return this.#usedBytes;
   }
 
-  /** The bytes that one more connection may hold. */
+  /** The per-connection memory share: the bytes that one more connection may hold. */
   get shareBytes(): number {
     return Math.max(MIN_SHARE_BYTES, Math.floor(this.limitBytes / 8 / (this.#largeCount + 1)));
   }

@@ -1,4 +1,7 @@
-/** Recognizes ottla's own probes, which try a protocol on purpose. That changes only what is reported, never what is allowed. */
+/**
+ * Recognizes the connections with which ottla's tools detect the protocol of a port. That changes only what is
+ * reported, never what is allowed.
+ */
 import { PROBE_ID, USER_AGENT } from '../../../common/base/client-ids.ts';
 
 /** Both an ALPN protocol and a client id are length-prefixed. */

@@ -140,7 +140,7 @@ export class SaslGuard {
     if (problem === undefined) return;
     const { problems, logger } = this.#options;
     const { kind, reason } = problem;
-    // A probe sends no credentials, so rejected ones are always reported.
+    // ottla's own protocol probe sends no credentials, so rejected ones are always reported.
     if (info.clientId === PROBE_ID && kind !== 'wrong-password') return;
     const { message, count } = problems.record(kind, info, info.clientId, () => reason, { reason });
     if (count === 1) logger.warn(message);

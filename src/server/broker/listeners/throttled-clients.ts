@@ -3,7 +3,7 @@ import type { EntityName, QuotaEntity } from '../../../common/security/quotas/qu
 import type { Throttle } from '../../../common/security/quotas/request-meter.ts';
 import { type ClientIdentity, type ClientProblems, quoteName } from './client-problems.ts';
 
-/** Records for the doctor that a quota throttles a client. Only the first occurrence is logged. */
+/** Records for `ottla doctor` that a quota throttles a client. Only the first occurrence is logged. */
 export function recordThrottledClient(
   problems: ClientProblems,
   logger: Logger,

@@ -40,7 +40,7 @@ interface Handshake {
   readonly info: ConnectionInfo;
   /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
   finish(secure?: AcceptedStream): void;
-  /** Logs a failure and records it for the doctor. `reason` is appended to the client's name. */
+  /** Logs a failure and records it for `ottla doctor`. `reason` is appended to the client's name. */
   reportFailure(reason: string): void;
 }
 
@@ -114,7 +114,7 @@ export class TlsAcceptor {
     secure.on('_tlsError', fail);
     secure.once('secure', () => {
       const rejection = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
-      // A probe has no certificate, so a rejected one is always reported.
+      // ottla's own protocol probe has no certificate, so a rejected one is always reported.
       if (rejection !== undefined && !(isProbe && rejection === NO_CERTIFICATE)) handshake.reportFailure(rejection);
       if (rejection !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
       else handshake.finish(secure);
