@@ -63,7 +63,7 @@ export interface GroupView {
    * joins.
    */
   readonly members: readonly { readonly memberId: string; readonly clientId: string; readonly yields: boolean }[];
-  /** The members that were marked stale, and are known to be polled. */
+  /** The members that were marked stale, but whose application is known to still call poll. */
   readonly polledIds: readonly string[];
   /** The existing topics that its members read. */
   readonly topics: readonly string[];

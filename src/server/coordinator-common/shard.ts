@@ -159,7 +159,10 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     this.#apply({ key, value: cursor.value() }, cursor.offset, producerId, onSkipped)?.();
   }
 
-  /** Drops the records of open transactions. Their markers may be in the damage, and a later marker must not commit them. */
+  /**
+   * Drops the records of open transactions. Their markers may be in the corrupt range, and a later marker must not
+   * commit them.
+   */
   skipDamage(): void {
     for (const producerId of this.#openProducers) this.#replayMarker(producerId, CONTROL_RECORD_TYPES.abort);
   }

@@ -81,7 +81,7 @@ export interface GroupHistory {
   readonly topicsSinceMs: readonly number[];
   /** The most recently deleted topics that the group used. Brokers before release 0.6.0 do not report them. */
   readonly deletedTopics?: readonly DeletedTopic[];
-  /** The client that has last committed without being a member. */
+  /** The last client that committed without being a member. */
   readonly committer: { readonly clientId: string; readonly host: string } | null;
 }
 

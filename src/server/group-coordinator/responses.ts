@@ -1,13 +1,10 @@
-/** Helpers that build responses. */
 import { errorInfo } from '../../common/protocol/error-codes.ts';
 import type { JoinGroupResponseInput } from '../../common/protocol/messages/11-join-group.ts';
 
-/** A response that contains only an error code. */
 export function errorResponse(errorCode: number): { errorCode: number } {
   return { errorCode };
 }
 
-/** A response that contains an error code and, if there is one, a message. */
 export function errorResponseWithMessage(errorCode: number, errorMessage: string | null) {
   return { errorCode, errorMessage };
 }

@@ -21,7 +21,10 @@ export class LogAppender {
     this.#core = core;
   }
 
-  /** Does the same as appendAsLeader for several small batches that this broker made, in one write. */
+  /**
+   * Validates batches, assigns their offsets and appends them in one write. Batches from the Raft leader keep their
+   * offsets.
+   */
   appendBatchesAsLeader(batches: readonly Buffer[], leaderEpoch: number, options: AppendOptions = {}): AppendResult {
     const origin = options.origin ?? 'client';
     if (origin === 'raftLeader') return this.#appendUnmodified(batches, leaderEpoch, origin);

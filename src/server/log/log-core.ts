@@ -33,6 +33,7 @@ export class LogCore {
   readonly environment: LogEnvironment;
   readonly verifiesTransactions: () => boolean;
   readonly metadata: PartitionMetadata;
+  /** Records the corrupt or missing offset ranges found in this broker's logs. */
   readonly damageRegistry: DamageRegistry;
   readonly segments: SegmentList;
   readonly flusher: LogFlusher;

@@ -41,6 +41,7 @@ export class LogManager {
   readonly cleaner: LogCleaner;
   readonly futureLogs: FutureLogs;
   readonly lostLogs: LostLogs;
+  /** Records the corrupt or missing offset ranges found in the logs. */
   readonly damage: DamageRegistry;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */

@@ -21,7 +21,7 @@ const MAX_REASON_LENGTH = 1000;
 
 /** The topic configs with the same value in every cluster, and those whose value comes from a config of the broker. */
 interface InternalTopic {
-  /** The start of the broker configs for the number of partitions and the replication factor. */
+  /** The prefix of the broker configs for the number of partitions and the replication factor. */
   readonly prefix: string;
   readonly fixed: Readonly<Record<string, string>>;
   readonly fromBroker: Readonly<Record<string, string>>;
@@ -63,7 +63,7 @@ export interface TopicCreationFailure {
 }
 
 export interface AutoTopicsOptions extends FromNode<'clock' | 'logger' | 'config' | 'image'> {
-  /** It is touched with the image when topics were created. */
+  /** Requests wait here for topic creation, with the metadata image as their key. */
   readonly purgatory: Purgatory;
   readonly channel: Pick<ControllerChannel, 'createTopics'>;
 }

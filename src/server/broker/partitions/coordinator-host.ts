@@ -41,7 +41,6 @@ type HostedRuntime = Pick<
   'onElection' | 'onResignation' | 'onTransactionMarker' | 'shutdown'
 >;
 
-/** The way in which the partitions of a coordinator are loaded and written. */
 export interface LoadOptions {
   /** The bytes per read. */
   readonly readBytes?: number;

@@ -54,9 +54,11 @@ export class Deliveries {
   completeSinceMs: number;
   /** The offset from which on no delivery is missing, however old. */
   completeFromOffset: number;
-  /** The start of the log at the last `restore` or `clear`. The records before it belong to earlier tests. */
+  /**
+   * The log start offset at the test API's last `restore` or `clear`. The records before it belong to earlier tests.
+   */
   floorOffset = 0;
-  /** The last moves of the log's start, each with the start before it. */
+  /** The latest advances of the log start offset, each with the previous value. */
   deletions: readonly OffsetSample[] = NONE;
   readonly #log: LogBounds;
   readonly #environment: DeliveryEnvironment;

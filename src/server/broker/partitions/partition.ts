@@ -60,13 +60,14 @@ export class Partition {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly log: PartitionLog;
-  /** Belongs to {@link ProducerHistory}. */
+  /** Maintained by {@link ProducerHistory}. */
   latestProducerRange: ProducerRange | undefined;
-  /** Belongs to {@link DataLossTracker}. */
+  /** Maintained by {@link DataLossTracker}. */
   earlyAcks: EarlyAcks | undefined;
   readonly traffic: Traffic;
-  /** Belongs to {@link RecentTraffic}. */
+  /** Maintained by {@link RecentTraffic}. */
   readonly recentOffsets: ReplicaOffsets;
+  /** The offset ranges that were sent to each consumer connection, for diagnostics. */
   readonly deliveries: Deliveries;
   /** The fetch session entries of caught-up consumers. Those of followers are in the {@link leadership}. */
   readonly idleConsumerFetches = new IdleFetches();
@@ -168,7 +169,7 @@ export class Partition {
     this.#environment.alterIsr(this, update, done);
   }
 
-  /** Counts records that were sent to a consumer, for the charts. */
+  /** Counts records that were sent to a consumer, for the web UI's charts. */
   recordConsumed(recordCount: number, sizeBytes: number): void {
     this.#environment.recent.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
   }

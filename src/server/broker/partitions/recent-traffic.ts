@@ -129,7 +129,7 @@ export class RecentTraffic {
   }
 }
 
-/** The records in whole batches from `fetchOffset` on, by their headers. Markers of transactions are no records. */
+/** Counts the records in complete batches from `fetchOffset` on, using the batch headers. Skips control batches. */
 export function recordCountOf(chunks: readonly Buffer[], fetchOffset: number): number {
   let count = 0;
   for (const bytes of chunks) {

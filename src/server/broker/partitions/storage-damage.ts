@@ -6,7 +6,7 @@ import type { DamageEntry } from '../../log/recovery/damage-registry.ts';
 import { PARTITION_METADATA } from '../../log/segments/log-files.ts';
 import type { FromNode } from '../config/node-context.ts';
 
-/** Damage that still has an effect. */
+/** A recorded log corruption or loss that still affects a partition. */
 export interface StorageDamage extends DamageEntry {
   /** True when other nodes have a replica. */
   readonly isReplicated: boolean;

@@ -111,7 +111,10 @@ export class Forwarder {
     this.#channel.send({ local, remote, reply, timeoutMs: this.#timeoutMs });
   }
 
-  /** Forwards the part of a request that its handler has not handled itself. One from a controller listener stays with this node. */
+  /**
+   * Forwards the part of a request that its handler has not handled itself. A request from a controller listener is
+   * executed locally.
+   */
   forwardRequest<Q extends Fields, P extends Fields, R extends object>(forwarded: ForwardedRequest<Q, P, R>): void {
     const { request, response, body, context, remote } = forwarded;
     if (context.connection.listener.type === 'controller') {

@@ -76,7 +76,8 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   /** True when the handler itself forwards the request with services.kraft.forwarder, after checks by the client's broker. */
   readonly forwardsItself?: boolean;
   /**
-   * The expected duration, for APIs where a short request can cause much work. From one millisecond on, it may have to wait.
+   * The expected processing time, for APIs where a short request can cause much work. A request of 1 ms or more may be
+   * queued.
    */
   expectedMs?(services: BrokerServices, request: DecodedFields<Q>, context: RequestContext): number;
   /**

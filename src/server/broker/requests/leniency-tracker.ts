@@ -20,8 +20,8 @@ export interface LeniencyTrackerOptions extends FromNode<'image'> {
 }
 
 /**
- * Records for the doctor the clients that rely on a leniency, i.e. that would have failed on Apache Kafka. Most clients
- * retry after Kafka's first error, and are not recorded.
+ * Records for the doctor the clients that rely on a leniency: a case that ottla accepts, but that fails on Apache
+ * Kafka. Most clients retry after Kafka's first error, and are not recorded. The problem kind is `relies-on-kindness`.
  */
 export class LeniencyTracker {
   readonly #options: LeniencyTrackerOptions;

@@ -2,8 +2,8 @@
  * A permission that a request needs. Each handler lists them: `permissions: [onGroup('READ'), checkedByHandler('READ',
  * 'TOPIC')]`.
  *
- * A request without a permission of the first kind is rejected before the handler runs. The handler checks those of the
- * second kind itself, with {@link Access}, because it rejects or omits individual topics or groups.
+ * A permission with `resourceNameOf` is checked before the handler runs. The handler checks the others itself, with
+ * {@link Access}, because it rejects or omits individual topics or groups.
  */
 
 import { KafkaError } from '../../../common/base/kafka-error.ts';

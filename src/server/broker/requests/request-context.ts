@@ -40,6 +40,9 @@ export interface RequestContext {
   denials?: Map<string, string>;
   /** The error codes that faults inject into the response. */
   injectedCodes?: readonly number[];
-  /** The error that a fault gives to a partition of a fetch or an acknowledgement. Only set when a fault has hit the request. */
+  /**
+   * The injected error code for a partition of a fetch or an acknowledgement. Only set when a fault matches the
+   * request.
+   */
   faultOf?: (topic: string, partition: number) => number | undefined;
 }

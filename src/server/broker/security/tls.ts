@@ -209,7 +209,7 @@ class ListenerTls {
     this.#checkInterBrokerTrust(next, next);
     // The other brokers still have the present stores.
     this.#checkInterBrokerTrust(next, current);
-    // An expired certificate is the best reason for a new one, so the time does not count here.
+    // The current certificate may have expired, so its validity period is not checked.
     this.#checkInterBrokerTrust(current, next, 0);
   }
 

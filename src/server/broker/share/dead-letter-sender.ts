@@ -27,7 +27,10 @@ interface SendTask {
 /** The reason why dead letters were dropped. */
 interface Problem {
   readonly text: string;
-  /** True when the topic, its permission for dead letters or the group's config is missing. Any client can see that, too. */
+  /**
+   * True when the topic, its `errors.deadletterqueue.group.enable` or the group's config is missing. Clients can detect
+   * that, too.
+   */
   readonly isMissingConfig?: true;
 }
 

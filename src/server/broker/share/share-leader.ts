@@ -144,7 +144,7 @@ export class ShareLeader {
   }
 
   #recordDrop(records: OffsetRange): void {
-    // A lock can outlast the test whose record it holds.
+    // Ignores records from before the test API's last restore or clear: their locks can expire later.
     if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
     const { offset = records.firstOffset, count = 0 } = this.#consumedRange.drops ?? {};
     this.#consumedRange.drops = {

@@ -95,7 +95,7 @@ export interface OpenDataDirsOptions extends FromNode<'nodeId' | 'clock' | 'rand
   readonly clusterId?: string | undefined;
   /** The directory id of the first directory. A new directory gets it, and an existing one must have it. Default: random. */
   readonly directoryId?: Uuid | undefined;
-  /** The start of the metadata log in a new directory. */
+  /** How to format the metadata log of a new directory. */
   readonly newQuorum: NewQuorum;
   /** The features of a new cluster. Default: all, at their latest levels. */
   readonly featureLevels?: ReadonlyMap<string, number> | undefined;

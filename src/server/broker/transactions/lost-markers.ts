@@ -67,7 +67,7 @@ export class LostMarkers {
   ): Outcome | undefined {
     if (history === undefined) return this.#hasAllState ? 'unknown' : undefined;
     let candidates = history.transactions.filter((past) => isCandidate(past, log, open));
-    // Behind damage, the open range may consist of several transactions.
+    // If the log is corrupt after its start, the open range may consist of several transactions.
     const isUndamaged = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
     const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(candidates);

@@ -11,7 +11,10 @@ import type { ProducerIds } from '../peers/producer-ids.ts';
 import { TransactionMarkers } from './transaction-markers.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
 
-/** Kafka's markers need a few milliseconds. Without the leniency, ottla's are late enough for a client to notice each time. */
+/**
+ * Kafka needs a few milliseconds to write markers. With the `instant-transactions` leniency off, ottla delays them so
+ * that clients always observe that.
+ */
 const MARKER_DELAY_MS = 20;
 
 type SendMarkers = TransactionMarkers['send'];

@@ -20,7 +20,10 @@ export class MemberCounts<M> {
     this.#add(this.#counts, before, -1);
   }
 
-  /** Returns the counts that the group would have after a change. A member that only changes leaves and joins. */
+  /**
+   * Returns the counts that the group would have after a change. Pass an updated member as both leaving (old) and
+   * joining (new).
+   */
   countsAfter(leaving: readonly (M | undefined)[], joining?: M): ReadonlyMap<string, number> {
     const counts = new Map(this.#counts);
     this.#add(counts, joining, 1);

@@ -16,7 +16,7 @@ export interface OffsetSlot extends Sampled {
   committed: StoredOffset | null;
   /** The last changes of `committed` as flattened (timestamp, offset) pairs. Maintained by {@link RecentCommits}. */
   readonly recentChanges: number[];
-  /** The highest value of `committed`. A load restores it, as far as compaction has left the records. */
+  /** The highest value of `committed`. Loading rebuilds it from the records that compaction has retained. */
   peakOffset: number;
 }
 

@@ -12,7 +12,7 @@ export type Subtopology = Topology['subtopologies'][number];
 /** A repartition or changelog topic. 0 partitions or replicas leave the number to the broker. */
 export type InternalTopic = Subtopology['stateChangelogTopics'][number];
 
-/** The statuses of a heartbeat response. They are no errors: the member stays in the group. */
+/** The statuses of a heartbeat response. They are not errors: the member stays in the group. */
 export const StatusCode = {
   STALE_TOPOLOGY: 0,
   MISSING_SOURCE_TOPICS: 1,

@@ -18,7 +18,10 @@ export interface FilterRules {
    * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
    */
   readonly endOffset: number;
-  /** True when the pass has met damage. Tombstones then stay, because a repair may bring back the records that they delete. */
+  /**
+   * True when the pass has found corrupt or missing records. Tombstones are then retained, because a repair from
+   * another replica may restore the records that they delete.
+   */
   hasDamage: boolean;
 }
 

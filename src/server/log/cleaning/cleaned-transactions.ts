@@ -15,7 +15,7 @@ import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 export class CleanedTransactions {
   /** The aborted transactions that were not passed yet, by producer id, the next one last. */
   readonly #aborted = new Map<number, AbortedTransactionEntry[]>();
-  /** The ranges in which damage hides whether a transaction was committed. */
+  /** The offset ranges whose transaction outcome is unknown because of corrupt or missing records. */
   readonly #inDoubtRanges: readonly InDoubtRange[];
   /** The producers that had a batch since their last marker. */
   readonly #withBatches = new Set<number>();

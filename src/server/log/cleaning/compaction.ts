@@ -26,7 +26,7 @@ export interface CleanableLog {
   /** The end of the part that can be compacted. The rest may still change: the active segment and open transactions. */
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
-  /** The ranges in which damage hides whether a transaction was committed. */
+  /** The offset ranges whose transaction outcome is unknown because of corrupt or missing records. */
   readonly inDoubtRanges: readonly InDoubtRange[];
   /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;
@@ -147,7 +147,7 @@ export function* compact(
   waitsForDisk = false,
   elapsedMs = 0,
 ): Generator<CompactionPause, number | undefined, undefined> {
-  // A start removes `.swap` files that it finds beside `.cleaned` ones.
+  // Startup deletes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
   for (let offset = log.checkOutcomes(0); offset < range.endOffset; offset = log.checkOutcomes(offset)) {
     yield 'event-loop';

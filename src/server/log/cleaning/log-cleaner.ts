@@ -136,8 +136,8 @@ export class LogCleaner {
   }
 
   /**
-   * Gives a log the content that it would have after some time without new records, with a cleaner that runs all the time. It
-   * rolls the active segment, and does not pause.
+   * Compacts a log as if `elapsedMs` had passed without new records, with the cleaner running continuously. It rolls
+   * the active segment, and runs synchronously.
    */
   cleanAfter(log: PartitionLog, elapsedMs: number): void {
     this.abortCleaning(log);
@@ -259,8 +259,8 @@ export class LogCleaner {
     this.#options.onCheckpoint(log);
   }
 
-  // Recovery takes a gap above the recovery point for lost records, so this point must move before a compaction. The epochs
-  // must be on the disk too, because the remaining records will not show where an epoch began.
+  // Recovery treats a gap above the recovery point as lost records, so that point must advance before a compaction. The
+  // leader epochs must be synced too, because the remaining records will not show where an epoch began.
   *#moveRecoveryPoint(log: PartitionLog, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
     const endOffset = log.segmentBaseOffsets.at(-1) ?? 0;
     if (log.recoveryPoint < endOffset) {

@@ -34,7 +34,7 @@ export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logge
   return offsets;
 }
 
-/** Some logs of a data directory. Their lines in a checkpoint file are made together. */
+/** A group of logs in a data directory, whose checkpoint lines are cached and rebuilt together. */
 export type LogBlock = Set<PartitionLog>;
 
 /** Returns the offset of a log in one checkpoint file; undefined when it has no line there. */

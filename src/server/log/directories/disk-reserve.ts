@@ -34,7 +34,9 @@ const CHECK_INTERVAL_BYTES = 128 * MIB;
 const RECORDS_FILE =
   /[\\/](?:([^\\/]+)-\d+(?:\.\w+-future)?[\\/]\d+\.log(?:\.cleaned)?|\.room|ottla-rejected-writes\.json\.tmp)$/;
 
-/** `records` never get the reserve. `coordinator` records get a part of it, so that groups can still read. */
+/**
+ * `records` writes never use the reserve. `coordinator` writes may use a part of it, so that groups can still consume.
+ */
 type WriteKind = 'records' | 'coordinator' | 'essential';
 
 function kindOf(path: string): WriteKind {

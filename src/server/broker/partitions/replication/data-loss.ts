@@ -216,7 +216,7 @@ export class DataLossTracker {
     if (entry !== undefined && topic !== undefined) logger.warn(`${topic}-${entry.partition} ${describe(entry)}`);
   }
 
-  // A short file is written before the acknowledgement leaves. A long one is not written again for each of many partitions.
+  // A short file is written before the acknowledgement is sent. Writes of a long one are batched.
   #saveSoon(): void {
     const count = this.#earlyAcks.size + this.#elections.size + this.#truncations.length;
     if (count <= MAX_LINES_SAVED_AT_ONCE) this.#save();

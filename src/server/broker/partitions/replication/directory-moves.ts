@@ -24,7 +24,7 @@ interface Move {
   future: FutureLog | undefined;
   /** A move copies, syncs the copy in the background, and then notifies the controller. */
   phase: 'copying' | 'syncing' | 'announced';
-  /** The monotonic time of the next step; infinite while the disk works. */
+  /** The monotonic time of the next step; infinite during a background sync. */
   nextMs: number;
 }
 
@@ -103,7 +103,7 @@ export class DirectoryMoves {
     if (path !== undefined && path !== this.#pathOf(partition)) this.#add(partition, path, undefined);
   }
 
-  // After a crash, nothing would tell two copies of one log apart.
+  // An earlier copy of the log must be renamed first: after a crash, the two would be indistinguishable.
   #hasFormerCopy({ log }: Partition): boolean {
     return this.#options.logManager.disks.renames.isWaiting(log.topicPartition);
   }

@@ -37,7 +37,10 @@ export interface ReplicaLoss {
 }
 
 interface Recovery {
-  /** `suspect`: it is empty after an unclean stop, and may always have been. After `lost` it may lead again. */
+  /**
+   * `suspect`: the log is empty after an unclean shutdown, and may always have been. A `restored` or `gone` replica may
+   * lead again.
+   */
   phase: 'suspect' | 'lost' | 'restored' | 'gone';
   /** True for a newly detected loss; false for a LOST directory assignment left by an earlier recovery. */
   isReported: boolean;
@@ -167,7 +170,8 @@ export class LostReplicas {
     assignments.assign(partition.topicId, partition.partition, directoryId);
   }
 
-  // A controller elects by the data dir that a replica had before the request. So only a second request gets it elected.
+  // The controller's election uses the directory assignment from before the request, so it takes a second request to
+  // get elected.
   #requestElection(partition: Partition): void {
     const { logManager } = this.#options;
     const path = logManager.directoryOf(partition.topic, partition.partition) ?? '';

@@ -50,7 +50,10 @@ export class RejectedWritesFile<Entry> {
     this.#saveLater();
   }
 
-  /** Saves the pending changes now. The logs report a full or broken disk, so a failure is only retried. */
+  /**
+   * Saves the pending changes now. A failure is retried silently, because the partition logs already report a full or
+   * broken disk.
+   */
   flush(): void {
     if (this.#timer === undefined) return;
     this.#timer.cancel();

@@ -24,7 +24,10 @@ export interface Rejection extends RejectionKind, Omit<ErrorResource, 'partition
   readonly isDenial: boolean;
 }
 
-/** The rejections of one client with one error, in one API and for one resource. The reason is that of the first in a row. */
+/**
+ * The rejections of one client with one error, in one API and for one resource. `reason` is from the first rejection of
+ * the current streak.
+ */
 export interface RejectionSummary extends Rejection {
   /** Empty, like the client id and the resource, for the rejections beyond the limit of entries. */
   readonly host: string;
@@ -33,8 +36,9 @@ export interface RejectionSummary extends Rejection {
   readonly count: number;
   readonly firstMs: number;
   readonly lastMs: number;
-  /** The rejections in a row, without a success or a long pause between them. */
+  /** The length of the current streak: consecutive rejections without a success or a long pause between them. */
   readonly runCount: number;
+  /** The start of the current streak. */
   readonly runSinceMs: number;
   /** The number of times that the rejection has recurred soon after a success. */
   readonly relapseCount: number;
@@ -78,7 +82,10 @@ const FULL_CHECK_COUNT = 32;
 /** Later, only one in this many is searched. It is a prime, so that each topic of a round-robin client gets sampled. */
 const SAMPLE_INTERVAL = 61;
 
-/** Counts every rejection of a broker in a fixed amount of memory. It has no timer. */
+/**
+ * Counts every error response of a broker in a fixed amount of memory, without a timer. A tolerance says how often and
+ * for how long an error is expected, before the doctor reports it.
+ */
 export class RejectionCounter {
   readonly #clock: Clock;
   readonly #entries = new Map<string, Entry>();
@@ -116,6 +123,7 @@ export class RejectionCounter {
     if (summary.host === '') return summary;
     if (entry.connection.deref() !== connection) entry.connection = new WeakRef(connection);
     Object.assign(summary, rejection, { reason: summary.runCount === 1 ? rejection.reason : summary.reason });
+    // `leftover`: an error for state that the test API's `restore` or `clear` has removed.
     if (entry.tolerance !== UNLIMITED_TOLERANCE || summary.circumstance === 'leftover') this.#watch(entry);
     return summary;
   }
@@ -125,7 +133,10 @@ export class RejectionCounter {
     this.#leaderChangeMs = this.#clock.nowMs();
   }
 
-  /** True when the error of a failover is no retry of the previous one. An exponential backoff at most doubles the time so far. */
+  /**
+   * True when an error belongs to a new failover, not to a retry in the previous one. An exponential backoff at most
+   * doubles the time so far.
+   */
   #isNewFailover({ tolerance, summary: { runSinceMs, lastMs } }: Entry, nowMs: number): boolean {
     if (tolerance !== FAILOVER_TOLERANCE) return false;
     return runSinceMs < this.#leaderChangeMs || nowMs - lastMs > RETRY_GAP_MS + lastMs - runSinceMs;
@@ -136,7 +147,7 @@ export class RejectionCounter {
     return this.#entries.get(keyOf(withTruncatedStrings(rejection), remoteAddress))?.summary.hasEnded ?? false;
   }
 
-  /** True when a response without errors may end a rejection. This is all that such a response costs. */
+  /** True when a response without errors may resolve a rejection. This is the only check on the success path. */
   awaitsSuccess(api: string, clientId: string): boolean {
     const watch = this.#watches.get(api)?.get(truncateString(clientId));
     return watch !== undefined && (++watch.cleanCount <= FULL_CHECK_COUNT || watch.cleanCount % SAMPLE_INTERVAL === 0);
@@ -185,7 +196,7 @@ export class RejectionCounter {
     });
     if (this.#sizes[poolOf(tolerance)] >= MAX_ENTRIES) {
       const { api, error } = rejection;
-      // The tolerance may depend on the client id, which is not kept.
+      // The tolerance may depend on the client id, which is not kept. `own` (an internal client) is always tolerated.
       const circumstance = tolerance === UNLIMITED_TOLERANCE ? 'own' : rejection.circumstance;
       const aggregate = { ...OVERFLOW_FIELDS, api, error, circumstance };
       return getOrInsert(this.#overflow, `${api} ${error} ${circumstance}`, () => entryOf(aggregate, '', null));

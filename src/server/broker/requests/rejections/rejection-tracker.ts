@@ -50,7 +50,7 @@ export const MAX_APPLICATION_TOPICS = 10;
 const SPLITTING_PRODUCERS = ['apache-kafka-java', 'ottla'];
 const MAX_PARTITIONS = 5;
 const MAX_NAMES = 2000;
-/** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
+/** The test API's `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
 const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
   ...LOST_MEMBERSHIP_ERRORS,
   ...SEQUENCE_ERRORS,
@@ -227,6 +227,7 @@ export class RejectionTracker {
     return isRequested && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
   }
 
+  /** Returns `divisible` for oversized batches that the producer will split and retry. */
   #splittableCircumstance(
     error: ErrorName,
     topic: string | null,
@@ -257,7 +258,10 @@ export class RejectionTracker {
     return this.#image.topic(topic ?? '')?.partitions.length ?? 0;
   }
 
-  /** Adds the circumstances that come from earlier events. */
+  /**
+   * Sets the circumstance from earlier events: `timed-out` after a transaction timeout, `leftover` for state removed
+   * before {@link clear}.
+   */
   #withHistory(rejection: Rejection, connection: ConnectionInfo): Rejection {
     const { error, transactionalId } = rejection;
     const abort =
@@ -318,7 +322,7 @@ function dropOldest(map: Map<string, unknown>): void {
   }
 }
 
-/** True for a rejected write that is no finding by itself. A producer waits for a full disk, too. */
+/** True for a rejected write that the producer is expected to retry. That includes a full disk. */
 function mayBeRetried(rejection: Rejection): boolean {
   const { circumstance, error } = rejection;
   if (circumstance === 'own' || circumstance === 'leftover') return false;
