@@ -1,6 +1,8 @@
 import type { StoredSchema } from './store/state.ts';
 
-/** A rejection with the HTTP status, code and text of Confluent's registry. Serializers decide by the code. */
+/**
+ * An error with the HTTP status, error code and message of Confluent's registry. Serializers depend on the error code.
+ */
 export class RegistryError extends Error {
   readonly status: number;
   readonly code: number;
@@ -13,7 +15,7 @@ export class RegistryError extends Error {
   }
 }
 
-/** The code when the node does not know the leader of the topic, or is not the leader itself. */
+/** The error code when the node does not know the leader of the schemas topic, or is not the leader itself. */
 export const UNKNOWN_LEADER = 50004;
 
 const notFound = (code: number, message: string): RegistryError => new RegistryError(404, code, message);

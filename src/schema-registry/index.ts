@@ -37,12 +37,15 @@ export interface RegistryOptions {
   /** The settings of clients by Kafka's names, with `bootstrap.servers`. */
   readonly clientProperties: ReadonlyMap<string, string>;
   readonly clientEnvironment: ClientEnvironment;
-  /** The id of the broker in this process. Without it the registry writes by itself, whoever leads the topic. */
+  /** The id of the broker in this process. Writes are forwarded when another broker leads `_schemas`. */
   readonly nodeId: number | undefined;
   readonly logger: Logger;
   /** True for a dry run: the registry starts with the current schemas, and writes nothing. */
   readonly isDryRun?: boolean;
-  /** Sends a request to the registry of another node. */
+  /**
+   * Sends a request to the registry of another node. Without it, this registry writes directly, whichever broker is the
+   * leader.
+   */
   forwardRequest?(nodeId: number, request: RegistryRequest): Promise<RegistryResponse>;
 }
 
@@ -211,7 +214,7 @@ export class SchemaRegistry {
     route: WriteRoute,
   ): Promise<RegistryResponse> {
     const { nodeId, forwardRequest } = this.#options;
-    // A forwarded request means that another node takes this one for the leader, and its metadata may be newer.
+    // A forwarded request means that another node considers this one the leader, and its metadata may be newer.
     if (this.#topic.leaderId === undefined || originalRequest.isForwarded || route.pin !== undefined)
       await this.#catchUpOrCreate();
     const pinned = route.pin?.(this.#call(originalRequest, originalMatch));

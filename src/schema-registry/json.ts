@@ -2,7 +2,7 @@
 
 import { isObject, type JsonObject } from '../common/base/json-object.ts';
 
-/** True when objects and arrays lie more than `levels` deep within each other. */
+/** True when objects and arrays are nested more than `levels` deep. */
 export function isDeeperThan(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return levels === 0 || Object.values(value).some((member) => isDeeperThan(member, levels - 1));

@@ -1,10 +1,10 @@
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 
-/** An item of a list before an edit. */
+/** An array item in a record's value, before the user edited the value as JSON. */
 export interface OriginalItem {
-  /** The part that its JSON shows. */
+  /** The JSON that the user saw. */
   readonly displayText: string;
-  /** The whole item, with the types of unions and the unknown fields that its JSON hides. */
+  /** The complete item, including the union branches and unknown fields that its JSON omits. */
   readonly fullText: string;
 }
 

@@ -26,7 +26,7 @@ export function parseJson(text: string, options?: JsonOptions): Json {
   }
 }
 
-/** Reads the text of a record. Throws Error, also for a name that an object has twice: readers differ in the one that they take. */
+/** Parses a record's JSON. Throws Error, also for a duplicate key, because parsers disagree on which one wins. */
 export function parseRecordJson(text: string): Json {
   if (text.length > MAX_RECORD_LENGTH) {
     throw new Error(`The text has ${text.length} characters, and ${MAX_RECORD_LENGTH} are allowed`);

@@ -138,7 +138,7 @@ export class RestCall {
 
   queryFlag(name: string): boolean {
     const text = this.queryParam(name).toLowerCase();
-    // Confluent's registry takes every other text for false, and clients send such as `None` or `undefined`.
+    // Confluent's registry treats every other value as false, and clients send values such as `None` or `undefined`.
     if (text === '1' || text === 'yes' || text === 'on')
       throw badRequest(`The parameter ${name} must be true or false`);
     return text === 'true';

@@ -29,7 +29,7 @@ export interface CandidateSchema extends Omit<StoredSchema, 'isDeleted' | 'guid'
   readonly isExplicit: Readonly<Record<'metadata' | 'ruleSet', boolean>>;
 }
 
-/** Limits the longest step, because one step may have to process the whole text. */
+/** Limits how long the event loop is blocked, because one parsing step may process the whole text. */
 const MAX_SCHEMA_LENGTH = 1_200_000;
 export const NO_ID = -1;
 export const NO_VERSION = 0;
@@ -127,7 +127,7 @@ function toRegistryError(
   return invalidSchema(`Invalid schema ${received} with refs ${list} of type ${type}, details: ${error.message}`);
 }
 
-/** Applies the rules that only new schemas must keep, as far as the config asks for them. Throws RegistryError. */
+/** Runs the validations that apply only to new schemas, as configured. Throws RegistryError. */
 export async function validateNewSchema(call: RestCall, candidate: CandidateSchema): Promise<void> {
   const { state } = call;
   const { validateNewSchemas, validateFields } = state.effectiveConfig(candidate.subject);

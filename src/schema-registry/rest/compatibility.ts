@@ -15,7 +15,7 @@ export const COMPATIBILITY_LEVELS = [
 
 const MAX_SHOWN_TEXT = 10 * 1024;
 
-/** The reasons why the config does not allow a schema after these versions, with the texts of Confluent's registry. */
+/** The compatibility violations of a schema against these versions, with the messages of Confluent's registry. */
 export async function compatibilityErrors(
   call: RestCall,
   candidate: CandidateSchema,

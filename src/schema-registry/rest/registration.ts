@@ -26,7 +26,7 @@ const MAX_TOTAL_LENGTH = 256 * 1024 * 1024;
 const MAX_ID = 2 ** 31 - 1;
 const CONFIG_PARTS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'];
 
-/** Registers a schema as the next version of a subject. The same schema again gets the version that exists. */
+/** Registers a schema as the next version of a subject. An already registered schema returns its existing version. */
 export async function register(call: RestCall): Promise<WriteResult> {
   const body = await call.runStep(() => call.body);
   const { state, validSubject: subject } = call;

@@ -26,7 +26,7 @@ import { asBoolean, asMetadata, asRuleSet, asString, type FieldReader } from './
 const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
 const POLICIES = ['STRICT', 'LENIENT'];
 const LEVEL = 'compatibilityLevel';
-/** The name of the level in requests that change it. */
+/** The field name of the compatibility level in PUT requests. */
 const LEVEL_IN_REQUEST = 'compatibility';
 
 const oneOf =

@@ -17,13 +17,16 @@ export interface EncoderOptions {
   readonly keyMessage?: string | undefined;
   /** True when all text is in the JSON encoding of Avro's specification. */
   readonly avroJson?: boolean | undefined;
-  /** True when the records come from lines of JSON. Their contents are strings, and they can name their own schemas. */
+  /**
+   * True when the input is JSON lines, one record each. Their keys and values are strings, and a line can name its own
+   * schemas.
+   */
   readonly isFromJson?: boolean | undefined;
-  /** False when numbers that look rounded stay as the line has them. */
+  /** False to send numbers as written, even if a tool such as jq seems to have rounded them. */
   readonly restoreNumbers?: boolean | undefined;
-  /** The schemas of files. A key or value that has one gets no prefix, and needs no registry. */
+  /** Schemas from local files. A key or value that has one gets no schema id prefix, and needs no registry. */
   readonly files?: { readonly [part in KeyOrValue]?: FileSchema | undefined } | undefined;
-  /** True when a key or value without a file stays as it is. */
+  /** True when a key or value without a schema file is sent unencoded. */
   readonly hasOnlyFiles?: boolean | undefined;
   readonly onWarning?: WarningHandler | undefined;
 }
@@ -32,6 +35,7 @@ export interface EncoderOptions {
 export interface EncoderInput {
   readonly part: KeyOrValue;
   readonly content: Buffer;
+  /** The schema, original bytes and decoded content that a JSON input line gives for it. */
   readonly encodingInfo: EncodingInfo | undefined;
   /** The header that names its schema. */
   readonly header: Buffer | undefined;
@@ -89,7 +93,10 @@ export function inputToJson(
 
 export class ConflictingEditsError extends Error {}
 
-/** Only `text` would be sent, so an edit of the decoded content that it lacks would be lost. */
+/**
+ * Throws when an input line has different edits in `value` and `decodedValue` (or the key's fields). Only `text` would
+ * be sent.
+ */
 export function rejectConflictingEdits(
   part: KeyOrValue,
   text: string,

@@ -15,7 +15,7 @@ import { schemaPrefixLength } from './wire-format.ts';
 
 export interface FileContent {
   readonly json: string;
-  /** The length of a registry's prefix before the payload; usually 0. */
+  /** The length of the schema id prefix before the payload; usually 0. */
   readonly prefixBytes: number;
 }
 

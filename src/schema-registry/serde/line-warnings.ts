@@ -5,7 +5,7 @@ import { restoreUnedited } from '../formats/restore.ts';
 import type { RecordDecoder } from './record-decoder.ts';
 import { hasSchema, type KeyOrValue, schemaHeaderIn } from './wire-format.ts';
 
-/** Receives a warning about a line. One warning of each `kind` is enough for the user. */
+/** Receives a warning about an input line. `kind` is the key for deduplicating warnings. */
 export type WarningHandler = (kind: string, text: string) => void;
 
 export interface RecordToEncode {

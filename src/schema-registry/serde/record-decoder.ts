@@ -57,12 +57,14 @@ export class RecordDecoder {
     this.source.close();
   }
 
-  /** The decoder for the ids of a subject, which may be in another context. {@link idsOf} must have seen the subject. */
+  /**
+   * The decoder for the ids of a subject, which may be in another context. Call {@link idsOf} with the subject first.
+   */
   forSubject(subject: string): RecordDecoder {
     return this.inContextOf(this.source.subjectFor(subject));
   }
 
-  /** The decoder for the context that a full name of a subject has. */
+  /** The decoder for the context of a qualified subject name. */
   inContextOf(subject: string): RecordDecoder {
     const context = contextOf(subject);
     return context === this.#context ? this : new RecordDecoder(this.source, context);
@@ -73,7 +75,7 @@ export class RecordDecoder {
     return this.source.idsOf(schema);
   }
 
-  /** True when an id is a version of a subject that {@link idsOf} has seen. */
+  /** True when an id is a version of a subject. Call {@link idsOf} with the subject first. */
   async isVersionOf(subject: string, schemaId: number): Promise<boolean> {
     const fullName = this.source.subjectFor(subject);
     return (await this.#find(schemaId, fullName))?.subject === fullName;
@@ -126,7 +128,8 @@ export class RecordDecoder {
   #decodeWith(schema: StoredSchema, topic: string, framed: Buffer, hasHeader: boolean): DecodedRecord | undefined {
     const found = this.#read(schema, framed);
     if (hasHeader || framed.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`)) return found;
-    // Longs from 16,777,216 on begin like an id. Most of them fit a schema of one number or string, and few fit one of a record.
+    // Longs from 16,777,216 on look like a schema id prefix. Most of them decode with a primitive schema, but few with
+    // a record schema.
     if (found.json === undefined || (found.type === 'AVRO' && !/^[[{]/.test(found.json))) return undefined;
     return /-(?:key|value)$/.test(found.subject) ? { ...found, mayBeNumber: true } : found;
   }
@@ -195,7 +198,7 @@ export class RecordDecoder {
     return { headerValue: Buffer.concat([prefix, encoded.subarray(prefixBytes, end)]), payload: encoded.subarray(end) };
   }
 
-  /** Throws Error when there is no such schema. */
+  /** The kinds of JSON value that the schema allows at the top level. Throws Error when there is no such schema. */
   async shapesOf(schemaId: number): Promise<ReadonlySet<ValueShape>> {
     const schema = await this.#get(schemaId);
     const shapes = this.#shapes.get(schema) ?? this.source.parsed(schema).shapes;

@@ -33,7 +33,7 @@ const NO_CHUNKS: readonly Buffer[] = [];
 
 /** Thrown when a read hits a known damaged range. */
 export class DamagedRecordError extends KafkaError {
-  /** The first damaged offset. It is above the requested one when that lies in a gap of compaction. */
+  /** The first corrupt offset. It is above the requested one when that lies in a gap left by compaction. */
   readonly offset: number;
 
   constructor(offset: number, path: string, position: number) {

@@ -7,9 +7,10 @@ import { rebuildProducers } from './producers/producer-replay.ts';
 /**
  * Moves the bounds of a log: high watermark, log start, truncation and retention.
  *
- * A truncation is synced before new records follow. Otherwise a power failure could restore the removed records in the middle of the
- * log, which replication would not notice, because it compares only the last epoch. Emptying a partition needs no free space: sealed
- * segments go first, and the name of a new, empty segment keeps the end offset.
+ * A truncation is synced before new records follow. Otherwise a power failure could restore the removed records in the
+ * middle of the log, which replication would not notice, because it compares only the last epoch. Emptying a partition
+ * needs no free space: sealed (inactive) segments are deleted first, and the name of a new, empty segment preserves the
+ * end offset.
  */
 export class LogTrimmer {
   readonly #core: LogCore;
@@ -18,7 +19,7 @@ export class LogTrimmer {
     this.#core = core;
   }
 
-  /** Moves the high watermark, but not out of the log. Returns the new value. */
+  /** Sets the high watermark, clamped to the log's bounds. Returns the new value. */
   updateHighWatermark(offset: number): number {
     const before = this.#core.highWatermark;
     this.#core.highWatermark = Math.min(Math.max(offset, this.#core.logStartOffset), this.#core.logEndOffset);
@@ -176,7 +177,7 @@ export class LogTrimmer {
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
   }
 
-  /** Deletes the segments that retention does not keep. Returns their number. */
+  /** Deletes the segments that breach retention. Returns their number. */
   applyRetention(): number {
     const count = countExpiredSegments(this.#core.segments.all, this.#core.config, {
       logStartOffset: this.#core.logStartOffset,

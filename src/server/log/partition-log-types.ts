@@ -157,7 +157,7 @@ export interface OpenLogOptions {
   readonly syncRecoveryPoint?: () => void;
   /** Called before records from `offset` on are replaced by those of another replica, which may be less compacted. */
   readonly onRecordsReplaced?: (offset: number) => void;
-  /** Default: a registry for this log alone, in memory. */
+  /** Records detected corruption and data loss. Default: an in-memory registry for this log alone. */
   readonly damageRegistry?: DamageRegistry;
   readonly environment: LogEnvironment;
 }

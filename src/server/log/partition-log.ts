@@ -133,7 +133,7 @@ export class PartitionLog {
     return this.#repairer.damage;
   }
 
-  /** The offsets at which read_committed fetches fail. */
+  /** The ranges with transactions whose markers may be lost to corruption. read_committed fetches fail there. */
   get inDoubtRanges(): readonly InDoubtRange[] {
     return this.#repairer.inDoubtRanges;
   }
@@ -316,7 +316,7 @@ export class PartitionLog {
 
   // ---- offsets ----
 
-  /** Moves the high watermark, but not out of the log. Returns the new value. */
+  /** Sets the high watermark, clamped to the log's bounds. Returns the new value. */
   updateHighWatermark(offset: number): number {
     return this.#trimmer.updateHighWatermark(offset);
   }
@@ -341,12 +341,12 @@ export class PartitionLog {
     this.#trimmer.truncateFullyAndStartAt(offset, logStartOffset);
   }
 
-  /** Deletes the segments that retention does not keep. Returns their number. */
+  /** Deletes the segments that breach retention. Returns their number. */
   applyRetention(): number {
     return this.#trimmer.applyRetention();
   }
 
-  /** The time from which retention has work if the log does not change; Infinity for never. */
+  /** When a segment will breach retention if the log does not change; Infinity for never. */
   get retentionDueMs(): number {
     return retentionDueMs(this.#core.segments.all, this.#core.config);
   }
@@ -422,7 +422,7 @@ export class PartitionLog {
     return this.#core.producers.activeProducers();
   }
 
-  /** Returns the last use of the producer that will expire next; Infinity when none will. */
+  /** Returns the last timestamp of the producer that will expire next; Infinity when none will. */
   removeExpiredProducers(): number {
     return this.#core.producers.removeExpired(this.#core.environment.clock.nowMs());
   }

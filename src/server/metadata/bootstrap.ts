@@ -2,7 +2,7 @@ import { BOOTSTRAP_FEATURE_LEVELS, ELR_VERSION } from '../../common/configs/feat
 import { RESOURCE_BROKER } from './metadata-image.ts';
 import { type MetadataRecord, metadataRecord } from './metadata-record.ts';
 
-/** The records of the snapshot 0-0, which formatting writes: the feature levels that the cluster starts with. */
+/** The records of the bootstrap snapshot (offset 0, epoch 0), which formatting writes: the initial feature levels. */
 export function bootstrapRecords(levels: ReadonlyMap<string, number> = BOOTSTRAP_FEATURE_LEVELS): MetadataRecord[] {
   return [...levels]
     .filter(([, level]) => level > 0)

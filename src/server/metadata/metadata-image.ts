@@ -174,7 +174,7 @@ export class MetadataImage {
     return copy;
   }
 
-  /** Takes over the state of another image. The other image must not be used afterwards, unless it was cloned before. */
+  /** Replaces this image's state with a copy of another's. */
   copyFrom(other: MetadataImage): void {
     this.#topicsById = new Map();
     this.#topicsByName = new Map();
@@ -200,9 +200,9 @@ export class MetadataImage {
   }
 
   /**
-   * Applies one record and adds what it changed to `changes`. Transaction records (23 to 25) change nothing here:
-   * MetadataLoader holds the records of a transaction back until it ends. Throws KafkaError UNKNOWN_SERVER_ERROR when
-   * the record contradicts the state, which never happens with a correct log.
+   * Applies one record and adds what it changed to `changes`. Transaction records change nothing here: MetadataLoader
+   * buffers the records of a transaction until it ends. Throws KafkaError UNKNOWN_SERVER_ERROR when the record
+   * contradicts the state, which never happens with a correct log.
    */
   apply(record: MetadataRecord, changes: MetadataChanges = new MetadataChanges()): void {
     switch (record.type) {

@@ -194,7 +194,10 @@ export class RaftNode {
     return this.#core.log.endOffset;
   }
 
-  /** The offset up to which the log is on disk. After damage, the old log end until all records are back. */
+  /**
+   * The offset up to which the log is on disk. After corruption, the former log end until the lost records are fetched
+   * again.
+   */
   get recoveryPoint(): number {
     const { log, syncer } = this.#core;
     return log.endBeforeLoss?.offset ?? syncer.syncedOffset;

@@ -212,7 +212,7 @@ class Encoder {
     throw mismatchError(path, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
   }
 
-  /** Records with the same fields are different events, so the first one would be a guess. */
+  /** Record types with identical fields may mean different things, so the value must name its branch. */
   #rejectAmbiguousRecord(branches: readonly AvroType[], value: Json, best: number, path: JsonPath | undefined): void {
     if (!(value instanceof Map)) return;
     const candidates = branches.filter((branch) => branch.kind === 'record' && this.#score(branch, value) === best);

@@ -25,6 +25,7 @@ export function encodePayload(
   return lengthPrefixed.subarray(lengthPrefixed.findIndex((byte) => byte < 0x80) + 1);
 }
 
+/** The kinds of JSON value that a record with this schema can have at the top level. */
 export function shapesOf(type: AvroType): Set<ValueShape> {
   return new Set((type.kind === 'union' ? type.branches : [type]).flatMap(shapesOfBranch));
 }

@@ -23,13 +23,14 @@ export const INEXACT_MATCH = 1;
 export const EXACT_MATCH = 2;
 
 /**
- * The form of a value. `default` is the default of a field, which is not checked against logical types. `avro` is known to be in the
- * JSON encoding of Avro's specification, where a string holds the bytes of a decimal. `any` can be in that form or in ottla's.
- * `unchecked` is `avro` as Java reads it: any value of the underlying type fits a logical type.
+ * The JSON encoding of a value. `default`: a field's default, which is not checked against logical types. `avro`: the
+ * JSON encoding of Avro's specification, where a string holds the bytes of a decimal. `any`: either that, or plain JSON
+ * with unwrapped unions and readable logical types. `unchecked`: `avro` as Java reads it, where a logical type accepts
+ * any value of its underlying type.
  */
 export type JsonEncoding = 'default' | 'avro' | 'unchecked' | 'any';
 
-/** A string that a person could have typed is not taken for the bytes of a decimal: "12.34" is not meant as five bytes. */
+/** Readable text is not interpreted as the raw bytes of a decimal: "12.34" is not meant as five bytes. */
 const HUMAN_READABLE_TEXT = /^[\x20-\x7e]*$|^[\u00a3\u00a5][\d .,]+$|^[\d .,]+[\u00a3\u00a5]$/;
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 

@@ -2,7 +2,9 @@ import { InvalidSchemaError, type Strictness, withErrorNode } from '../../types.
 import { DefaultValueValidator } from './defaults.ts';
 import type { NamedType } from './types.ts';
 
-/** Java takes letters and digits of all scripts, if they have 16 bits. Avro's specification has only those of ASCII. */
+/**
+ * Java accepts all Unicode letters and digits in the Basic Multilingual Plane. Avro's specification allows only ASCII.
+ */
 const ILLEGAL: Readonly<Record<Strictness, { readonly first: RegExp; readonly any: RegExp }>> = {
   default: { first: /^[^\p{L}_]/u, any: /[^\p{L}\p{Nd}_]|[\u{10000}-\u{10ffff}]/u },
   strict: { first: /^[^A-Za-z_]/, any: /[^A-Za-z0-9_]/ },

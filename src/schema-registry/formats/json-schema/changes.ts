@@ -11,7 +11,7 @@ export interface Change {
 /** Compares a subschema of the old schema with its counterpart in the new one. */
 export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undefined) => readonly Change[];
 
-/** The running comparison, as the rules for objects see it. */
+/** The context for comparing two object schemas. */
 export interface ObjectContext {
   readonly compare: Compare;
   /** True for the policy LENIENT: properties may be added and removed, as long as no new one is required. */

@@ -88,7 +88,7 @@ export class CompiledSchema {
     );
   }
 
-  /** Since 2020, `unevaluatedItems` passes over the items that fit `contains`. */
+  /** Since draft 2020-12, `unevaluatedItems` skips the items that match `contains`. */
   get containsEvaluates(): boolean {
     return this.#draft !== 2019;
   }
@@ -228,7 +228,10 @@ export class CompiledSchema {
     return max !== undefined && size > max ? `${text} up to ${max}` : undefined;
   }
 
-  /** The shapes that the schema's keywords name. A schema with only `properties` allows strings, too, but names only objects. */
+  /**
+   * The kinds of JSON value that the schema's keywords describe. A schema with only `properties` also allows strings,
+   * but describes only objects.
+   */
   shapes(seen = new Set<CompiledSchema>()): ValueShape[] {
     if (seen.has(this)) return [];
     seen.add(this);

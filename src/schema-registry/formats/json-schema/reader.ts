@@ -55,7 +55,7 @@ export function readSchema(resolver: RefResolver): SteppedTask<SchemaNode> {
 class SchemaReader {
   readonly #resolver: RefResolver;
   readonly #draft: number;
-  /** Each schema is read once, also when others refer to it, or to one around it. */
+  /** Memoizes each schema's node, because references may lead to the schema or to one that encloses it. */
   readonly #nodes = new Map<Json, SchemaNode>();
   readonly #interner = new JsonInterner();
   readonly #unresolved: { reference: ReferenceNode; uri: string; from: LocatedSchema }[] = [];

@@ -1,4 +1,4 @@
-/** The values of the keyword `format` that are checked. Others say nothing about a value, as the specification allows. */
+/** The values of the keyword `format` that are validated. Others are ignored, as the specification allows. */
 
 import { isIPv4, isIPv6 } from 'node:net';
 import { parseInstant } from '../../../common/base/text/timestamps.ts';

@@ -39,7 +39,7 @@ const DESCRIPTIONS = {
 } as const satisfies Record<string, (context: DifferenceContext) => string>;
 type Difference = keyof typeof DESCRIPTIONS;
 
-/** The texts call the schema that is being registered the new one; it can be the reader or the writer. */
+/** In error messages, `new` is the schema being registered; it can be the reader or the writer. */
 export type SchemaLabel = 'new' | 'old';
 
 /** Types in one group have the same form on the wire, so readers understand each other's values. */

@@ -115,8 +115,8 @@ export class FutureLogs {
   }
 
   /**
-   * Replaces a log's directory with its complete copy; false when that is not possible at this moment. The old directory is renamed
-   * first, so a crash never leaves two logs of one partition. Throws the errors of the disks.
+   * Replaces a log's directory with its complete copy; false when that is not possible yet. The old directory is
+   * renamed first, so a crash never leaves two logs of one partition. Throws I/O errors.
    */
   complete(log: PartitionLog): boolean {
     const { directories, cleaner, onMoved } = this.#options;

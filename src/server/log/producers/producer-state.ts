@@ -262,7 +262,7 @@ export class ProducerStateManager {
     return entry.transactionFirstOffset === undefined && nowMs - entry.lastTimestamp >= this.#expirationMs();
   }
 
-  /** Returns the last use of the producer that will expire next; Infinity when none will. */
+  /** Returns the last timestamp of the producer that will expire next; Infinity when none will. */
   removeExpired(nowMs: number): number {
     let oldestMs = Number.POSITIVE_INFINITY;
     for (const [producerId, entry] of this.#producers) {

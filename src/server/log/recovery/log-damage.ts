@@ -25,6 +25,6 @@ export interface LogDamage {
 export interface InDoubtRange {
   /** The start of the first of these transactions; `endOffset` when there is none. */
   readonly firstOffset: number;
-  /** Exclusive: the start of the damage, or the end of an undecided transaction. */
+  /** Exclusive: the start of the damage, or the end of a transaction whose outcome is unknown. */
   readonly endOffset: number;
 }

@@ -42,7 +42,9 @@ export interface LoadedLog {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly recoveryPoint: number;
-  /** The damage that the segments no longer show. */
+  /**
+   * The data loss and corruption that loading found and left no trace of, such as a truncated tail or a rebuilt index.
+   */
   readonly damage: readonly DamageReport[];
 }
 
@@ -195,7 +197,8 @@ export class LogLoader {
     this.#epochs = LeaderEpochCache.read(this.#environment.fileSystem, path) ?? this.#epochs;
   }
 
-  // The newest epoch matters most: leader and followers find their common records with it. The others are checked later.
+  // The latest epoch matters most: followers use it to find where they diverge from the leader. The others are checked
+  // later.
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
     if (last === undefined || last.health.damagedRanges.length > 0) return;

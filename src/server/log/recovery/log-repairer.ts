@@ -13,12 +13,12 @@ import { markTailMissing } from './segment-tail.ts';
 import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
 
 /**
- * Knows the damaged parts of a log, and replaces them with batches from other replicas.
+ * Tracks the corrupt or missing ranges of a log, and replaces them with batches from other replicas.
  *
- * A follower outside the ISR truncates at the corruption; other replicas are repaired in place. A repair stops a running compaction,
- * which may have copied the corrupt bytes. The other replica may be less compacted, so later tombstones are kept and the cleaner's
- * checkpoint moves back. A deleted key can still return if its tombstone had expired before. If a repair restores transactional
- * batches, the log is replayed from there.
+ * A follower outside the ISR truncates at the corruption; other replicas are repaired in place. A repair stops a
+ * running compaction, which may have copied the corrupt bytes. The other replica may be less compacted, so later
+ * tombstones are kept and the cleaner's checkpoint moves back. A deleted key can still reappear if its tombstone had
+ * expired before. If a repair restores transactional batches, the log is replayed from there.
  */
 export class LogRepairer {
   readonly outcomes: TransactionOutcomeChecker;
@@ -104,7 +104,7 @@ export class LogRepairer {
       // A running compaction must stop: it may have copied the damage already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
-      // The batches may also decide transactions that began before them.
+      // The batches may contain the markers of transactions that began before them.
       this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : damage.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);

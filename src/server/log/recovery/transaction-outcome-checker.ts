@@ -84,7 +84,7 @@ export class TransactionOutcomeChecker {
       while (scanner.next()) {
         const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
         if (lastOffset < scan.nextOffset) continue;
-        // The damage's in-doubt range covers the transactions that are open before it.
+        // Transactions that are open before corruption are already blocked for read_committed, see `inDoubtRanges`.
         if (scanner.skipped.length > 0) scan.open.clear();
         if (batch.isTransactional(scanner.buffer, scanner.at)) this.#visit(scan, scanner);
         scan.nextOffset = lastOffset + 1;

@@ -358,7 +358,7 @@ export class LogSegment implements ScannedSegment {
       if (endPosition > position) this.#truncateFile(position);
       this.health.remove(damage);
       for (const bytes of batches) this.append([bytes], bytes.length);
-      // The entries of the damaged batches must go: after a restart they would say that records are missing.
+      // Drop the index entries of the damaged batches: after a restart they would indicate missing records.
       this.#index();
       this.seal();
     } else {

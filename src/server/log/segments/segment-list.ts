@@ -82,7 +82,7 @@ export class SegmentList {
     const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
     const impact =
       nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
-    // Unless an index tells, a file that ends early looks the same as one whose successor is gone.
+    // Without evidence from an index, a truncated file cannot be distinguished from a missing next segment.
     const cause =
       kind === 'missing' && position > 0 && !isTruncated(segment)
         ? `${this.#directory}/${offsetFileName(firstOffset, LOG_SUFFIX)} is missing, or the segment before it was shortened`

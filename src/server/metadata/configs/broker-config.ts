@@ -73,8 +73,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Takes over the dynamic configs of resource BROKER `` and of this broker's id. Invalid values and read-only configs
-   * are ignored, as Kafka does when it reads them from the log.
+   * Replaces the cluster-wide and the per-broker dynamic configs. Invalid values and read-only configs are ignored, as
+   * Kafka does when it reads them from the log.
    */
   updateDynamic(dynamicDefault: Properties, dynamicBroker: Properties): void {
     this.#dynamicDefault = new Map([...dynamicDefault].filter(isUsable));

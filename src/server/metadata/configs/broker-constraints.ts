@@ -1,4 +1,6 @@
-/** Constraints between the configs of a node, with the texts of Kafka's KafkaConfig and GroupCoordinatorConfig. */
+/**
+ * Constraints between the configs of a node, with the error messages of Kafka's KafkaConfig and GroupCoordinatorConfig.
+ */
 
 import { configError } from '../../../common/base/kafka-error.ts';
 import { brokerConfigNames } from '../../../common/configs/config-tables.ts';

@@ -12,8 +12,8 @@ interface Session {
 }
 
 /**
- * Sessions show the active controller which brokers are alive. They are not replicated: a new active controller starts
- * a new session for every broker.
+ * Tracks broker liveness on the active controller, like Kafka's BrokerHeartbeatManager. Sessions are not replicated: a
+ * new active controller starts a new session for every broker.
  */
 export class BrokerSessions {
   readonly #clock: Clock;

@@ -28,9 +28,9 @@ export interface ControllerOptions {
   readonly logger: Logger;
   /** Configs of this node. */
   readonly config: BrokerConfig;
-  /** Default: disks that can store every valid topic. */
+  /** The file system's limits on partition directory names. Default: none. */
   readonly disks?: DiskLimits;
-  /** True while the log must not grow without need. Default: never. */
+  /** While true, no periodic NoOpRecord is written. Default: false. */
   readonly isDiskFull?: () => boolean;
   /**
    * Appends record values to the metadata log as one atomic batch and returns the offset of the last one. Does not wait
@@ -42,7 +42,9 @@ export interface ControllerOptions {
   /** Ids of the quorum's voters. */
   readonly quorumNodeIds: () => readonly number[];
   readonly kraftVersion: KRaftVersionAccess;
-  /** Data records of the snapshot 0-0 for a new cluster; default: those that ottla writes when it formats a directory. */
+  /**
+   * The records of a new cluster's bootstrap snapshot; default: those that ottla writes when it formats a directory.
+   */
   readonly bootstrapRecords?: () => readonly MetadataRecord[] | undefined;
 }
 

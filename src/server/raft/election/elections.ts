@@ -95,6 +95,7 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
     return quorumResponse(core, context, 'INVALID_VOTER_KEY', false);
   }
   const candidate = replicaKey(replicaId, partition.replicaDirectoryId);
+  // If corruption has truncated the local log, compare with its former end, which this node may have acknowledged.
   const localEnd = core.log.endBeforeLoss ?? core.log.end;
   const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;
   // Another node with this node's id is a configuration error and must not win the election.

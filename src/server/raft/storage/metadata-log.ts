@@ -14,7 +14,7 @@ import type { OffsetAndEpoch, SnapshotContent } from '../raft-types.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
 import { compareOffsetAndEpoch, MAX_BATCH_SIZE_BYTES } from './snapshot-format.ts';
 
-/** The leader's check of the position from which a follower wants to fetch. */
+/** The result of the leader's validation of a follower's fetch offset and epoch. */
 export type FetchPosition =
   | { readonly kind: 'valid' }
   /** The follower's log has diverged. `end` is the largest common epoch that the leader knows, with its end offset. */

@@ -30,7 +30,7 @@ export interface Delivery extends AcquiredRecords {
   readonly batch: DeliveryBatch;
 }
 
-/** The limits of one fetch. A full window takes no new records, but its own records can be delivered again. */
+/** The limits of one fetch. A full in-flight window admits no new records, but its records can be redelivered. */
 function limitsOf(window: InFlightWindow, { maxRecordLocks }: DeliverySettings, maxRecords: number) {
   const capacity = maxRecordLocks - window.size;
   return capacity > 0
@@ -55,7 +55,7 @@ export function lastNeededOffset(window: InFlightWindow, settings: DeliverySetti
   return needsNew || last === undefined ? window.endOffset + remaining - 1 : last.lastOffset;
 }
 
-/** Chooses among the records in `batches`: first those of the window, then new ones. */
+/** Selects the records to acquire from `batches`: first the available in-flight records, then new ones. */
 export class Acquisition {
   readonly deliveries: Delivery[] = [];
   readonly #batches: LogBatches;

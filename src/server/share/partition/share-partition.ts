@@ -117,7 +117,7 @@ export class SharePartition {
     );
   }
 
-  // Nothing is written: the next leader finds the same in the log.
+  // Archives ranges in memory only: the next leader derives the same from the log.
   #skip(ranges: readonly OffsetRange[]): void {
     this.window.splitAndVisit(ranges, (range) => {
       range.state = 'archived';

@@ -12,7 +12,7 @@ export interface OffsetRange {
 /** Records that were first delivered together. They are also delivered again together (Kafka's InFlightBatch). */
 export interface DeliveryBatch {
   readonly size: number;
-  /** True when its records were treated one by one. Kafka has other error messages then. */
+  /** True when its state is tracked per offset. Kafka uses different error messages then. */
   isSplit: boolean;
 }
 

@@ -44,7 +44,7 @@ export class StoredPartition {
     this.firstNeededOffset = recordOffset;
   }
 
-  /** True when the last record only repeats an older state. */
+  /** True when the last record is a cold snapshot: the unchanged state, written again so that the log can be pruned. */
   get isCold(): boolean {
     return this.#updateCount === 0 && this.#createTimestampMs !== this.snapshotTimestampMs;
   }

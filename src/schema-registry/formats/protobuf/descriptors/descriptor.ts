@@ -20,7 +20,7 @@ export interface FieldDescriptor {
 
 export interface RangeDescriptor {
   start?: number | undefined;
-  /** The end of a message's range does not belong to it; the end of an enum's range does. */
+  /** Exclusive for a message's range, inclusive for an enum's. */
   end?: number | undefined;
   options?: OptionsObject | undefined;
 }

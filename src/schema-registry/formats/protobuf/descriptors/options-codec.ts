@@ -1,4 +1,7 @@
-/** Options between their form in a `.proto` text and their messages in a descriptor. Custom options are extensions of these messages. */
+/**
+ * Converts options between their `.proto` syntax and their descriptor messages. Custom options are extensions of these
+ * messages.
+ */
 
 import {
   bytesOfText,

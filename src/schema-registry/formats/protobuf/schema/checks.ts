@@ -1,4 +1,4 @@
-/** Rules of the language that a schema must keep. */
+/** Semantic validation of a parsed Protobuf schema. */
 
 import { InvalidSchemaError, withErrorNode } from '../../../types.ts';
 import { allFields, type LinkedFile, qualify } from './linker.ts';

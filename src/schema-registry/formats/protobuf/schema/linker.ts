@@ -1,4 +1,4 @@
-/** Finds the declarations behind the names of a schema, in the schema itself and in the files that it imports. */
+/** Resolves the names in a schema to declarations, in the schema itself and in the files that it imports. */
 
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { InvalidSchemaError } from '../../../types.ts';
@@ -91,7 +91,7 @@ export class LinkedFile {
     return SCALAR_TYPES.has(type) ? undefined : this.getType(type, scope);
   }
 
-  /** The type of a field whose message is written out in the schema and is the entry of a map. */
+  /** The message of a type, if it is an explicitly declared map entry (`option map_entry = true`). */
   findMapEntry(type: string, scope: string): Message | undefined {
     const message = SCALAR_TYPES.has(type) ? undefined : this.findType(type, scope)?.message;
     return message && isMapEntry(message) ? message : undefined;

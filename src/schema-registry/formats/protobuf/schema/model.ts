@@ -29,7 +29,7 @@ export type Label = 'optional' | 'required' | 'repeated';
 export const VISIBILITIES = ['export', 'local'] as const;
 export type Visibility = (typeof VISIBILITIES)[number];
 
-/** Both ends belong to the range. */
+/** Both ends are inclusive. */
 export interface NumberRange {
   readonly first: number;
   readonly last: number;
@@ -162,7 +162,7 @@ export function isOptionTrue(options: readonly ProtoOption[], name: string): boo
   return value?.kind === 'word' && value.word === 'true';
 }
 
-/** Descriptors, and texts that were printed from them, write out the message behind a map field. */
+/** Descriptors, and `.proto` text printed from them, declare the entry message of a map field explicitly. */
 export function isMapEntry(message: Message): boolean {
   return isOptionTrue(message.options, 'map_entry');
 }

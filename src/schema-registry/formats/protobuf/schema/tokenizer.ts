@@ -14,7 +14,7 @@ export interface Token {
 export const MAX_NAME_LENGTH = 500;
 
 const SPACE = /[\s\uFEFF]+/y;
-/** Confluent's parser takes hyphens, and converters make names from those of topics. */
+/** Confluent's parser accepts hyphens, and converters derive names from topic names. */
 const NAME = /[A-Za-z_][A-Za-z0-9_-]*/y;
 const NUMBER = /0[xX][0-9a-fA-F]+|(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[fF]?/y;
 const PLAIN_CHARACTERS = /[^\\\n"']+/y;

@@ -63,7 +63,7 @@ export class JsonPrinter {
     return `[${value.map((one: unknown) => this.#printValue(field, one)).join(',')}]`;
   }
 
-  /** The last one of several entries with the same key counts. */
+  /** With duplicate keys, the last entry wins. */
   #printMap(fields: ReadonlyMap<string, FieldType>, entries: readonly unknown[]): string {
     const keyField = fields.get('key');
     const valueField = fields.get('value');
@@ -110,7 +110,7 @@ export class JsonPrinter {
     if (name === 'Any') return this.#printAny(read('type_url'), read('value'));
     const isWrapper = WRAPPERS.has(name);
     if (!isWrapper && !['Struct', 'ListValue', 'Value'].includes(name)) return undefined;
-    // These have one field, or one that is set. Its value stands for the whole.
+    // These types have one field, or one that is set, and are printed as its value.
     const [entry] = message;
     if (entry) return this.#printField(...entry);
     const [only] = fields.values();

@@ -71,7 +71,7 @@ class Decoder {
       }
       const field = type.fieldsByNumber.get(number);
       if (field) {
-        // The last field of a oneof counts.
+        // The last field of a oneof wins.
         if (field.oneof !== undefined) {
           for (const other of value.keys()) if (other !== field && other.oneof === field.oneof) value.delete(other);
         }

@@ -9,7 +9,10 @@ import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
 const ANY = 'google.protobuf.Any';
 const NO_BYTES = Buffer.alloc(0);
 
-/** Throws Error when it cannot be told which items of a list the fields belong to. `original` must fit the type. */
+/**
+ * Throws Error when it is ambiguous which items of a repeated field the unknown fields belong to. `original` must match
+ * the type.
+ */
 export function withUnknownFields(types: MessageTypes, type: MessageType, edited: Buffer, original: Buffer): Buffer {
   const unknown: UnknownFields = new Map();
   const before = decodeMessage(types, type, original, unknown);

@@ -52,7 +52,7 @@ interface Plan {
   elr: readonly number[];
 }
 
-/** The values that all partition changes of one topic need, computed once. */
+/** The effective configs that all partition changes of one topic need, computed once. */
 export interface TopicRules {
   readonly topic: TopicImage;
   readonly minIsr: number;

@@ -56,7 +56,7 @@ export function updatePartitions(
   return records;
 }
 
-/** Calls `visit` for each partition that matches the filter. The rules of a topic are computed only when needed. */
+/** Calls `visit` for each partition that matches the filter. A topic's election config is computed lazily. */
 export function forEachPartition(
   state: ControllerState,
   filter: PartitionFilter,

@@ -99,7 +99,7 @@ function checkHost(host: string, metadataVersion: number): void {
   if (typeof range === 'string') throw new KafkaError('INVALID_REQUEST', `Invalid CIDR notation '${host}': ${range}`);
 }
 
-/** True when a filter or a new ACL has the number of UNKNOWN in one of its fields. Kafka then closes the connection. */
+/** True when a filter or a new ACL has the code UNKNOWN in one of its fields. Kafka then closes the connection. */
 export function hasUnknownElements(acl: Filter | Creation): boolean {
   const pattern =
     'resourceType' in acl

@@ -12,7 +12,7 @@ export interface DiskLimits {
   directoryProblem(topic: string, partition: number): string | undefined;
 }
 
-/** Checks that the topics of one request can get directories of their own. */
+/** Checks that the file system can hold the partition directories of one request's topics, without name collisions. */
 export class TopicDirectories {
   readonly #disks: DiskLimits | undefined;
   readonly #image: MetadataImage;
