@@ -42,7 +42,7 @@ export class WaitReporter {
       clock,
       random,
       guard: this.#io.target.resolved?.guard,
-      // A line would damage the screen of `--watch`, which shows the failure of each run.
+      // Extra output would corrupt the `--watch` screen, which shows the failure of each run.
       onClient: isWatching ? undefined : (client) => this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS),
       localControllers: async (id) => (await import('../instances/offline-nodes.ts')).localControllers(id, env),
     };

@@ -82,7 +82,10 @@ export function errorJson(io: CommandContext, error: CommandError) {
   return { error: text, code, message, hint: details.hint, outcome: io.writes ? details.outcome : undefined };
 }
 
-/** Adds the reason why the target's guard blocked a write or an address, which a timeout alone does not show. */
+/**
+ * Adds the reason why a write (read-only profile) or a broker address (another cluster) was blocked, which a timeout
+ * alone does not show.
+ */
 function withTargetHint({ target }: CommandContext, error: CommandError): CommandError {
   const { code, details } = error;
   const rejection = target.resolved?.guard.lastRejection?.message;

@@ -17,6 +17,7 @@ export interface TargetOptions {
   readonly propertyOptions?: ReadonlyMap<string, string> | undefined;
 }
 
+/** A cluster that `--profile` can select: a saved connection profile, or a local instance. */
 export interface NamedCluster {
   readonly name: string;
   /** Such as `the profile staging`. */
@@ -41,7 +42,7 @@ export interface ReadOnlyProfile {
   readonly problem: string | undefined;
 }
 
-/** The sources of a target's address, in order of precedence. */
+/** The sources of a target's address, in order of precedence. 'the usual address' is the default, localhost:9092. */
 export type Origin =
   | '--bootstrap-server'
   | '-X'
@@ -70,10 +71,11 @@ export interface Address {
   readonly url?: URL;
 }
 
+/** The cluster that a command connects to, with its client settings. */
 export interface Target extends Address {
   /** False when the address was auto-discovered on this machine, or is the default. */
   readonly isExplicit: boolean;
-  /** The client settings as the user wrote them. Later layers win. */
+  /** The client properties from each source (profile, file, command line), as written. Later layers take precedence. */
   readonly layers: readonly SettingsLayer[];
   /** The tunnels of `--connect-to` and of the layers. */
   readonly tunnels: readonly Tunnel[];
@@ -106,7 +108,7 @@ export interface TargetState {
   addressOption?: string;
   /** The origins of the settings that come from elsewhere than the target's layers, such as an option of the tool. */
   readonly origins: Map<string, string>;
-  /** The last observation of consumer groups, from which the next run of `--watch` continues. */
+  /** The consumer group offset history, which the next run of `--watch` extends. */
   observation?: { readonly clusterId: unknown; readonly observer: GroupObserver; missingHistory(): string | undefined };
 }
 

@@ -1,4 +1,7 @@
-/** Decides which local instance a lifecycle command acts on. An implicit choice among several is always announced. */
+/**
+ * Decides which local instance (a broker, cluster or compose project that ottla manages on this machine) a lifecycle
+ * command acts on. An implicit choice among several is always printed.
+ */
 import { closestName } from '../../common/base/text/closest.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
@@ -110,8 +113,8 @@ function selectionMismatchError(
 }
 
 /**
- * Without a name it takes the only candidate, or asks. Throws CommandError for a wrong name, when it cannot ask, and when the
- * command would delete one instance while the user has selected another.
+ * Without a name it takes the only candidate, or prompts. Throws CommandError for an unknown name, when it cannot
+ * prompt, and when the command would delete one instance while the user has selected another.
  */
 export async function chooseInstances(
   selection: InstanceSelection,

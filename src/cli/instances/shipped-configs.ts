@@ -1,4 +1,6 @@
-/** Quickstarts run in Kafka's own directory. Anywhere else, the files of its `config/` are missing. */
+/**
+ * Kafka's quickstarts use paths such as `config/server.properties`, which exist only in Kafka's installation directory.
+ */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { shellWord } from '../../common/base/system/shell-word.ts';

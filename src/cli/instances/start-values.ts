@@ -10,8 +10,9 @@ import { warnIfAmbiguous } from '../framework/options/duration.ts';
 const USERS_VARIABLE = 'OTTLA_USERS';
 
 /**
- * May ask for passwords. Throws CommandError for an invalid topic or user, and KafkaError for an invalid fault or seed.
- * @param directory the directory of the broker or cluster, which may have the seed already
+ * May prompt for passwords. Throws CommandError for an invalid topic or user, and KafkaError for an invalid fault
+ * injection rule or seed (initial test data).
+ * @param directory the data directory of the broker or cluster, in which the seed may be applied already
  */
 export async function readStartValues(
   flags: StartFlags,

@@ -12,7 +12,10 @@ export interface StartedEvent extends InstanceStatus {
   readonly wasRunning: boolean;
 }
 
-/** Reloads the instance, because starting it may have changed its addresses. */
+/**
+ * The command result for a local broker or cluster that was started. Reloads it, because its addresses may have
+ * changed.
+ */
 export function startedResult(
   name: string,
   verb: string,

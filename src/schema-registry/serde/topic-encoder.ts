@@ -35,14 +35,17 @@ interface WriterSchemaInfo {
   readonly template: Buffer | undefined;
 }
 
-/** Encodes the keys and values of one topic as serializers do. */
+/**
+ * Encodes the keys and values of one topic as Confluent's serializers do. An input line may be edited output of a
+ * consumer; it then also carries the original bytes and their schema.
+ */
 export class TopicEncoder {
   /** The subjects of keys and values may be in different contexts. */
   readonly #decoders: Readonly<Record<KeyOrValue, RecordDecoder>>;
   readonly #consumerDecoder: RecordDecoder;
   readonly #topic: string;
   readonly #options: EncoderOptions;
-  /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
+  /** The schema ids of each subject's versions, the newest last; empty when there is no subject. */
   readonly #ids: Readonly<Record<KeyOrValue, readonly number[]>>;
 
   private constructor(
@@ -81,7 +84,7 @@ export class TopicEncoder {
     return new TopicEncoder(decoder, topic, options, ids);
   }
 
-  /** The shapes that the newest schema states for a value. */
+  /** The top-level JSON types that the latest value schema allows. */
   async valueShapes(): Promise<ReadonlySet<ValueShape>> {
     if (!usesRegistry('value', this.#options)) return this.#options.files?.value?.shapes ?? new Set(['bytes']);
     return this.#decoders.value.shapesOf(this.#ids.value.at(-1) ?? 0);

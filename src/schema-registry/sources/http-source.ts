@@ -16,7 +16,7 @@ import { type SchemaIdOrGuid, type SchemaSource, SchemaSourceError } from './sou
 
 /** A schema is registered before its first record is written, so a missing one rarely appears later. */
 const MISS_TTL_MS = 60_000;
-/** How long a failure is cached. Each record of a page would otherwise wait for the timeout. */
+/** How long a failure is cached. Each record would otherwise wait for the timeout. */
 const FAILURE_TTL_MS = 3000;
 /** After so many misses, the bytes of a topic are probably binary data. Only likely ids are then looked up. */
 const MAX_MISSES_OF_SUBJECT = 50;

@@ -28,7 +28,7 @@ export interface SchemaText {
   readonly text: string;
 }
 
-/** A schema as a registry takes it, with the files that it refers to. */
+/** One schema file, ready for registration, with the files that it imports. */
 export interface SchemaUnit {
   /** The path for messages. */
   readonly file: string;
@@ -54,7 +54,7 @@ export function readSchemaText(path: string, cwd: string, name = path): SchemaTe
   return schemaTextOf(readUserFile(path, { cwd, name, maxBytes: MAX_FILE_BYTES }), resolve(cwd, path), name);
 }
 
-/** Does the same for bytes. Imports are looked for as if they were a file at `path`. */
+/** Like {@link readSchemaText}, for bytes. Imports are resolved relative to `path`. */
 export function schemaTextOf(bytes: Uint8Array, path: string, name: string): SchemaText {
   return { name, path, text: decodeText(bytes, { name, invalidUtf8: 'latin1' }).replaceAll(/\r\n?/g, '\n') };
 }

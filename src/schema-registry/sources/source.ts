@@ -23,7 +23,7 @@ export interface SchemaSource {
    *   as a miss.
    */
   find(name: SchemaIdOrGuid, subject: string, isGuess?: boolean): Promise<StoredSchema | undefined>;
-  /** True when a guess for this subject got an authorization failure. */
+  /** True when a lookup with `mayBeRawData` failed authorization for this subject. */
   wasLookupDenied?(subject: string): boolean;
   /** The ids of a subject's versions, the newest last, or one id that exists. A source may leave out the older versions. */
   idsOf(subjectOrId: string): Promise<number[]>;

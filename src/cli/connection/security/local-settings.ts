@@ -21,7 +21,7 @@ function isAmong(address: string, addresses: readonly string[]): boolean {
   return normalized !== undefined && addresses.some((other) => normalizeAddress(other) === normalized);
 }
 
-/** The settings of the ottla broker or cluster that runs on this machine at one of the addresses. */
+/** The client config of the local ottla broker or cluster that listens at one of the addresses. */
 export function findLocalClientConfig(
   addresses: readonly string[],
   { env }: Pick<CommandContext, 'env'>,

@@ -57,7 +57,7 @@ function operationOf({ apiName, client }: Exchange, resource: Resource): string 
   // Describe.
   if (client.config.kind === 'producer') return 'Write';
   if (client.config.kind === 'consumer') return 'Read';
-  // The reader of `_schemas` looks for the topic with an admin client.
+  // The schema registry client looks up `_schemas` with an admin client, but needs to consume it.
   if (client.environment.softwareName === REGISTRY_CLIENT_ID && /^(?:Metadata|ListOffsets)$/.test(apiName))
     return 'Read';
   // A controller describes its cluster only to those who may alter it (KIP-919).

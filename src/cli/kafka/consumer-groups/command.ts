@@ -163,6 +163,7 @@ export const tool = joptTool(SPEC, async (line, io) => {
   if (regex !== undefined) {
     const { validateRegex } = await import('./validate-regex.ts');
     const result = validateRegex(regex);
+    // `verdict` is the validation message.
     if (line.output === 'json') printJson(io, { regex, verdict: result.trim() });
     else io.stdout.write(result);
     return;

@@ -43,7 +43,7 @@ function printIfPiped({ line, io }: ActionContext, text: string): void {
   if (line.output === 'text' && !io.terminal.stdout) io.stdout.write(text);
 }
 
-/** A period as it was typed, and its value for the request. A period beyond the safe integers has no end. */
+/** A period as it was typed, and its value for the request. A period beyond the safe integers is infinite. */
 function periodOf(
   line: TokensCommandLine,
   option: 'max-life-time-period' | 'renew-time-period' | 'expiry-time-period',

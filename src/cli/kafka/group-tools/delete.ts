@@ -18,7 +18,10 @@ import { parseTopicPartitions } from './reset.ts';
 
 export const quoteGroupIds = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
 
-/** The named groups of a kind, or all, in Kafka's order. DeleteGroups deletes groups of any type, so only `empty` may be sent. */
+/**
+ * The named groups of a kind, or all, in Kafka's order. DeleteGroups deletes groups of any type, so callers must send
+ * only those in `empty`.
+ */
 export async function deletionPlan(
   context: GroupsContext,
   kind: 'share' | 'streams',

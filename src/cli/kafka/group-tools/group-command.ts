@@ -16,7 +16,7 @@ import type { ResetScenario } from './reset.ts';
 type PromptChoices = Choices<Record<'group' | 'topic', OptionDeclaration>>;
 type ClientCommandLine = CommandLineWith<'bootstrap-server' | 'timeout' | 'group'>;
 
-/** A hint is not worth a longer wait. */
+/** The timeout of the ListGroups call that only serves to suggest another tool. */
 const HINT_TIMEOUT_MS = 500;
 
 /** Rejects a command line without a group for `action`, or prompts for one at a terminal. */
@@ -55,6 +55,7 @@ export function checkDeleteOffsets(line: CommandLineWith<'group' | 'topic'>, nam
   });
 }
 
+/** The options that choose the new offsets of `--reset-offsets`; Kafka's tool calls them scenarios. */
 export const SCENARIOS = [
   'to-offset',
   'shift-by',

@@ -57,7 +57,7 @@ export interface ResetRequest {
   readonly exportCsv: boolean;
   /** True to prompt for executing the plan after it was shown. */
   readonly promptsToExecute: boolean;
-  /** Ends the tool with a message and the usage table, or asks the user for the missing option. */
+  /** Ends the tool with a message and the usage table, or prompts for the missing option. */
   readonly rejectOrPrompt: (message: string, missing: 'scope' | 'scenario') => never;
 }
 

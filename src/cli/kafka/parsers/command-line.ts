@@ -56,7 +56,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     return new CommandError('USAGE_ERROR', message, { kafka: { stderr: `${text}\n${joptUsage(this.declarations)}` } });
   }
 
-  /** Rejects the command line like {@link reject}. At a terminal the user is asked for one of `names` instead. */
+  /** Rejects the command line like {@link reject}. At a terminal, prompts for one of `names` instead. */
   rejectOrPrompt(
     message: string,
     names: readonly OptionName<D>[],

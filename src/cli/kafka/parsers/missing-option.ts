@@ -20,7 +20,7 @@ export interface PromptOptions {
   readonly validate?: (option: string, answer: string) => string | undefined;
 }
 
-/** The command line needs one of some options. At a terminal the user is asked for it instead. */
+/** A required option, or one of several alternatives, is missing. At a terminal the user is prompted for it instead. */
 export class MissingOptionError extends CommandError {
   readonly options: readonly PromptableOption[];
   readonly promptOptions: PromptOptions;

@@ -1,6 +1,6 @@
 import { flag, long, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
-/** The options in which kafka-consumer-perf-test and kafka-share-consumer-perf-test agree. */
+/** The options shared by kafka-consumer-perf-test and kafka-share-consumer-perf-test. */
 export const PERF_TEST_OPTIONS = {
   'command-config': text('config file', 'Config properties file.'),
   'print-metrics': flag('Print out the metrics.'),

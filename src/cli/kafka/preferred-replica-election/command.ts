@@ -28,7 +28,7 @@ const SPEC: CommandLineSpec<typeof OPTIONS> = {
 };
 
 export const tool = joptTool(SPEC, (line, io) => {
-  // The target already has the settings of this file.
+  // The client properties already include this file.
   const options = line.options.filter(({ name }) => name !== 'admin.config');
   const scope = line.has('path-to-json-file') ? [] : ['--all-topic-partitions'];
   return elect(

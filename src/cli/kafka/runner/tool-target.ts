@@ -20,7 +20,7 @@ import { translateOptions, zooKeeperOption } from '../legacy-options/translate.t
 import { mergeTargetOptions } from '../parsers/added-options.ts';
 import { ParsedOptions } from '../parsers/options.ts';
 
-/** The target in the tool's own options. An address without its value is empty. */
+/** The connection settings in the tool's own options. An address option without a value gives an empty address. */
 function targetFromToolOptions(
   { address = 'bootstrap-server', deprecatedConfigOption, deprecatedPropertyOption }: ConnectionSpec,
   options: readonly OptionToken[],

@@ -13,21 +13,21 @@ import { hasLocalBroker, LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/target-options.ts';
 
-/** A local instance that a `--zookeeper` address may refer to. */
+/** A local instance (a broker, cluster or compose project) that a `--zookeeper` address may refer to. */
 export interface ZooKeeperOwner {
   readonly name: string;
   /** The port of its `zookeeper-server-start`; undefined for a standalone broker. */
   readonly controllerPort: number | undefined;
   readonly controllerAddress?: string | undefined;
-  /** The servers in `zookeeper.connect` of its brokers, each with the chroot. */
+  /** Its ZooKeeper connect strings: one for each server in its brokers' `zookeeper.connect`, with the chroot. */
   readonly keys: readonly string[];
   readonly isControllerRunning: boolean;
   readonly isBrokerRunning: boolean;
   /** True when one of its running brokers has the default port. */
   readonly hasDefaultPort: boolean;
   /**
-   * Set for a cluster of a compose project. Its `connectStrings` have the published ports, and `name` selects only the
-   * project's first running cluster.
+   * Set for a cluster of a compose project. Its `keys` have the published ports, and `name` selects only the project's
+   * first running cluster.
    */
   readonly compose?: { readonly isFirst: boolean };
 }
@@ -78,7 +78,10 @@ export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
   });
 }
 
-/** The instances that have an address, the likeliest first. A controller has its port under every chroot. */
+/**
+ * The instances that match a ZooKeeper connect string, the likeliest first. A controller's port matches with any
+ * chroot.
+ */
 function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot = false): ZooKeeperOwner[] {
   const { servers, chroot } = parseConnect(connect);
   const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));

@@ -15,7 +15,10 @@ import { reportError } from '../../runner/run-command.ts';
 
 const START_TIMEOUT_MS = 60_000;
 
-/** Kafka's script returns at once; this one waits for the outcome. It prints only on stderr, because Kafka's stdout is empty. */
+/**
+ * Kafka's script returns at once; this one waits for the startup result. It prints only on stderr, because Kafka's
+ * stdout is empty.
+ */
 async function startDaemon(options: ServeOptions, io: CommandContext): Promise<number> {
   const context = createLifecycleContext(io, io.name);
   const directory = serverLogDirectory(io);

@@ -50,7 +50,7 @@ function configFileOf({ configFile, dataDir }: RunningNode, { env }: CommandCont
   return path && realDirectory(path);
 }
 
-/** Kafka's script ignores what it does not know. It would then stop all nodes for a misspelt `--node-id`, so this one rejects. */
+/** Rejects unknown arguments. Kafka's script ignores them, and so stops all nodes for a misspelt `--node-id`. */
 function parseNodeFilter(argv: readonly string[], io: CommandContext): NodeFilter {
   // Scripts often repeat the arguments of kafka-server-start.
   const args = argv.filter((arg) => arg !== '-daemon');

@@ -15,7 +15,6 @@ const REPORTS = [
   'unavailable-partitions',
 ] as const;
 
-/** The actions of kafka-topics. */
 export type TopicsAction = (typeof ACTIONS)[number];
 
 const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {

@@ -262,7 +262,6 @@ async function forceTerminate(context: SubcommandContext): Promise<void> {
   printSuccess(context, `${terminationText(id, stateBefore)}. A producer that used this id is fenced.`);
 }
 
-/** The subcommands by name. */
 export const SUBCOMMANDS: Readonly<Record<string, (context: SubcommandContext) => Promise<void>>> = {
   list,
   describe,
