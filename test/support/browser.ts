@@ -46,7 +46,10 @@ export async function openPage(
   return Object.assign(page, { errors });
 }
 
-/** Waits until the figures at the top of a screen match. Their text is `Label value`, with nothing between two of them. */
+/**
+ * Waits until the summary metrics at the top of a screen match. Their text is `Label value`, with no separator between
+ * metrics.
+ */
 export function untilSummary(page: Page, figures: RegExp): Promise<void> {
   return page.getByRole('region', { name: 'Summary' }).locator('dl').filter({ hasText: figures }).waitFor();
 }

@@ -65,6 +65,7 @@ export class TestCluster {
     withoutLeader: number;
     /** null when the response is from a broker that knows an active controller. */
     problem: string | null;
+    /** The running brokers that did not respond, or that do not know the active controller. */
     unaware: number[];
   }> {
     return JSON.parse(await this.runSubcommand('status'));

@@ -86,7 +86,10 @@ function instanceOfFile(
   );
 }
 
-/** The guard that all clients of a command share. */
+/**
+ * The guard that all clients of a command share. It pins them to one cluster ID, and rejects brokers of another
+ * cluster.
+ */
 export function guardOf(target: Omit<Target, 'guard'>, io: TargetContext): ClusterGuard {
   const { env, stderr, warnings } = io;
   const { profile, bootstrapServers } = target;

@@ -50,6 +50,7 @@ export interface TargetRequest extends TargetOptions {
 }
 
 export const PROPERTY_ADDRESS_LABEL = 'the address in -X';
+/** The origins of an address that the user did not give. `the usual address` is the default, localhost:9092. */
 const DISCOVERED_ORIGINS: readonly Origin[] = [
   'one of several local brokers',
   'the only local broker',

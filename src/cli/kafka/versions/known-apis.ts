@@ -9,7 +9,7 @@ export interface KnownApi {
 
 type Row = readonly [key: number, name: string, oldestVersion: number, latestVersion: number, isForClients: boolean];
 
-// These rows are written from the handlers, which a tool cannot import without loading the broker. Do not edit them, but run
+// Generated from the request handlers, which a tool cannot import without loading the broker. Do not edit them, but run
 // `npx vitest run test/tidy/versions.test.ts --update`.
 const ROWS: readonly Row[] = [
   [0, 'Produce', 3, 13, true],

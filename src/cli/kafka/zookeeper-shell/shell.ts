@@ -1,4 +1,7 @@
-/** Runs the commands of zookeeper-shell. */
+/**
+ * Runs the commands of zookeeper-shell. There is no ZooKeeper: znodes are built from the metadata of the local cluster
+ * whose `zookeeper.connect` is the given address (the address's owner).
+ */
 import { parseConnect } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
@@ -49,7 +52,10 @@ async function znodesOfCluster(connect: string, path: string, io: CommandContext
   );
 }
 
-/** The znodes at and below `path`, by their paths from there. A cluster's chroot may be in the address, in the path, or in both. */
+/**
+ * The znodes at and below `path`, keyed by relative path. A cluster's chroot may be in the address, in the path, or in
+ * both.
+ */
 async function subtree(connect: string, path: string, io: CommandContext): Promise<Znodes> {
   const { chroot: addressChroot } = parseConnect(connect);
   const absolute = addressChroot + path;

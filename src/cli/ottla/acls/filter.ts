@@ -110,7 +110,9 @@ function unmatchedWarnings(options: AclOptions, matches: readonly Acl[]): (strin
   ];
 }
 
-/** In `create`, a plain name is only the literal one. So a user may not expect that it deletes a prefixed ACL. */
+/**
+ * In `create`, a plain name means a LITERAL pattern, so a user may not expect it to match a PREFIXED ACL in `delete`.
+ */
 function prefixWarning(options: AclOptions, matches: readonly Acl[]): string | undefined {
   const resources = resourcesOf(options);
   if (options.resourcePatternType !== undefined || resources.length === 0) return undefined;

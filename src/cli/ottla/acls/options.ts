@@ -34,7 +34,10 @@ export interface AclOptions extends AdminOptions {
 
 const names = (text: string, previous?: string[]): string[] => collect(notEmpty(text), previous);
 
-/** Only a filter keeps blanks, because an existing ACL may have them. Groups and principals may contain commas, and are never split. */
+/**
+ * Splits a filter's topics only at commas, because an existing ACL's name may contain spaces. Groups and principals may
+ * contain commas, and are never split.
+ */
 function topicsToMatch(text: string, previous: string[] = []): string[] {
   return [...previous, ...text.split(',').map((item) => notEmpty(item.trim()))];
 }

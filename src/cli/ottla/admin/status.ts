@@ -44,6 +44,7 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
   // On a terminal, the table already shows that a group is stopped.
   const relevant = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
   const problems = ['problem', 'warning'].flatMap((level) => relevant.filter(({ severity }) => severity === level));
+  // `sentence` is the status message.
   const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence, io));
   const omittedCount = problems.length - lines.length;
   if (omittedCount > 0)

@@ -11,7 +11,7 @@ interface Interruption {
   pause(): Promise<void>;
 }
 
-/** Handles Ctrl-C while `work` runs. For `waitsFor`, see `CommandContext.onInterrupt`. */
+/** Handles Ctrl-C while `work` runs. `waitsFor` tells the user what the command is still waiting for after Ctrl-C. */
 export function interruptible<T>(
   io: CommandContext,
   waitsFor: string | undefined,

@@ -114,6 +114,7 @@ export function statusJson(status: ClusterStatus): StatusJson {
   return { ...status, problem: problemOf(status) ?? null, nodes };
 }
 
+/** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
 function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): Cell {
   const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
   if (state !== 'running') return { text: `${state}${isolationText}`, colour: state === 'stopped' ? 'red' : 'yellow' };
@@ -139,6 +140,7 @@ function diskLines({ nodes }: ClusterStatus): string {
 }
 
 function summary(status: ClusterStatus): string {
+  // `unaware` lists the brokers that do not know the active controller.
   const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
   const problem = problemOf(status);
   if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;

@@ -55,7 +55,10 @@ async function requestConfig(target: HttpTarget, change?: object, path = '/confi
   return JSON.parse((await sendRequest(target, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as ConfigResponse;
 }
 
-/** In a secured cluster the launcher can authenticate only on its own listener. */
+/**
+ * In a secured cluster, this command has credentials only for the launcher listener, which ottla reserves for managing
+ * the node.
+ */
 async function httpTargetOf({ port, broker }: ServedRegistry): Promise<HttpTarget> {
   const { cluster } = broker.projectCluster;
   const node = cluster.node(broker.id);

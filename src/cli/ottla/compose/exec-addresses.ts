@@ -33,7 +33,10 @@ export function usesZooKeeper(tool: string, args: readonly string[]): boolean {
   return tool === 'zookeeper-shell' || args.some((arg) => /^--?(?:zookeeper|authorizer-properties)(?:=|$)/.test(arg));
 }
 
-/** The address at which the container of a service reaches a broker. */
+/**
+ * The address at which the container of a service reaches a broker. `inFile` has a broker's advertised addresses on the
+ * compose network.
+ */
 export function addressInContainer(clusters: readonly ProjectCluster[], service: string): string {
   const brokers = clusters
     .flatMap(({ metadata }) => Object.entries(metadata.addresses ?? {}))

@@ -20,7 +20,7 @@ export interface Credentials {
   readonly args: readonly string[];
   /**
    * True when the tool connects to a listener of the compose file with its own config; false when it authenticates as
-   * the launcher's super user.
+   * the super user with which ottla manages the cluster.
    */
   readonly usesOwnConfig: boolean;
   /** The value of OTTLA_COMMAND_CONFIG. */

@@ -102,7 +102,9 @@ function usersOfFile(
   return { users: grants.flatMap((grant) => grant.users), removed, current };
 }
 
-/** Runs a tool with the launcher's credentials. Resolves to the error message if it fails. */
+/**
+ * Runs a Kafka tool as the super user with which ottla manages the cluster. Resolves to the error message if it fails.
+ */
 function runTool({ spec, layout }: Cluster, command: readonly string[]): Promise<string | undefined> {
   const { program, args } = ottlaCommand();
   const commandConfig = spec.security === undefined ? '' : clientFilesIn(layout.directory).commandConfig;

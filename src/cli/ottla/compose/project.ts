@@ -18,7 +18,10 @@ import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-proj
 
 /** Compose metadata of a cluster, stored in compose.json in its directory. */
 export interface ComposeMetadata {
-  /** This field must come first: the start of the file identifies it as ottla's. */
+  /**
+   * True when the data is in a volume and survives `down`; `always` when it also survives `down -v`. This field must
+   * come first: the start of the file identifies it as ottla's.
+   */
   readonly keepsData: boolean | 'always';
   /** The name of each service, by node ID. */
   readonly serviceNames: Readonly<Record<string, string>>;
@@ -229,7 +232,7 @@ export interface HostAddress {
   readonly address: string;
   /** False when the compose file's listener is not exposed on the host; `address` is then that of another listener. */
   readonly isExposed: boolean;
-  /** The same broker's internal listener, used by the launcher. */
+  /** The same broker's internal listener, through which ottla manages it. */
   readonly internal: string;
   readonly cluster: Cluster;
 }

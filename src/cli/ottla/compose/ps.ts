@@ -29,6 +29,7 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
   examples: { 'ottla compose ps': 'Show which services are running' },
   async run(context, names, { quiet, services, format }) {
     const { io, project } = context;
+    // --output after the subcommand selects the JSON format of version 0.1.0.
     if (io.output === 'json' && context.hasLateOptions && format === undefined) {
       const nodes = names.length === 0 ? allNodes(project.clusters()) : nodesOf(context, names);
       for (const { cluster } of new Set(nodes.map(({ projectCluster }) => projectCluster)))

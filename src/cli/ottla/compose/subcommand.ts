@@ -51,6 +51,7 @@ export function defineSubcommand<Options = object, Json = never>(
       return [all, option(file, undefined, collect), option('--data-dir <dir>', undefined, notEmpty)];
     },
     configure(command) {
+      // Record that one of these options came after the subcommand, which selects the JSON format of version 0.1.0.
       for (const lateOption of command.options)
         if (/^(?:file|dataDir|output|json)$/.test(lateOption.attributeName()))
           lateOption.implies({ hasLateOptions: true });

@@ -34,7 +34,7 @@ export class SchemaDecoder {
   readonly #options: DecodingOptions;
   readonly #hasFiles: boolean;
   readonly #warnings = new Set<string>();
-  /** The subjects and ids that were compared with other contexts. */
+  /** The subject and schema ID pairs already checked for a conflict with other schema contexts. */
   readonly #compared = new Set<string>();
   readonly #mismatchCounts = { key: 0, value: 0 };
   #files: typeof import('../../../schema-registry/files.ts') | undefined;

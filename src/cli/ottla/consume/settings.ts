@@ -55,7 +55,7 @@ export function resolveConsumeConfig(
 ): ConsumeConfig {
   const properties = withClientDefaults(DEFAULTS, settings);
   const userSettings = mergeLayers(target.layers).settings;
-  // An option is expected to override a config file, so only `-X` gets a warning.
+  // An option is expected to override a config file (a shared layer), so only `-X` gets a warning.
   const overrideSetting = (name: string, value: string, reason: string): void => {
     const setting = userSettings.get(name);
     if (setting?.layer.isShared === false && setting.value.trim() !== value)

@@ -43,7 +43,7 @@ export class AdvertisedAddresses {
     if (!event.isBootstrap && event.state !== 'connecting' && !wasReached) this.#events.set(address, event);
   }
 
-  /** Replaces the finding about an unresponsive broker when its advertised address is the cause. */
+  /** Replaces the finding about an unresponsive broker (`broker-silent`) when its advertised address is the cause. */
   explain(finding: Finding, { nodes }: ClusterHealth): Finding {
     const node = finding.rule === 'broker-silent' ? nodes.get(finding.about.node ?? -1) : undefined;
     const event = node && this.#events.get(node.address);

@@ -6,7 +6,10 @@ import { TlsError } from '../../../common/network/errors.ts';
 
 const SETTINGS_FILE = 'into a file and name it with --command-config';
 
-/** The rule names for the reasons why no broker responds at an address. */
+/**
+ * The doctor's rule names for the reasons why no broker responds at an address. `login` means SASL authentication,
+ * `silent-port` a port that accepts connections but sends nothing, and `no-answer` any other missing response.
+ */
 export type ConnectionRule =
   | keyof ReturnType<typeof messagesFor>
   | 'wrong-address'

@@ -1,3 +1,7 @@
+/**
+ * Runs `ottla doctor`: checks a cluster through an admin client, and merges the findings with those of local ottla
+ * brokers.
+ */
 import { Doctor, type DoctorResult } from '../../../admin/doctor/diagnose.ts';
 import { finalizeDiagnosis, mergeBrokerDiagnoses } from '../../../admin/doctor/diagnosis.ts';
 import { CLIENTS_NOT_EXAMINED } from '../../../admin/doctor/gaps.ts';
@@ -179,6 +183,7 @@ function addBrokerDiagnoses(
       commandPurpose !== finding.commandPurpose;
     return group === undefined ? (brokerFindings.find(hasOtherCommand) ?? finding) : finding;
   });
+  // `verdicts` are the statuses of the consumer groups.
   const clientDiagnosis = { findings: [...enriched, ...notes], checked, verdicts: [...context.statuses.values()] };
   // A broker that cannot be reached has not rejected anything.
   const warning = context.cluster.unresponsive.size === 0 ? skipped : undefined;

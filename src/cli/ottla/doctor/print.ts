@@ -13,7 +13,7 @@ const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Proble
 const MAX_WIDTH = 100;
 const INDENT = '  ';
 
-/** A finding's message, evidence and suggested command, indented and wrapped to the terminal width. */
+/** A finding's message (`sentence`), evidence and suggested command, indented and wrapped to the terminal width. */
 export async function findingText(finding: Finding, io: CommandContext): Promise<string> {
   const { sentence, evidence } = finding;
   const chalk = await loadChalk();

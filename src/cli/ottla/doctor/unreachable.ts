@@ -78,6 +78,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
   }
   const peerError = causesOf(error).find((cause) => cause instanceof PeerError);
   const isKnownTls = peerError?.reason === 'speaks-tls' && peerError.address === `${host}:${port}`;
+  // `silent`: the peer accepted the connection but never responded.
   const isUnresponsive = peerError?.kind === 'silent';
   const requiresSasl = attempt.closedByBroker.has(`${host}:${port}`);
   // A broker would report a needless probe as a client with wrong settings.

@@ -56,6 +56,7 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   if (lag !== null) summary.push(`lag ${lagText(overview)}`);
   else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
   const headline = `Group ${nameText(group)}: ${summary.join(', ')}`;
+  // `sentence` is the status message.
   const parts = [paragraph(headline, io) + (status === null ? '' : paragraph(status.sentence, io))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
   if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))

@@ -26,7 +26,10 @@ export const list = defineCommand({
 const TOPICS_COLUMN = { title: 'Topics', dropOrder: 2, shorten: 'middle' } as const;
 const COLUMNS = ['Group', { title: 'Type', dropOrder: 1 }, 'Members', 'Lag', TOPICS_COLUMN, 'Status'];
 
-/** The partition and offset of a problem are in the note below the table. */
+/**
+ * For a stalled (`standing`) or crash-looping group, the partition and offset (`place`) are left to the note below the
+ * table.
+ */
 function statusCell({ status, state }: GroupOverview, io: CommandContext): Cell {
   if (status === null) return groupStateLabel(state);
   const { kind, label, place, severity } = status;

@@ -60,7 +60,10 @@ function fallbackWarning(cause: string): string {
   return `warning: writing without idempotence, because ${cause}. A retry may duplicate records; -X enable.idempotence=false hides this warning`;
 }
 
-/** The settings of the producer. A file's `transactional.id` is left out, because using it would fence the application that owns it. */
+/**
+ * The settings of the producer. A `transactional.id` from a config file (a shared layer) is left out, because using it
+ * would fence the application that owns it.
+ */
 function producerSettings(
   { target, settings }: TargetWithSettings,
   { compression }: ProduceOptions,
@@ -163,6 +166,7 @@ export async function produce(
   if (failure !== undefined && deliveryFailure !== undefined) printNote(io, deliveryFailure.message);
   const error = failure ?? deliveryFailure ?? (interrupted === undefined ? undefined : interruptError(deliveries, io));
   if (error === undefined) return { json: deliveries.toJson(topic) };
+  // The outcome `refused` tells scripts that nothing was changed.
   const isUnchanged = deliveries.delivered + deliveries.inDoubt === 0 && sender?.hasCreatedTopic !== true;
   throw error.with({ outcome: isUnchanged ? (error.details.outcome ?? 'refused') : 'unknown', exitCode: interrupted });
 }

@@ -14,6 +14,10 @@ import type { CommandContext } from '../../framework/context.ts';
 import { printNote } from '../../records/messages.ts';
 import { openDecoder, type TargetWithSchemas } from '../../serde/schema-sources.ts';
 
+/**
+ * `none`: the cluster has no `_schemas` topic. `hidden`: the schemas cannot be read, because of ACLs or a failing
+ * registry.
+ */
 type RegistryAccess = 'readable' | 'none' | 'hidden';
 
 /** A connected client, and its permissions, which are requested once. */

@@ -41,7 +41,10 @@ function openHttpRegistry(access: RegistryConnection, { clock }: CommandContext)
   return { subjects: new SubjectsClient(access, (call) => http.send(call)), close: () => http.close() };
 }
 
-/** @param isChange true for the failure of a request that changes something */
+/**
+ * Maps a registry failure to a CommandError, whose outcome is `refused` (nothing changed) or `unknown`.
+ * @param isChange true for the failure of a request that changes something
+ */
 export async function registryFailure(error: unknown, isChange = false): Promise<CommandError> {
   const isInDoubt =
     error instanceof UnknownOutcomeError || (isChange && error instanceof RegistryError && error.status >= 500);

@@ -1,3 +1,4 @@
+/** Uploads a seed, a file that declares topics, schemas, records and group offsets, to a broker's test API. */
 import { statSync } from 'node:fs';
 import { messageOf } from '../../../common/base/errors.ts';
 import { randomUuid } from '../../../common/base/random.ts';

@@ -55,7 +55,7 @@ export class BrokerLog {
     };
   }
 
-  /** Prints a line about the actions of clients, with its time. */
+  /** Logs a timestamped line about client activity. */
   info(message: string): void {
     const { io } = this;
     const time = new Date(io.clock.nowMs()).toTimeString().slice(0, 8);

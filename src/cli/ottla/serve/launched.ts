@@ -1,4 +1,4 @@
-/** The broker's side of a detached start. */
+/** The broker's side of a detached start. The launcher is the parent process, which waits for its startup events. */
 import { text } from 'node:stream/consumers';
 import { parseObject } from '../../../common/base/json-object.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';

@@ -50,6 +50,7 @@ export function nodeOptions(
   const unknown = [...properties.keys()].filter((name) => !isBrokerProperty(name) && !isTranslated(name));
   const sources = unknown.length > 0 ? origins() : undefined;
   for (const name of unknown) warnOfUnknownProperty(name, sources?.get(name), logger);
+  // `page` is the --page / --no-page option for the web UI and the schema registry.
   if (options.page === false && options.registryPorts !== undefined)
     logger.warn('--schema-registry has no effect, because --no-page turns the registry off');
   warnOfMissingNatives({ warn: (message) => logger.warn(message, { kind: 'missing-native' }) });
@@ -87,7 +88,8 @@ function httpOptions(options: StartOptions, io: CommandContext): NodeOptions['ht
     allowsRemote: options.page === true,
     allowedHosts: otherHostsOf(options),
     command: () => commandName(io.env, io.cwd),
-    // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.
+    // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only the network partition file: --faults
+    // CLUSTER/node-N/faults.json.
     clusterDirectory: clusterDir ?? (cutsFile && dirname(dirname(cutsFile))),
     registryPorts: [
       ...registryPorts.map((port) => ({ host, port, isOpen: false })),

@@ -142,6 +142,7 @@ export class Registration {
     const { env } = this.#log.io;
     const { clusterDir, cutsFile, name } = this.#options;
     const directory = canonicalDirectory(resolve(broker.node.logDirs[0] ?? ''), readInstanceRecords(env));
+    // Only the nodes of a managed cluster have a cluster directory or a network partition file (`cutsFile`).
     const isStandalone = this.#isDiscoverable && clusterDir === undefined && cutsFile === undefined;
     const previous = isStandalone ? findInstanceRecord(directory, env) : undefined;
     if (isStandalone) this.#record = { name: name ?? previous?.name ?? nameOfDirectory(directory, env), directory };

@@ -150,6 +150,7 @@ async function runBroker(
     onOpen();
     registration.onOpen(node.view);
     if (needsSeeding(node.view)) endSeeding = markSeeding(node.clusterId, io.env);
+    // The file through which `ottla cluster` simulates network partitions.
     const { cutsFile: path } = options;
     if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.isolateFrom(nodeIds));
   };

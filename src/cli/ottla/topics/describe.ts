@@ -99,6 +99,7 @@ async function topicText(
   configs: readonly ConfigEntry[],
 ): Promise<string> {
   const columns = widthOf(io);
+  // `readBy` lists the groups that consume the topic.
   const groups = overview.readBy.map((group) => groupText(group, overview.topic, true));
   if (groups.length === 0 && overview.unavailable?.groups !== undefined) groups.push('unknown');
   const head = ['Partition', 'Leader', 'Replicas', 'In sync', 'Start offset', 'End offset'];

@@ -8,7 +8,10 @@ const MAX_GROUPS = 3;
 /** Time lag below this is normal between two offset commits, and is not shown. */
 const MIN_LAG_MS = 10_000;
 
-/** The partition and offset of a problem are in the note below the table. */
+/**
+ * The label of a group's problem in a topic. Its partition and offset (`place`) are left to the note below the table,
+ * except for a group blocked by an open transaction (`held`).
+ */
 function problemIn(topic: string, status: TopicGroup['status']): string[] {
   if (status === undefined || status.severity === 'note') return [];
   const { kind, label, place, topics } = status;
@@ -27,6 +30,7 @@ export function groupText(topicGroup: TopicGroup, topic: string, isTerminal: boo
   return details.length === 0 ? group : `${group} (${details.join(', ')})`;
 }
 
+/** The cell with the groups that consume the topic (`readBy`). */
 function groupsText({ topic, readBy, unavailable }: TopicOverview, isTerminal: boolean): string {
   if (readBy.length === 0 && unavailable?.groups !== undefined) return 'unknown';
   const texts = readBy.slice(0, MAX_GROUPS).map((group) => groupText(group, topic, isTerminal));

@@ -160,7 +160,7 @@ function warningFor(setting: Setting, settings: Settings, uses: readonly ClientU
 
 /**
  * One warning for each setting without effect; values are never included. A `-X` setting must have an effect on this
- * command, a setting of a shared layer on any command.
+ * command, a setting of a shared layer (a config file or profile) on any command.
  * @param layers in ascending precedence
  */
 export function settingWarnings(

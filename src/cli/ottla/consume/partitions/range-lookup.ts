@@ -20,7 +20,7 @@ export class RangeLookup {
   readonly ranges = new Map<string, TopicRange>();
   /** The last timeout, after which the lookup has started again. */
   lastTimeoutError: KafkaError | undefined;
-  /** The partitions that {@link takeFirst} has left out. */
+  /** The partitions whose offsets were still unknown when {@link takeFirst} returned. */
   latePartitions: ReadonlySet<string> = new Set();
   readonly startMs: number;
   readonly #client: KafkaClient;

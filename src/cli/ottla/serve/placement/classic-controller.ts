@@ -1,4 +1,7 @@
-/** The KRaft controller that `zookeeper-server-start` runs instead of ZooKeeper. */
+/**
+ * The KRaft controller that `zookeeper-server-start` runs instead of ZooKeeper. Its cluster is called "classic": the
+ * brokers are configured with `zookeeper.connect`.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../common/base/errors.ts';

@@ -16,6 +16,7 @@ import type { Placement, StartContext } from './local-nodes.ts';
 async function placementOf(start: StartContext): Promise<Placement> {
   const { node, options } = start;
   if (options.isZooKeeper === true) return (await import('./classic-controller.ts')).placeController(start);
+  // A classic broker is one configured with `zookeeper.connect`.
   if (isClassicBroker(node.properties, options)) {
     const placement = await (await import('./classic-broker.ts')).placeClassicBroker(start);
     if (placement !== undefined) return placement;
