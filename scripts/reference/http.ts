@@ -3,7 +3,7 @@
 import { ERROR_CODES } from '../../src/cli/framework/error.ts';
 import { TEST_API_PATH } from '../../src/http/route.ts';
 import { CONTEXT_ROUTES, ROUTES } from '../../src/schema-registry/rest/routes.ts';
-import type { Call } from '../../src/services/test-api/call.ts';
+import type { TestApiCall } from '../../src/services/test-api/call.ts';
 import { CALLS } from '../../src/services/test-api/calls.ts';
 import { HTTP_STATUS_BY_ERROR } from '../../src/services/test-api/http/errors.ts';
 import { code, prose, table } from './markdown.ts';
@@ -36,7 +36,7 @@ export const HTTP_REGIONS = {
   'test-calls': () =>
     table(
       ['method', 'path', 'description', 'restricted'],
-      Object.values<Call>(CALLS).map(({ method, path, summary, isDisruptive }) => [
+      Object.values<TestApiCall>(CALLS).map(({ method, path, summary, isDisruptive }) => [
         method,
         code(TEST_API_PATH + path.replace(/:(\w+)/g, '{$1}')),
         prose(summary),

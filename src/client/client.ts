@@ -26,7 +26,7 @@ import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_NULL_TOPICS, metadataBody, warnAboutTopics } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
 import { ClientTimers } from './timers.ts';
-import { type Wait, type WaitSubject, WaitTracker } from './waits.ts';
+import { type OperationWait, type WaitSubject, WaitTracker } from './waits.ts';
 
 const NO_NODE = 'Timed out waiting for a node assignment. Call: ';
 
@@ -93,7 +93,7 @@ export class KafkaClient {
     fullEnvironment.onSettings?.(properties, kind);
     const setting = config.usesControllers ? 'bootstrap.controllers' : 'bootstrap.servers';
     const { logger, guard } = fullEnvironment;
-    const nodes = await bootstrapNodes(config.bootstrapServers, setting, logger, config.tunnels, guard?.addresses);
+    const nodes = await bootstrapNodes(config.bootstrapServers, setting, logger, config.tunnels, guard?.reachability);
     return new KafkaClient(config, nodes, fullEnvironment);
   }
 
@@ -188,12 +188,12 @@ export class KafkaClient {
     return this.waits.track({ ...subjectOf(call.node), ...call.subject }, (wait) => this.#callWithRetries(call, wait));
   }
 
-  async #callWithRetries<T>(call: Call<T>, wait: Wait): Promise<T> {
+  async #callWithRetries<T>(call: Call<T>, wait: OperationWait): Promise<T> {
     const { clock } = this.environment;
     const deadline = this.network.throttle.deadline(call.timeoutMs ?? this.config.defaultApiTimeoutMs);
     let lastError: unknown;
     for (let tries = 0; ; ) {
-      const connection = await this.assign(call.node, deadline(), call.name, lastError, wait);
+      const connection = await this.assignNode(call.node, deadline(), call.name, lastError, wait);
       try {
         return await call.attempt(connection, this.#attemptTimeoutMs(deadline()));
       } catch (error) {
@@ -254,16 +254,16 @@ export class KafkaClient {
    * with an authentication failure.
    * @param lastError the failure of the attempt before, which becomes the cause of a timeout
    */
-  async assign(
+  async assignNode(
     choice: NodeChoice,
     deadlineMs: number,
     callName: string,
     lastError?: unknown,
-    wait?: Wait,
+    wait?: OperationWait,
   ): Promise<Connection> {
     if (wait === undefined)
       return this.waits.track(subjectOf(choice), (newWait) =>
-        this.assign(choice, deadlineMs, callName, lastError, newWait),
+        this.assignNode(choice, deadlineMs, callName, lastError, newWait),
       );
     const { clock } = this.environment;
     const limitMs = Math.max(deadlineMs, wait.sinceMs + this.config.throttledTimeoutMs);
@@ -301,7 +301,7 @@ export class KafkaClient {
   async #tryConnect(
     node: Node,
     deadlineMs: number,
-    wait: Wait,
+    wait: OperationWait,
     choice: NodeChoice = 'any',
   ): Promise<Connection | undefined> {
     const remainingMs = Math.min(deadlineMs - this.environment.clock.nowMs(), SLOW_CONNECTION_MS);
@@ -381,7 +381,7 @@ export class KafkaClient {
     await this.fetchMetadata([], deadlineMs);
   }
 
-  async #anyConnection(deadlineMs: number, wait: Wait): Promise<Connection> {
+  async #anyConnection(deadlineMs: number, wait: OperationWait): Promise<Connection> {
     for (;;) {
       const nodes = this.#nodes();
       const node = this.network.leastLoaded(nodes);

@@ -27,7 +27,7 @@ export interface ConnectionEvent {
 }
 
 /** A request of a client with its decoded response. */
-export interface Exchange {
+export interface ClientExchange {
   readonly client: KafkaClient;
   readonly apiName: string;
   readonly request: object;
@@ -52,7 +52,7 @@ export interface ClientLogger extends Logger {
   error(message: string, cause?: unknown, event?: LogEvent): void;
   readonly onConnectionEvent?: (event: ConnectionEvent) => void;
   /** Called for every response, to explain the authorization failures in it. */
-  readonly onResponse?: (exchange: Exchange) => void;
+  readonly onResponse?: (exchange: ClientExchange) => void;
   /** Called when the client was closed. No more events follow. */
   readonly closed?: () => void;
 }

@@ -4,7 +4,7 @@ import { attempt } from '../common/base/errors.ts';
 import { isJson, JsonReader } from '../common/base/text/json-reader.ts';
 import { BACKSLASH, COMMA, QUOTE, SPACE, ZERO } from '../common/base/text/lines/ascii.ts';
 import { hasBytesAt, type KeyAndValue } from '../common/base/text/lines/key-value-splitter.ts';
-import { plainBytes, type RecordHeader } from './record-json.ts';
+import { type ClientRecordHeader, plainBytes } from './record-json.ts';
 
 const FIRST_NOT_ASCII = 0x80;
 /** Numbers with this many digits are exact. */
@@ -25,7 +25,7 @@ const BEGIN = Buffer.from('{');
 const END = Buffer.from('}');
 const LIST_BEGIN = Buffer.from('[');
 const LIST_END = Buffer.from(']');
-const NO_HEADERS: readonly RecordHeader[] = [];
+const NO_HEADERS: readonly ClientRecordHeader[] = [];
 
 /** The byte for each single-letter escape; 0 for `\u` and for invalid escapes. */
 const ESCAPED = new Uint8Array(256);
@@ -156,7 +156,7 @@ export class FastRecordParser implements KeyAndValue {
   #readHeaders(): boolean {
     if (!this.#trySkip(LIST_BEGIN)) return false;
     if (this.#trySkip(LIST_END)) return true;
-    const headers: RecordHeader[] = [];
+    const headers: ClientRecordHeader[] = [];
     do {
       const start = this.#filled;
       if (!this.#trySkip(BEGIN) || !this.#trySkip(KEY_NAME) || !this.#copyString()) return false;

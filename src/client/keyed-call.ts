@@ -4,7 +4,7 @@ import type { Connection } from '../common/network/connection.ts';
 import { isRetriable, isStaleMetadata, notServedByControllers } from '../common/network/errors.ts';
 import { callTimeoutMessage, type KafkaClient } from './client.ts';
 import type { Result, Results } from './types.ts';
-import { Wait, type WaitSubject } from './waits.ts';
+import { OperationWait, type WaitSubject } from './waits.ts';
 
 /** The id of the broker that serves each key, or the error of the search. Keys that are missing are looked up again. */
 export type LookupResults = Map<string, number | KafkaError>;
@@ -62,7 +62,7 @@ class KeyedCallDriver<K, V> {
   /** The last retriable error of a key. */
   readonly #lastErrors = new Map<string, unknown>();
   /** The last error response for a key, and the last failure of its connection. */
-  readonly #failures = new Map<string, Wait>();
+  readonly #failures = new Map<string, OperationWait>();
   /** The broker that each key was given to last. */
   readonly #lastBrokerIds = new Map<string, number>();
   readonly #startMs: number;
@@ -88,19 +88,19 @@ class KeyedCallDriver<K, V> {
   }
 
   /** What the first key without a result is waiting for, to diagnose delays. */
-  get firstWait(): Wait | undefined {
+  get firstWait(): OperationWait | undefined {
     const [first] = this.#pending();
     return first && this.#waitOf(...first);
   }
 
-  #waitOf(id: string, key: K): Wait {
+  #waitOf(id: string, key: K): OperationWait {
     const { brokerError, connectionError } = this.#failures.get(id) ?? {};
     const subject = { ...this.#call.subjectOf(key), node: this.#lastBrokerIds.get(id) };
-    return new Wait(subject, this.#startMs).recordError(brokerError).recordError(connectionError);
+    return new OperationWait(subject, this.#startMs).recordError(brokerError).recordError(connectionError);
   }
 
   readonly #recordError = (id: string, error: KafkaError): void => {
-    getOrInsert(this.#failures, id, () => new Wait({}, this.#startMs)).recordError(error);
+    getOrInsert(this.#failures, id, () => new OperationWait({}, this.#startMs)).recordError(error);
   };
 
   async finish(): Promise<void> {
@@ -180,7 +180,7 @@ class KeyedCallDriver<K, V> {
   ): Promise<Connection | undefined> {
     const [first] = keys;
     try {
-      return await this.#client.assign(choice, untilMs, callName, undefined, first && this.#waitOf(...first));
+      return await this.#client.assignNode(choice, untilMs, callName, undefined, first && this.#waitOf(...first));
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (untilMs < this.#deadline() && isRetriable(error)) {

@@ -25,14 +25,14 @@ interface CallForItems<Item, V> extends Pick<KeyedCall<Item, V>, 'name' | 'api' 
 interface LeaderOptions {
   readonly brokerId?: number | undefined;
   /** True when an unknown topic is an error at once. By default it is requested again until the timeout. */
-  readonly needsTopics?: boolean | undefined;
+  readonly failOnUnknownTopic?: boolean | undefined;
 }
 
 /** Runs a call at the leaders of partitions, or at the broker `brokerId`. The keys of the results are `topic-partition`. */
 export function callLeaders<P extends TopicPartition, V>(
   client: KafkaClient,
   partitions: readonly P[],
-  { attempt, brokerId, needsTopics = false, ...call }: CallForItems<P, V> & LeaderOptions,
+  { attempt, brokerId, failOnUnknownTopic = false, ...call }: CallForItems<P, V> & LeaderOptions,
 ): Promise<Results<string, V>> {
   return keyedCall<P, V>(client, {
     ...call,
@@ -45,7 +45,7 @@ export function callLeaders<P extends TopicPartition, V>(
         : undefined,
     lookup:
       brokerId === undefined
-        ? lookUpLeaders(client, needsTopics)
+        ? lookUpLeaders(client, failOnUnknownTopic)
         : async (keys) => new Map([...keys.keys()].map((id) => [id, brokerId])),
     attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.values()], timeoutMs),
   });
@@ -81,7 +81,7 @@ export function coordinatedSubject(keyType: number, id: string): WaitSubject {
 }
 
 /** Finds the leaders of partitions with Metadata. */
-function lookUpLeaders(client: KafkaClient, needsTopics: boolean): KeyedCall<TopicPartition, never>['lookup'] {
+function lookUpLeaders(client: KafkaClient, failOnUnknownTopic: boolean): KeyedCall<TopicPartition, never>['lookup'] {
   return async (keys, connection, timeoutMs, onLookupError) => {
     const requestTopics = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
     const body = (version: number) => metadataBody(requestTopics, version);
@@ -100,7 +100,8 @@ function lookUpLeaders(client: KafkaClient, needsTopics: boolean): KeyedCall<Top
       if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) results.set(id, error);
       const leaderId = topic?.leaders.get(key.partition) ?? -1;
       if (leaderId >= 0) results.set(id, leaderId);
-      else if (needsTopics && error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') results.set(id, asNonRetriable(error));
+      else if (failOnUnknownTopic && error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION')
+        results.set(id, asNonRetriable(error));
       else onLookupError(id, error ?? namedError('LEADER_NOT_AVAILABLE'));
     }
     return results;

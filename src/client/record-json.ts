@@ -5,7 +5,7 @@ import { jsonMembers } from '../common/base/text/json-members.ts';
 import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../common/base/text/json-reader.ts';
 
 /** A header of a record. */
-export interface RecordHeader {
+export interface ClientRecordHeader {
   readonly key: string;
   /** The bytes of a name that is not UTF-8. */
   readonly keyBytes?: Buffer;
@@ -13,14 +13,14 @@ export interface RecordHeader {
 }
 
 /** A record to write as JSON, with its position. */
-export interface ReadRecord {
+export interface ConsumerRecordView {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   /** undefined when the record has no timestamp. */
   readonly timestampMs: number | undefined;
   readonly timestampType: string;
-  readonly headers: readonly RecordHeader[];
+  readonly headers: readonly ClientRecordHeader[];
   readonly key: Buffer | null;
   readonly value: Buffer | null;
 }
@@ -30,7 +30,7 @@ export interface RecordFromJson {
   readonly topic: string | undefined;
   readonly partition: number | undefined;
   readonly timestampMs: number | undefined;
-  readonly headers: readonly RecordHeader[];
+  readonly headers: readonly ClientRecordHeader[];
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   /** Undefined for a plain string. */
@@ -60,7 +60,7 @@ const BASE64 = 'base64';
  * Writes a record as one line of JSON, without line end. Keys and values are text. Bytes that are not valid UTF-8 are written in
  * base64, with a field `keyEncoding` or `valueEncoding`.
  */
-export function recordToJson(record: ReadRecord): string {
+export function recordToJson(record: ConsumerRecordView): string {
   const { topic, partition, offset, timestampMs, timestampType, key, value } = record;
   return JSON.stringify({
     topic,
@@ -223,7 +223,7 @@ function optionalNumber(members: Members, name: string, expected: string): numbe
   throw new RecordFormatError(`"${name}" must be ${expected}, received ${abbreviate(text)}`);
 }
 
-function headersOf(headers: string | undefined, onUnknownField: OnUnknownField): RecordHeader[] {
+function headersOf(headers: string | undefined, onUnknownField: OnUnknownField): ClientRecordHeader[] {
   if (headers === undefined || headers === 'null' || headers === '[]') return [];
   if (!/^[[{]/.test(headers)) throw new RecordFormatError('"headers" must be a list of {"key", "value"}');
   return [...jsonMembers(headers)].map(({ name, text }) => {

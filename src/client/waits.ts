@@ -30,7 +30,7 @@ export interface WaitSubject {
 }
 
 /** The state of an operation that is waiting for the cluster, or that waited until it failed. */
-export class Wait {
+export class OperationWait {
   readonly subject: WaitSubject;
   /** The wall-clock time at which the operation began, or last made progress. */
   readonly sinceMs: number;
@@ -89,7 +89,7 @@ function messageFragment({ message }: Error): string {
 
 export interface FailedWait {
   readonly client: KafkaClient;
-  readonly wait: Wait;
+  readonly wait: OperationWait;
   /** The client's own error. */
   readonly error: Error;
 }
@@ -101,28 +101,28 @@ export function failedWaitOf(error: unknown): FailedWait | undefined {
   return error instanceof Error ? (FAILED_WAITS.get(error) ?? failedWaitOf(error.cause)) : undefined;
 }
 
-export function longestWaitOf(waits: readonly (Wait | undefined)[]): Wait | undefined {
+export function longestWaitOf(waits: readonly (OperationWait | undefined)[]): OperationWait | undefined {
   return waits.flatMap((wait) => wait ?? []).sort((a, b) => a.sinceMs - b.sinceMs)[0];
 }
 
 /** The waits of one client. */
 export class WaitTracker {
   readonly #client: KafkaClient;
-  readonly #sources = new Set<() => Wait | undefined>();
+  readonly #sources = new Set<() => OperationWait | undefined>();
 
   constructor(client: KafkaClient) {
     this.#client = client;
   }
 
   /** Registers a function that returns the current wait of an operation. Returns the function that removes it. */
-  add(source: () => Wait | undefined): () => void {
+  add(source: () => OperationWait | undefined): () => void {
     this.#sources.add(source);
     return () => this.#sources.delete(source);
   }
 
   /** Tracks an operation that retries. The operation records its failures in the wait. */
-  async track<T>(subject: WaitSubject, operation: (wait: Wait) => Promise<T>): Promise<T> {
-    const wait = new Wait(subject, this.#client.environment.clock.nowMs());
+  async track<T>(subject: WaitSubject, operation: (wait: OperationWait) => Promise<T>): Promise<T> {
+    const wait = new OperationWait(subject, this.#client.environment.clock.nowMs());
     const end = this.add(() => wait);
     try {
       return await operation(wait);
@@ -134,18 +134,20 @@ export class WaitTracker {
   }
 
   /** The wait that has lasted longest. */
-  get longest(): Wait | undefined {
+  get longest(): OperationWait | undefined {
     const waits = [...this.#sources].flatMap((source) => source() ?? []);
     const longest = longestWaitOf(waits);
     if (longest === undefined || longest.brokerError !== undefined) return longest;
     // An operation that waits for a lookup has no response of its own.
     const { brokerError } =
       waits.find((it) => it.brokerError !== undefined && it.subjectText === longest.subjectText) ?? {};
-    return new Wait(longest.subject, longest.sinceMs).recordError(brokerError).recordError(longest.connectionError);
+    return new OperationWait(longest.subject, longest.sinceMs)
+      .recordError(brokerError)
+      .recordError(longest.connectionError);
   }
 
   /** Associates an error with the wait that it ended, for {@link failedWaitOf}. */
-  markFailed<E>(wait: Wait, error: E): E {
+  markFailed<E>(wait: OperationWait, error: E): E {
     if (error instanceof Error) FAILED_WAITS.set(error, { client: this.#client, wait, error });
     // Warn here, because Kafka's tools print no cause, and read-only commands continue without the broker.
     const clientCause = findClientSideCause(this.#client, wait);
@@ -157,7 +159,7 @@ export class WaitTracker {
    * Creates the error for a wait that timed out; every timeout of the client is created here. The message has the
    * wait's last status. Only the client of one of Kafka's tools gets the message of Kafka's clients.
    */
-  timeout(wait: Wait, kafkaText: string, cause?: unknown): KafkaError {
+  timeout(wait: OperationWait, kafkaText: string, cause?: unknown): KafkaError {
     return this.markFailed(
       wait,
       timeoutError(

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import type { Clock } from '../common/base/clock.ts';
 import type { Random } from '../common/base/random.ts';
 import type { KafkaPrincipal } from '../common/security/principal.ts';
-import type { Credentials } from '../common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../common/security/sasl/mechanism.ts';
 import { HttpError } from './route.ts';
 
 /** Valid credentials are checked again after this time, so that a removed user or a changed password takes effect. */
@@ -24,11 +24,11 @@ export interface AuthenticatorOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** Checks credentials as a listener does. Resolves to undefined when they are wrong. */
-  check(peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined>;
+  check(peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined>;
 }
 
 /** The credentials in an Authorization header; undefined when it has neither Basic nor Bearer. */
-export function credentialsOf(header: string): Credentials | undefined {
+export function credentialsOf(header: string): HttpCredentials | undefined {
   const [, scheme = '', value = ''] = /^(basic|bearer) +(\S+)$/i.exec(header) ?? [];
   if (scheme.toLowerCase() === 'bearer') return { token: value };
   const text = Buffer.from(value, 'base64').toString();
@@ -63,7 +63,7 @@ export class HttpAuthenticator {
   }
 
   /** The user with these credentials; undefined when they are wrong. Throws HttpError 429 when too many attempts wait. */
-  async userOf(peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  async userOf(peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
     const text = JSON.stringify([peer.listener.name, credentials]);
     const key = createHmac('sha256', this.#hashKey).update(text).digest('base64');
     // Cached credentials are rejected too. Otherwise their fast response would allow unthrottled guessing.
@@ -78,7 +78,7 @@ export class HttpAuthenticator {
     return principal;
   }
 
-  async #find(key: string, peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  async #find(key: string, peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
     const { clock, check } = this.#options;
     const cached = this.#cache.get(key);
     if (cached !== undefined && clock.monotonicMs() - cached.checkedMs < RECHECK_MS) return cached.principal;

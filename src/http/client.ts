@@ -8,10 +8,10 @@ import { isLoopback } from '../common/base/hosts.ts';
 import { connectError } from '../common/network/addresses.ts';
 import { type Connector, tcpConnector } from '../common/network/connector.ts';
 import type { NodeRoute } from '../common/network/node-network.ts';
-import type { Settings } from '../common/network/settings.ts';
+import type { SettingsReader } from '../common/network/settings.ts';
 import { tlsWhenConnected } from '../common/network/tls/pending-stream.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../common/network/tunnels.ts';
-import { REJECTION_HEADER, type RejectionKind } from './route.ts';
+import { type HttpRejectionKind, REJECTION_HEADER } from './route.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
 
@@ -47,7 +47,7 @@ export interface HttpResponse {
   readonly status: number;
   readonly body: string;
   readonly contentType: string;
-  readonly rejection: RejectionKind | undefined;
+  readonly rejection: HttpRejectionKind | undefined;
 }
 
 /** No complete response arrived in time. */
@@ -135,7 +135,7 @@ function parseResponse(bytes: Buffer): HttpResponse {
   const [, status] = /^HTTP\/1\.\d (\d{3})/.exec(head) ?? [];
   if (status === undefined || body.length < Number(header('content-length') ?? 0))
     throw new Error('the connection was closed before the response was complete');
-  const rejection = header(REJECTION_HEADER) as RejectionKind | undefined;
+  const rejection = header(REJECTION_HEADER) as HttpRejectionKind | undefined;
   return {
     status: Number(status),
     body: body.toString(),
@@ -146,7 +146,7 @@ function parseResponse(bytes: Buffer): HttpResponse {
 
 /** The Authorization header with the credentials of a client's SASL settings. */
 async function authorizationOf(
-  saslSettings: Settings,
+  saslSettings: SettingsReader,
   { clock, javaOptions }: HttpTarget,
   timeoutMs: number,
 ): Promise<string> {
@@ -170,7 +170,7 @@ export async function getJson(
   status: number;
   json?: unknown;
   error?: string;
-  rejection?: RejectionKind | undefined;
+  rejection?: HttpRejectionKind | undefined;
   isTimeout?: boolean;
 }> {
   try {

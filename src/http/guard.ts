@@ -1,12 +1,12 @@
 import type { Logger } from '../common/base/logger.ts';
 import { operationBit, type Permissions } from '../common/security/acls/authorizer.ts';
 import { type KafkaPrincipal, principalText } from '../common/security/principal.ts';
-import type { Credentials } from '../common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../common/security/sasl/mechanism.ts';
 import type { BrokerView } from '../server/broker/broker-view.ts';
 import type { HttpGateway } from '../server/broker/http-gateway.ts';
 import { type AuthenticatorOptions, type AuthPeer, credentialsOf, HttpAuthenticator } from './authenticator.ts';
 import type { AccessRule, Mount, Peer } from './mount.ts';
-import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './route.ts';
+import { HttpError, type HttpRejectionKind, REJECTION_HEADER, type RequestHead } from './route.ts';
 
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 
@@ -53,7 +53,7 @@ export class HttpGuard {
     const principal = principalText(user);
     const denial = access.denialOf(request, {
       name: principal,
-      lacks: (resourceType, name, ...operations) =>
+      missingPermissions: (resourceType, name, ...operations) =>
         operations
           .filter((operation) => (permissions.on(resourceType, name) & operationBit(operation)) === 0)
           .map((operation) => ({ principal, operation, resourceType, name })),
@@ -86,7 +86,7 @@ export class HttpGuard {
     throw new HttpError(401, text, CHALLENGE);
   }
 
-  #check({ listener, remoteAddress }: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  #check({ listener, remoteAddress }: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
     const { gateway } = this.#broker;
     return new Promise((resolve) => {
       gateway.checkCredentials(listener.name, credentials, (result) => {
@@ -100,6 +100,6 @@ export class HttpGuard {
   }
 }
 
-function forbidden(kind: RejectionKind, text: string): HttpError {
+function forbidden(kind: HttpRejectionKind, text: string): HttpError {
   return new HttpError(403, text, { [REJECTION_HEADER]: kind });
 }

@@ -34,7 +34,7 @@ interface LimitedUser {
   /** The principal, such as `User:bob`. */
   readonly name: string;
   /** The operations on a resource that the user may not do. */
-  lacks(resourceType: ResourceType, name: string, ...operations: Operation[]): DeniedPermission[];
+  missingPermissions(resourceType: ResourceType, name: string, ...operations: Operation[]): DeniedPermission[];
   /** A hint with the command that adds an ACL with these options for the user. */
   aclHint(...aclOptions: string[]): string;
 }

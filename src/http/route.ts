@@ -78,7 +78,7 @@ export interface Route {
 
 /** The header that tells ottla's tools the kind of a rejection with the status 403. */
 export const REJECTION_HEADER = 'x-ottla-refusal';
-export type RejectionKind = 'restricted' | 'not-super-user' | 'missing-permission';
+export type HttpRejectionKind = 'restricted' | 'not-super-user' | 'missing-permission';
 
 /** An error that is sent as the response, with its status and message. */
 export class HttpError extends Error {

@@ -1,10 +1,10 @@
 /** The startup output of a broker or cluster secured with `--user` or `--tls`. It never contains a password. */
 import { setVariableLine, shellWord } from '../common/base/system/shell-word.ts';
-import type { ListenerSecurity } from '../common/security/setup/client-settings.ts';
+import type { ClientSecurityInfo } from '../common/security/setup/client-settings.ts';
 import { CLIENT_MECHANISM, clientFilesIn } from '../common/security/setup/client-settings.ts';
 import { protocolName } from '../common/security/setup/node-properties.ts';
 
-export interface ClientAccess extends ListenerSecurity {
+export interface ClientAccess extends ClientSecurityInfo {
   /** The directory of the files for clients. */
   readonly directory: string;
   readonly bootstrapServers: string;

@@ -22,7 +22,7 @@ export interface LifecycleContext {
   /**
    * Resolves the options that need files or passwords. `directory` is the data directory, which may be seeded already.
    */
-  readValues(flags: StartFlags, directory?: () => string | undefined): Promise<StartOptions>;
+  resolveOptions(flags: StartFlags, directory?: () => string | undefined): Promise<StartOptions>;
   /** Returns the function that removes the hook. */
   onInterrupt(run: (signal: NodeJS.Signals) => void, waitsFor?: string): () => void;
 }

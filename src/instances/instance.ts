@@ -57,7 +57,7 @@ export interface InstanceNode extends Pick<LocalInstance, 'clusterId' | 'isMissi
   /** The start options of an individually started node. */
   readonly lastStart?: LastStart | undefined;
   /** The start options of a node whose properties are generated. */
-  readonly cluster?: LocalCluster;
+  readonly cluster?: ManagedCluster;
 }
 
 /** The start options that the nodes of a cluster share. Its directory has them, and the registry has a copy. */
@@ -70,7 +70,7 @@ export interface ClusterOptions {
   readonly allowControl?: boolean | undefined;
 }
 
-export interface LocalCluster extends ClusterOptions {
+export interface ManagedCluster extends ClusterOptions {
   /** The directory as the user has named it. The layout has its real path. */
   readonly path: string;
   readonly layout: ClusterLayout;
@@ -94,7 +94,7 @@ export const isEphemeral = ({ nodes }: LocalInstance): boolean => nodes.some(({ 
 /** True when only the record of an instance is left. Its name is free for other data. */
 export const isStaleInstance = ({ isMissing, isRunning }: LocalInstance): boolean => isMissing && !isRunning;
 
-export function clustersOf({ nodes }: Pick<LocalInstance, 'nodes'>): LocalCluster[] {
+export function clustersOf({ nodes }: Pick<LocalInstance, 'nodes'>): ManagedCluster[] {
   return [...new Set(nodes.flatMap(({ cluster }) => cluster ?? []))];
 }
 

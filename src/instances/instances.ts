@@ -63,7 +63,7 @@ function flatMapReadable<T, R>(items: Iterable<T>, read: (item: T) => R | R[]): 
 
 const exists = (node: InstanceNode): boolean => isAlive(node) || !node.isMissing;
 
-function brokers(
+function findBrokerCandidates(
   running: readonly RunningNode[],
   records: readonly InstanceRecord[],
   env: NodeJS.ProcessEnv,
@@ -106,7 +106,7 @@ function clusterPathOf({ name, dataDir = '' }: RunningNode): string | undefined 
   return name === undefined ? clusterDirectoryOf(dataDir) : undefined;
 }
 
-function clusters(
+function findClusterCandidates(
   newPaths: readonly string[],
   running: readonly RunningNode[],
   records: readonly InstanceRecord[],
@@ -166,13 +166,13 @@ function clusters(
  */
 export function localInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
   const [records, running] = [readInstanceRecords(env), startedNodes(env)];
-  const clusterCandidates = clusters(newClusters, running, records, env);
+  const clusterCandidates = findClusterCandidates(newClusters, running, records, env);
   const standalone = running.filter(
     (entry) => !clusterCandidates.some(({ nodes }) => nodes.some((node) => node.entry === entry)),
   );
   const rankOf = ({ isNamed, nodes }: Candidate): number => 2 * Number(isNamed) + Number(nodes.some(exists));
   const taken = new Set<string>();
-  const named = [...brokers(standalone, records, env), ...clusterCandidates]
+  const named = [...findBrokerCandidates(standalone, records, env), ...clusterCandidates]
     .sort((a, b) => rankOf(b) - rankOf(a))
     .map(({ names, kind, nodes }) => {
       const name =

@@ -12,13 +12,13 @@ import { listOf } from '../common/configs/properties.ts';
 export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_TIMEOUT_MS = 2000;
 
-export interface Address {
+export interface ServerAddress {
   readonly host: string;
   readonly port: number;
 }
 
 /** Parses `host:port`, `[::1]:port`, `id@host:port` and `NAME://host:port`. */
-export function addressOf(text: string, defaultPort = 0): Address {
+export function addressOf(text: string, defaultPort = 0): ServerAddress {
   const plain = text.trim().replace(/^(?:\d+@|[\w.-]+:\/\/)/, '');
   const [, bracketed, host = plain, port = defaultPort] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(plain) ?? [];
   return { host: (bracketed ?? host).toLowerCase(), port: Number(port) };
@@ -35,19 +35,19 @@ export async function resolvesToThisMachine(name: string, clock: Clock): Promise
 }
 
 /** The canonical form of an address. */
-export function addressKey({ host, port }: Address): string {
+export function addressKey({ host, port }: ServerAddress): string {
   return hostAndPort(isThisMachine(host) ? 'localhost' : host, port);
 }
 
 export interface ZooKeeperConnect {
-  readonly servers: readonly Address[];
+  readonly servers: readonly ServerAddress[];
   /** Empty for the root. */
   readonly chroot: string;
   /** Two brokers that share one of these would be in one cluster. */
   readonly keys: readonly string[];
 }
 
-export function parseConnect(text: string): ZooKeeperConnect {
+export function parseZooKeeperConnect(text: string): ZooKeeperConnect {
   const [hosts, ...path] = text.trim().split('/');
   // PowerShell turns commas into blanks.
   const servers = listOf(hosts?.replaceAll(/(?<=\w)\s+(?=[\w[])/g, ',')).map((server) =>

@@ -16,7 +16,7 @@ import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
 import { brokerVariablesIn, clusterVariablesIn } from '../common/configs/variables.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
-import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
+import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
 import { clustersOf, restrictToDirectory } from './instance.ts';
 import {
   canonicalDirectory,
@@ -132,7 +132,7 @@ function isMissingOrTruncated(file: string): boolean {
 /** Copies the options of a cluster to its record, and back to a file that is missing or truncated. */
 function syncCluster(
   instance: LocalInstance,
-  cluster: LocalCluster,
+  cluster: ManagedCluster,
   former: InstanceRecord | undefined,
   env: NodeJS.ProcessEnv,
 ): void {

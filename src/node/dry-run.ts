@@ -31,6 +31,6 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
   );
   const { security } = options;
   // The renewal of a certificate is a write, and comes before the other checks.
-  if (security.choice.tls)
-    await dryRunNode({ ...options, security: { ...security, choice: { ...security.choice, tls: false } } }, ownPorts);
+  if (security.flags.tls)
+    await dryRunNode({ ...options, security: { ...security, flags: { ...security.flags, tls: false } } }, ownPorts);
 }

@@ -7,7 +7,7 @@ import { ephemeralFileSystem, nodeFileSystem } from '../common/base/system/files
 import { makeBrokerDirectory } from '../common/base/system/files/temporary-directory.ts';
 import { logDirsText, resolveLogDirsOption } from '../common/configs/log-dirs.ts';
 import { quickGroupDefaults } from '../common/configs/quick-groups.ts';
-import type { ListenerSecurity } from '../common/security/setup/client-settings.ts';
+import type { ClientSecurityInfo } from '../common/security/setup/client-settings.ts';
 import { ClusterLayout } from '../local/cluster/layout.ts';
 import { readTestApiPermission } from '../local/cluster/test-api-permission.ts';
 import type { BrokerView } from '../server/broker/broker-view.ts';
@@ -64,7 +64,7 @@ export interface StartedNode {
   findings(): Promise<readonly Finding[]>;
   readonly http: Pick<HttpAcceptor, 'url' | 'localUrl' | 'registryUrls'> | undefined;
   /** The settings for clients; undefined unless ottla's own options protect the node. */
-  readonly access: ListenerSecurity | undefined;
+  readonly access: ClientSecurityInfo | undefined;
   /** Stops the node cleanly, and removes ephemeral data. */
   close(): Promise<void>;
 }
@@ -157,7 +157,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
     const served = options.http === undefined || options.http.isDiagnosticsOnly ? undefined : http;
-    const node = { broker, operations, findings, http: served, access: secured?.accessOf(server), close };
+    const node = { broker, operations, findings, http: served, access: secured?.listenerSecurityOf(server), close };
     const localBroker = { view: broker, gateway: server.gateway, operations, findings };
     await options.prepare?.(broker, async () =>
       (await import('./in-process-test-cluster.ts')).inProcessTestCluster(localBroker, clock),

@@ -5,7 +5,7 @@ import { readProtoSchema } from './sources/proto-files.ts';
 import { BEGINS_AS_JSON, checkIsSchema, readSchemaText, type SchemaFileOptions } from './sources/schema-files.ts';
 import type { FileSchema } from './sources/source.ts';
 
-export { readWithFile } from './serde/file-records.ts';
+export { decodeWithSchemaFile } from './serde/file-records.ts';
 
 /**
  * Reads a `.proto` or `.avsc` file. With another extension, JSON content is read as Avro. Throws Error and TextError.

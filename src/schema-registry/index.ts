@@ -16,13 +16,13 @@ import { ParsedSchemaCache } from './store/parsed-schemas.ts';
 import { compactionSafeBatch, type SchemasBatch } from './store/safe-batch.ts';
 import { DryRunSchemasTopic, SchemasTopic } from './store/schemas-topic.ts';
 import { SubjectsClient } from './subjects/subjects-client.ts';
-import { TimeSlicer } from './time-slicer.ts';
+import { SteppedTaskScheduler } from './time-slicer.ts';
 import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './rest/call.ts';
 export type { EncoderOptions } from './serde/content-text.ts';
 export { type WarningHandler, warnAboutRawCopy } from './serde/line-warnings.ts';
-export type { DecodedRecord, RecordHeader } from './serde/record-decoder.ts';
+export type { SchemaDecodeResult, SerdeHeader } from './serde/record-decoder.ts';
 export { RecordDecoder, TopicDecoder } from './serde/record-decoder.ts';
 export { TopicEncoder } from './serde/topic-encoder.ts';
 export { HttpSource } from './sources/http-source.ts';
@@ -33,7 +33,7 @@ export interface RegistryResponse {
   readonly contentType: string;
 }
 
-export interface RegistryOptions {
+export interface SchemaRegistryOptions {
   /** The settings of clients by Kafka's names, with `bootstrap.servers`. */
   readonly clientProperties: ReadonlyMap<string, string>;
   readonly clientEnvironment: ClientEnvironment;
@@ -80,21 +80,21 @@ export class SchemaRegistry {
       return this.handle({ method, path, query: new URLSearchParams(query), body: bytes, isForwarded: false });
     },
   );
-  readonly #options: RegistryOptions;
+  readonly #options: SchemaRegistryOptions;
   readonly #clock: Clock;
   readonly #topic: SchemasTopic;
   readonly #schemas: ParsedSchemaCache;
   /** The tail of the write queue. Writes are serialized, because each depends on the earlier ones. */
   #writeQueue: Promise<unknown> = Promise.resolve();
-  readonly #scheduler: TimeSlicer;
+  readonly #scheduler: SteppedTaskScheduler;
   #writeCount = 0;
   #isLossReported = false;
 
-  constructor(options: RegistryOptions) {
+  constructor(options: SchemaRegistryOptions) {
     const { clientProperties: properties, clientEnvironment: environment } = options;
     this.#options = options;
     this.#clock = environment.clock;
-    this.#scheduler = new TimeSlicer(environment.clock);
+    this.#scheduler = new SteppedTaskScheduler(environment.clock);
     this.#topic = new (options.isDryRun ? DryRunSchemasTopic : SchemasTopic)({ properties, environment });
     this.#schemas = new ParsedSchemaCache(() => this.#topic.state);
     this.decoder = new RecordDecoder(new TopicSource(this.#topic, () => this.#clock.monotonicMs(), this.#schemas));
@@ -215,9 +215,9 @@ export class SchemaRegistry {
   ): Promise<RegistryResponse> {
     const { nodeId, forwardRequest } = this.#options;
     // A forwarded request means that another node considers this one the leader, and its metadata may be newer.
-    if (this.#topic.leaderId === undefined || originalRequest.isForwarded || route.pin !== undefined)
+    if (this.#topic.leaderId === undefined || originalRequest.isForwarded || route.resolveVersion !== undefined)
       await this.#catchUpOrCreate();
-    const pinned = route.pin?.(this.#call(originalRequest, originalMatch));
+    const pinned = route.resolveVersion?.(this.#call(originalRequest, originalMatch));
     const request =
       pinned === undefined
         ? originalRequest
@@ -302,7 +302,7 @@ export class SchemaRegistry {
 function respond(body: unknown): RegistryResponse {
   if (body === undefined) return { status: 204, body: '', contentType: CONTENT_TYPE };
   return body instanceof PlainText
-    ? { status: 200, body: body.queryParam, contentType: CONTENT_TYPE }
+    ? { status: 200, body: body.text, contentType: CONTENT_TYPE }
     : jsonResponse(200, body);
 }
 

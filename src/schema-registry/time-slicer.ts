@@ -17,7 +17,7 @@ export function runToCompletion<T>(task: SteppedTask<T>): T {
 /**
  * Spreads the CPU-bound steps of all requests over event loop iterations, so that other clients are served in between.
  */
-export class TimeSlicer {
+export class SteppedTaskScheduler {
   readonly #clock: Clock;
   #slice: { readonly startMs: number; readonly ended: Promise<void> } | undefined;
 

@@ -50,7 +50,7 @@ export interface ParsedSchema {
    * texts are those of Confluent's registry as far as clients show them. They call this schema "the new schema" and the writer
    * "the old schema"; with `reader` "old" it is the other way round.
    */
-  readIncompatibilities(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
+  findReadIncompatibilities(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
   /**
    * Decodes a record's payload, without the schema id prefix, to JSON text. Numbers keep all their digits. Throws when
    * the payload does not match the schema.
@@ -75,7 +75,7 @@ export interface ParsedSchema {
    * Protobuf only: the message type of a payload, and the size of its message indexes. Throws when there is no such
    * type.
    */
-  messageOf?(payload: Buffer): { readonly name: string; readonly length: number };
+  messageTypeOf?(payload: Buffer): { readonly name: string; readonly length: number };
 }
 
 /** `bytes` is a string with one character for each byte. `other` is a number, true or false. */

@@ -15,7 +15,7 @@ import {
   CLUSTER_NAME,
   OPERATIONS_BY_RESOURCE,
 } from '../common/protocol/acls.ts';
-import { unknownOption } from '../services/test-api/options.ts';
+import { unknownOptionMessage } from '../services/test-api/options.ts';
 import type { AclRule, SecurityOptions } from './security-options.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
@@ -37,7 +37,7 @@ export function aclsOfRule(rule: AclRule): Acl[] {
   const invalid = (why: string): KafkaError =>
     new KafkaError('INVALID_CONFIG', `${why}, received ${JSON.stringify(rule)}`);
   if (typeof rule !== 'object' || rule === null) throw invalid('an ACL must be { principal, operation, topic, … }');
-  const unknown = unknownOption('an ACL', rule, RULE_OPTIONS);
+  const unknown = unknownOptionMessage('an ACL', rule, RULE_OPTIONS);
   if (unknown !== undefined) throw new KafkaError('INVALID_CONFIG', unknown);
   const { principal, host = '*' } = rule;
   if (!/^User:./.test(principal)) throw invalid("the principal of an ACL must be 'User:name' or 'User:*'");

@@ -6,7 +6,7 @@
 import type { SeedSource } from '../services/test-api/seeds/source.ts';
 import { hasPendingMarker } from '../services/test-api/seeds/store/pending.ts';
 import type { Seed } from '../services/test-api/seeds/types.ts';
-import type { Session } from '../services/test-api/session.ts';
+import type { TestApiSession } from '../services/test-api/session.ts';
 import { rethrowAsConfigError, warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
 import { definitionOf, type TopicDefinition, writeInitialRecords } from './topics.ts';
@@ -25,7 +25,7 @@ export interface SeedOptions {
  * @param startedMs when startup began
  */
 export async function writeInitialData(
-  session: Session,
+  session: TestApiSession,
   topics: readonly (TopicDefinition | string)[],
   seed: SeedSource | undefined,
   startedMs: number,

@@ -3,19 +3,19 @@ import * as v from 'valibot';
 import { messageOf } from '../common/base/errors.ts';
 import { KafkaError } from '../common/base/kafka-error.ts';
 import { workingDirectory } from '../common/base/system/processes/working-directory.ts';
-import { closest } from '../common/base/text/closest.ts';
+import { closestNames } from '../common/base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../common/configs/config-tables.ts';
 import type { User } from '../common/security/setup/security-options.ts';
 import {
-  type OptionName,
   optionsAcceptedBy,
   type StartFunction,
+  type StartOptionName,
   type StartOptions,
   type ValueType,
 } from '../node/options/table.ts';
 import { checkFields } from '../services/test-api/call.ts';
-import { flag, integerField, mapOf } from '../services/test-api/fields.ts';
-import { formatInput, unknownOptions } from '../services/test-api/options.ts';
+import { booleanField, integerField, mapField } from '../services/test-api/fields.ts';
+import { formatInput, unknownOptionMessages } from '../services/test-api/options.ts';
 import { aclsOfRule } from './acl-rules.ts';
 import type { AclRule } from './security-options.ts';
 import { type TopicDefinition, topicSpecOf } from './topics.ts';
@@ -47,7 +47,7 @@ function usersOf(passwords: object): User[] {
 }
 
 /** A list of rules enables ACLs. They are validated now, so that nothing starts when one is invalid. */
-function checksAcls(acls: boolean | unknown[]): boolean {
+function parseAclsOption(acls: boolean | unknown[]): boolean {
   if (Array.isArray(acls)) for (const rule of acls) aclsOfRule(rule as AclRule);
   return acls !== false;
 }
@@ -70,7 +70,7 @@ const topic = v.pipe(
 
 /** The validation schema for each option type of the library. Its output is the value in `StartOptions`. */
 const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
-  switch: flag(''),
+  switch: booleanField(''),
   text: v.string('a string'),
   // A program may take its port from an environment variable.
   port: v.pipe(
@@ -80,11 +80,11 @@ const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
   ),
   count: integerField('', 1, 100),
   countFromZero: integerField('', 0, 100),
-  properties: mapOf('', v.pipe(v.unknown(), v.transform(String))),
+  properties: mapField('', v.pipe(v.unknown(), v.transform(String))),
   topics: v.array(topic, 'a list of names or of { name, partitions, … }'),
   seed: v.unknown(),
   users: v.pipe(v.custom<object>(isPlainObject, USERS), v.transform(usersOf)),
-  acls: v.pipe(v.union([v.boolean(), v.array(v.unknown())], 'true, false or a list'), v.transform(checksAcls)),
+  acls: v.pipe(v.union([v.boolean(), v.array(v.unknown())], 'true, false or a list'), v.transform(parseAclsOption)),
   logger: v.custom(
     (value) => ['info', 'warn', 'error'].every((name) => isFunction(Object(value)[name])),
     'an object with the functions info, warn and error',
@@ -98,16 +98,16 @@ function warnOfUnknownNames(entryPoint: StartFunction, input: Readonly<Record<st
   const properties = Object.keys(config ?? {}).filter((name) => !isBrokerProperty(name));
   const definitions = Array.isArray(topics) ? topics.filter((it) => typeof it === 'object' && it) : [];
   const texts = [
-    ...unknownOptions(
+    ...unknownOptionMessages(
       entryPoint,
       input,
       optionsAcceptedBy(entryPoint).map(([name]) => name),
     ),
     ...properties.map((name) => {
-      const [similar] = closest(name, [...BROKER_TABLE.keys()]);
+      const [similar] = closestNames(name, [...BROKER_TABLE.keys()]);
       return `Kafka's brokers have no property "${name}"${similar === undefined ? '' : `; did you mean ${similar}?`}`;
     }),
-    ...definitions.flatMap((it) => unknownOptions('a topic', it, Object.keys(TOPIC_FIELDS))),
+    ...definitions.flatMap((it) => unknownOptionMessages('a topic', it, Object.keys(TOPIC_FIELDS))),
   ];
   for (const text of new Set(texts)) warnProcess(`ignored: ${text}`);
 }
@@ -123,7 +123,7 @@ export function rethrowAsConfigError(error: unknown): never {
 }
 
 /** Tolerates JavaScript idioms: `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
-function coerceOption(entryPoint: StartFunction, name: OptionName, value: unknown): unknown {
+function coerceOption(entryPoint: StartFunction, name: StartOptionName, value: unknown): unknown {
   if (value === undefined || value === null || (name === 'onFatal' && !value)) return undefined;
   return name === 'ephemeral' && entryPoint === 'startCluster' ? Boolean(value) : value;
 }

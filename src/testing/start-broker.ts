@@ -12,12 +12,12 @@ import { dataDirsOf } from '../common/configs/log-dirs.ts';
 import { clientProperties, UNSECURED_LISTENER } from '../common/security/setup/client-settings.ts';
 import type { ContainerAddresses } from '../local/cluster/container-addresses.ts';
 import { commandName } from '../local/cluster/processes/command-name.ts';
-import { nodeOptionsOf, otherHostsOf } from '../node/options/node-options.ts';
+import { extraHostsOf, nodeOptionsOf } from '../node/options/node-options.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { checkOptions } from '../services/test-api/options.ts';
 import { BROKER_HANDLE, localOperations } from '../services/test-api/remote.ts';
-import { Session } from '../services/test-api/session.ts';
+import { TestApiSession } from '../services/test-api/session.ts';
 import type { BrokerHandle } from '../services/test-api/test-cluster.ts';
 import { createAclRules } from './acl-rules.ts';
 import { type SeedOptions, writeInitialData } from './initial-data.ts';
@@ -163,7 +163,7 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
     properties,
     dataDirectory: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
     security: { hasExplicitListeners: 'listeners' in config, optionStyle: 'library' },
-    http: hasHttp ? { allowsRemote: true, allowedHosts: otherHostsOf(options), command } : cliOnlyHttp,
+    http: hasHttp ? { allowsRemote: true, allowedHosts: extraHostsOf(options), command } : cliOnlyHttp,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
     environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
@@ -209,13 +209,13 @@ function embeddedBroker(
   started: StartedNode,
   keepAlive: KeepAlive,
   addresses: ContainerAddresses | undefined,
-): { broker: Broker; session: Session } {
+): { broker: Broker; session: TestApiSession } {
   const { bootstrapServers, node, clusterId, port } = started.broker;
   const { access = UNSECURED_LISTENER } = started;
   const findings = () => keepProcessAlive(started.findings());
   const handle: BrokerHandle = { id: node.nodeId, operations: localOperations(started.operations), findings };
   const properties = Object.entries({ 'bootstrap.servers': bootstrapServers, ...clientProperties(access, 'PLAIN') });
-  const session = new Session({
+  const session = new TestApiSession({
     kind: 'broker',
     connectionInfo: () => ({ bootstrapServers, access }),
     directory: () => node.logDirs[0] ?? '',

@@ -2,10 +2,10 @@ import { resolve } from 'node:path';
 import { systemClock } from '../common/base/clock.ts';
 import { asClusterError } from '../local/cluster/layout.ts';
 import { type LaunchedCluster, launchCluster } from '../local/cluster/running-cluster.ts';
-import { planOf } from '../node/options/cluster-plan.ts';
+import { clusterPlanOf } from '../node/options/cluster-plan.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { launchedTestCluster } from '../services/test-api/launched-test-cluster.ts';
-import { Session } from '../services/test-api/session.ts';
+import { TestApiSession } from '../services/test-api/session.ts';
 import { createAclRules } from './acl-rules.ts';
 import { type SeedOptions, writeInitialData } from './initial-data.ts';
 import { readOptions } from './options.ts';
@@ -65,7 +65,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const startedMs = systemClock.nowMs();
   const { running, cluster } = await launchExclusively(checked);
   const closeNodes = running.close.bind(running);
-  const session = new Session(launchedTestCluster(cluster, running));
+  const session = new TestApiSession(launchedTestCluster(cluster, running));
   const helpers = suiteHelpers(session);
   const close = (): Promise<void> => {
     session.end();
@@ -87,7 +87,7 @@ const lastStarts = new Map<string, Promise<unknown>>();
 
 /** Runs the starts in one directory one after another, so that the second start finds the cluster of the first. */
 function launchExclusively(options: StartOptions): ReturnType<typeof launchCluster> {
-  const plan = { ...planOf(options), configOrigin: 'the option config' };
+  const plan = { ...clusterPlanOf(options), configOrigin: 'the option config' };
   if (options.dataDir === undefined) return launchCluster(plan, options);
   const directory = resolve(options.dataDir);
   const before = lastStarts.get(directory) ?? Promise.resolve();

@@ -6,7 +6,7 @@ import { workingDirectory } from '../common/base/system/processes/working-direct
 import type { CallName, ResultOf } from '../services/test-api/calls.ts';
 import { type ClearOptions, checkClearOptions, clear } from '../services/test-api/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../services/test-api/client-options.ts';
-import { findings, listRejections } from '../services/test-api/findings.ts';
+import { collectFindings, listRejections } from '../services/test-api/findings.ts';
 import type { ForceCalls } from '../services/test-api/force/types.ts';
 import { type GroupExpectation, type GroupWaitResult, toGroupWaitResult } from '../services/test-api/groups/status.ts';
 import { waitForGroup } from '../services/test-api/groups/wait.ts';
@@ -20,7 +20,7 @@ import {
   type StoredRecord,
 } from '../services/test-api/records/records.ts';
 import type { Seed, SeedResult } from '../services/test-api/seeds/types.ts';
-import type { Session } from '../services/test-api/session.ts';
+import type { TestApiSession } from '../services/test-api/session.ts';
 import type { RememberOptions, Restored, RestoreOptions } from '../services/test-api/snapshots/types.ts';
 import { timeoutOf, type WaitOptions } from '../services/test-api/waiting.ts';
 import { type FaultHelpers, faultHelpers } from './fault-helpers.ts';
@@ -102,7 +102,11 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
 }
 
 /** Runs a test API call by name. The handlers and their schemas are loaded on first use. */
-async function call<Name extends CallName>(session: Session, name: Name, input: unknown): Promise<ResultOf<Name>> {
+async function call<Name extends CallName>(
+  session: TestApiSession,
+  name: Name,
+  input: unknown,
+): Promise<ResultOf<Name>> {
   const { runCall } = await import('../services/test-api/calls.ts');
   const result = await runCall(session, name, input);
   const { warnings = [] } = (result ?? {}) as { readonly warnings?: readonly string[] };
@@ -124,7 +128,7 @@ function limitOf(call: string, options: ReadOptions, others: readonly string[] =
 }
 
 /** The methods do not use `this`, so they can be destructured. */
-export function suiteHelpers(session: Session): SuiteHelpers {
+export function suiteHelpers(session: TestApiSession): SuiteHelpers {
   return {
     ...forceHelpers((name, input) => call(session, name, input)),
     ...faultHelpers((name, input) => call(session, name, input)),
@@ -173,7 +177,7 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       return call(session, 'restore', { state, ...options });
     },
     refusals: () => listRejections(session),
-    doctor: () => findings(session),
+    doctor: () => collectFindings(session),
     async clear(options = {}) {
       checkClearOptions(options);
       await clear(session, options);

@@ -6,14 +6,14 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ottlaWith } from '../support/ottla.ts';
 import { answerPrompts } from '../support/prompts.ts';
-import { ToolBench } from '../support/tool-bench.ts';
+import { ToolFixture } from '../support/tool-bench.ts';
 
 type State = Record<string, unknown>;
 type Case = [line: string, changes: State];
 
 const GONE = 'gone';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 
 const ottla = ottlaWith(() => ({ address: bench.broker.bootstrapServers, cwd: bench.directory }));
 
@@ -35,7 +35,7 @@ async function changesBy(action: () => Promise<unknown>, readState: () => Promis
 /** Starts a broker whose topics have two partitions with three records each. */
 async function startWithRecords(names: readonly string[]): Promise<void> {
   const records = [0, 0, 0, 1, 1, 1].map((partition) => ({ partition, key: 'k', value: 'v' }));
-  bench = await ToolBench.start(names.map((name) => ({ name, partitions: 2, records })));
+  bench = await ToolFixture.start(names.map((name) => ({ name, partitions: 2, records })));
 }
 
 let confirmations = 0;
@@ -168,7 +168,7 @@ describe('configs', () => {
   };
 
   beforeAll(async () => {
-    bench = await ToolBench.start([{ name: 't' }, { name: 't2' }]);
+    bench = await ToolFixture.start([{ name: 't' }, { name: 't2' }]);
   });
   afterAll(() => bench.close());
   beforeEach(async () => {
@@ -208,7 +208,7 @@ describe('schemas', () => {
   const SUBJECTS = ['s', 's2', 'S'];
 
   beforeAll(async () => {
-    bench = await ToolBench.start([], true);
+    bench = await ToolFixture.start([], true);
   });
   afterAll(() => bench.close());
   beforeEach(async () => {

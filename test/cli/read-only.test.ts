@@ -1,14 +1,14 @@
 /** Goal: with a read-only profile, every command that would change something ends with one sentence, and all others work. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../support/ottla.ts';
-import { ToolBench } from '../support/tool-bench.ts';
+import { ToolFixture } from '../support/tool-bench.ts';
 import { TestIo, type ToolResult, TypingIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let readOnly: string;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 2 }], true);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }], true);
   await bench.produce('orders', 1, 3);
   await run('consume orders -g billing -n 2', new TestIo(), bench.file('plain.properties', ''));
   readOnly = bench.file('read-only.properties', 'ottla.read.only=staging\n');

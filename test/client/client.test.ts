@@ -246,7 +246,7 @@ describe('a server that is not a working Kafka broker', () => {
     const broker = keep(await FakeBroker.start());
     broker.script(ApiKey.ApiVersions, () => 'silence');
     const { client, clock } = await clientWithClock(broker.address);
-    const assigned = client.assign('any', clock.nowMs() + PATIENCE_MS, 'test');
+    const assigned = client.assignNode('any', clock.nowMs() + PATIENCE_MS, 'test');
     await untilTrue(() => broker.seen.length > 0);
     await expect(whileTimePasses(clock, PATIENCE_MS, assigned)).rejects.toThrow(
       `${broker.address} accepts connections but does not answer in time`,
@@ -365,7 +365,7 @@ describe('connections', () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
     await client.refreshNodes();
-    await client.assign(1, Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
+    await client.assignNode(1, Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     expect(cluster.broker(1).connections).toBe(1);
   });
 
@@ -376,7 +376,7 @@ describe('connections', () => {
       topics: (body.topics ?? []).map((topic) => ({ name: topic.name ?? '' })),
     }));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
+    const connection = await client.assignNode('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     const names = Array.from({ length: 200 }, (_, i) => `topic-${i}`);
     const answers = await Promise.all(
       names.map((name) => connection.send(metadataRequest, metadataResponse, { topics: [{ name }] }, LONG_TIMEOUT)),
@@ -388,7 +388,7 @@ describe('connections', () => {
   test('a request that is not answered in time closes the connection and fails all other requests on it', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
+    const connection = await client.assignNode('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => 'silence');
     const send = (timeoutMs: number): Promise<unknown> =>
       connection.send(metadataRequest, metadataResponse, { topics: [] }, { timeoutMs });
@@ -401,7 +401,7 @@ describe('connections', () => {
   test('a response with a wrong correlation id closes the connection', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
+    const connection = await client.assignNode('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => {
       const wrong = Buffer.from('0000000a00007fff000000000000', 'hex');
       for (const socket of cluster.broker(1).sockets) socket.write(wrong);

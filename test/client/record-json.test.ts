@@ -1,8 +1,8 @@
 /** Goal: converting a record to JSON and back keeps every byte, and an invalid line is refused with the reason. */
 import { describe, expect, test } from 'vitest';
-import { type ReadRecord, recordFromJson, recordToJson } from '../../src/client/record-json.ts';
+import { type ConsumerRecordView, recordFromJson, recordToJson } from '../../src/client/record-json.ts';
 
-const record = (parts: Partial<ReadRecord> = {}): ReadRecord => ({
+const record = (parts: Partial<ConsumerRecordView> = {}): ConsumerRecordView => ({
   topic: 't',
   partition: 2,
   offset: 7,
@@ -15,7 +15,7 @@ const record = (parts: Partial<ReadRecord> = {}): ReadRecord => ({
 });
 
 describe('a round trip keeps', () => {
-  test.each<[string, Partial<ReadRecord>]>([
+  test.each<[string, Partial<ConsumerRecordView>]>([
     ['a text', { key: Buffer.from('k') }],
     ['null and empty', { key: Buffer.alloc(0), value: null }],
     ['line ends, quotes and controls', { value: Buffer.from('a\r\n"b"\\\0\x1b[31m\u2028\ufeff\u{1f600}') }],

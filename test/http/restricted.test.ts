@@ -10,7 +10,7 @@ test('this machine gets the registry and the doctor, but not the page', async ()
     properties: new Map([['listeners', 'PLAINTEXT://0.0.0.0:0']]),
     dataDirectory: { isEphemeral: true },
     security: {
-      choice: NO_SECURITY,
+      flags: NO_SECURITY,
       downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: true, optionStyle: 'command' },
     },
     http: { allowsRemote: false, allowedHosts: [], command: () => 'ottla' },

@@ -70,7 +70,7 @@ export class DataHome {
       report: ignore,
       warn: ignore,
       reportWithError: ignore,
-      readValues: async () => ({}),
+      resolveOptions: async () => ({}),
       onInterrupt: () => ignore,
     };
   }

@@ -9,11 +9,11 @@ import { DataHome, remove } from '../instances/data-home.ts';
 
 const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };
 
-function optionsOf(directory: string, choice: SecurityFlags, properties: Record<string, string> = {}): NodeOptions {
+function optionsOf(directory: string, flags: SecurityFlags, properties: Record<string, string> = {}): NodeOptions {
   return {
     properties: new Map(Object.entries({ 'log.dirs': directory, listeners: 'PLAINTEXT://127.0.0.1:0', ...properties })),
     security: {
-      choice,
+      flags,
       downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: false, optionStyle: 'command' },
     },
     http: undefined,

@@ -1,9 +1,9 @@
 import { defaultEnvironment } from '../../src/client/environment.ts';
 import { silentLogger } from '../../src/common/base/logger.ts';
-import { type RegistryOptions, type RegistryRequest, SchemaRegistry } from '../../src/schema-registry/index.ts';
+import { type RegistryRequest, SchemaRegistry, type SchemaRegistryOptions } from '../../src/schema-registry/index.ts';
 
 /** Creates a registry for a broker or cluster. The test closes it. */
-export function registryAt(bootstrapServers: string, options: Partial<RegistryOptions> = {}): SchemaRegistry {
+export function registryAt(bootstrapServers: string, options: Partial<SchemaRegistryOptions> = {}): SchemaRegistry {
   return new SchemaRegistry({
     clientProperties: new Map([['bootstrap.servers', bootstrapServers]]),
     clientEnvironment: defaultEnvironment,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { defaultEnvironment } from '../../src/client/environment.ts';
 import { type Clock, systemClock } from '../../src/common/base/clock.ts';
-import { TimeSlicer } from '../../src/schema-registry/time-slicer.ts';
+import { SteppedTaskScheduler } from '../../src/schema-registry/time-slicer.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { SimulatedClock } from '../e2e/simulation/simulated-clock.ts';
 import { turn } from '../e2e/simulation/timeline.ts';
@@ -11,7 +11,7 @@ import { ask, avroRecord, registryAt } from './harness.ts';
 
 test('no two long steps share a turn, and requests take turns', async () => {
   const clock = new SimulatedClock();
-  const steps = new TimeSlicer(clock);
+  const steps = new SteppedTaskScheduler(clock);
   const events: string[] = [];
   function* work(name: string) {
     for (let i = 0; i < 2; i++) {

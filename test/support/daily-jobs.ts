@@ -18,7 +18,7 @@ const COLUMNS = ['job', 'ottla', "Kafka's tools", 'rpk', 'kcat'] as const;
 const ROWS = tableOf('reference/cli.md', `| ${COLUMNS.join(' | ')} |`);
 
 /** The jobs for which a tool has a command line, each with that command line. */
-export function linesOf(tool: (typeof COLUMNS)[number]): [job: string, line: string][] {
+export function commandLinesOf(tool: (typeof COLUMNS)[number]): [job: string, line: string][] {
   return ROWS.flatMap((row) => {
     const line = /^`(.+)`$/.exec(row[COLUMNS.indexOf(tool)] ?? '')?.[1];
     return line === undefined ? [] : [[row[0] ?? '', line]];
@@ -145,7 +145,7 @@ const EFFECTS: Readonly<Record<string, (result: JobResult) => unknown>> = {
 export const JOBS = Object.keys(EFFECTS);
 
 /** Runs a line of the table against a new broker, and checks its effect. */
-export async function tryJob(job: string, line: string, runner: Runner): Promise<void> {
+export async function runAndCheckJob(job: string, line: string, runner: Runner): Promise<void> {
   const directory = createTempDir();
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
   const broker = await startBroker({

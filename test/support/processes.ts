@@ -285,7 +285,7 @@ export function isInstalled(command: string): boolean {
 }
 
 /** True where `script` of util-linux gives a command a terminal. The `script` of macOS has other options. */
-export const HAS_TERMINALS = process.platform === 'linux' && isInstalled('script');
+export const HAS_PTY = process.platform === 'linux' && isInstalled('script');
 
 /**
  * True when tests must be skipped because a third-party program is not installed. With OTTLA_INTEROP=required, as in

@@ -7,7 +7,7 @@ import { type CapturedOptions, type Runnable, runCaptured, runTool, type ToolRes
 import { until } from './wait.ts';
 
 /** A broker in this process, for tests that run tools against it, and a directory for their files. */
-export class ToolBench {
+export class ToolFixture {
   readonly broker: Broker;
   readonly directory = mkdtempSync(join(tmpdir(), 'ottla-test-'));
 
@@ -15,8 +15,8 @@ export class ToolBench {
     this.broker = broker;
   }
 
-  static async start(topics: readonly TopicDefinition[], hasWebUi = false): Promise<ToolBench> {
-    return new ToolBench(
+  static async start(topics: readonly TopicDefinition[], hasWebUi = false): Promise<ToolFixture> {
+    return new ToolFixture(
       await startBroker({
         topics,
         ...(hasWebUi && { page: hasWebUi }),

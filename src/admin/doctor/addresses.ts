@@ -14,7 +14,7 @@ import type { Diagnosis, Finding } from './types.ts';
 export const PROBE_TIMEOUT_MS = 1000;
 /** A client that stays connected but idle for this long is not just starting slowly. */
 const IDLE_MS = 10_000;
-const LOOP_COUNT = 3;
+const MIN_BOOTSTRAP_ATTEMPTS = 3;
 
 type Address = { readonly host: string; readonly port: number };
 
@@ -145,7 +145,8 @@ export class AddressCheck {
     if (advertised !== undefined && !this.#unreachable.has(textOf(advertised))) return false;
     const nowMs = this.#clock.nowMs();
     return (
-      (!isUncertain && count >= LOOP_COUNT) || connections.some(({ connectedMs }) => nowMs - connectedMs >= IDLE_MS)
+      (!isUncertain && count >= MIN_BOOTSTRAP_ATTEMPTS) ||
+      connections.some(({ connectedMs }) => nowMs - connectedMs >= IDLE_MS)
     );
   }
 }

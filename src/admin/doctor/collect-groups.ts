@@ -4,7 +4,7 @@ import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
-import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
+import { type DescribedGroup, describeGroups, isGroupTypeMismatch, withOffsets } from '../inspect/groups.ts';
 import { type LogOffsets, readLogOffsets, type TopicInfo } from '../inspect/topics.ts';
 import { requestOptions } from './collect-cluster.ts';
 import {
@@ -63,17 +63,17 @@ export async function collectGroups(
     }
     const results = await describeGroups(client, ids, options);
     const failures = [...results].filter(
-      ([, it]) => it instanceof KafkaError && !isOtherType(it) && !isUnauthorized(it),
+      ([, it]) => it instanceof KafkaError && !isGroupTypeMismatch(it) && !isUnauthorized(it),
     );
     failedIds.push(...failures.map(([groupId]) => groupId));
     if (failures.length === ids.length) failedBatches++;
-    const described = [...successfulResults(results).values()].filter(readsRecords);
+    const described = [...successfulResults(results).values()].filter(isConsumingGroup);
     const found = await withOffsets(client, described, options);
     for (const { groupId, offsetsError } of found)
       if (offsetsError?.errorName === 'REQUEST_TIMED_OUT') failedIds.push(groupId);
     const all = found.flatMap(({ partitions }) => partitions);
     const topics = await topicsOf([...new Set(all.map(({ topic }) => topic))]);
-    const logs = await collectLogs(client, topics, all, limits);
+    const logs = await collectLogOffsets(client, topics, all, limits);
     const examined = found.map(async (group): Promise<DoctorGroupInfo> => {
       const share = group.groupType === 'share' ? await collectShareConfigs(client, group, options) : undefined;
       const partitions = group.partitions.map((entry) => {
@@ -116,12 +116,12 @@ async function collectShareConfigs(
 }
 
 /** Old brokers describe a group that does not exist as Dead. */
-function readsRecords({ state, members, groupType, protocolType }: DescribedGroup): boolean {
+function isConsumingGroup({ state, members, groupType, protocolType }: DescribedGroup): boolean {
   if (state === 'Dead') return members.length > 0;
   return groupType !== 'classic' || protocolType === 'consumer' || protocolType === '';
 }
 
-export async function collectLogs(
+export async function collectLogOffsets(
   client: KafkaClient,
   topics: Topics,
   partitions: readonly TopicPartition[],

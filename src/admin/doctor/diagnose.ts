@@ -11,7 +11,7 @@ import { GroupObserver } from '../inspect/status/observer.ts';
 import type { GroupEvidence } from '../inspect/status/types.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
 import { collectCluster, requestOptions } from './collect-cluster.ts';
-import { type CollectLimits, collectGroups, collectLogs } from './collect-groups.ts';
+import { type CollectLimits, collectGroups, collectLogOffsets } from './collect-groups.ts';
 import type { ClusterHealth, DoctorGroupInfo, DoctorOptions, RuleContext } from './context.ts';
 import { sortBySeverity } from './diagnosis.ts';
 import { findDataGaps, gapIf, gapNotes, groupsText, TIMED_OUT } from './gaps.ts';
@@ -186,7 +186,7 @@ export class Doctor {
     const partitions = [...new Set(others)].flatMap((topic) =>
       (cluster.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, partition })),
     );
-    const logs = await collectLogs(this.#client, cluster.topics, partitions, limits);
+    const logs = await collectLogOffsets(this.#client, cluster.topics, partitions, limits);
     const nowMs = this.#client.environment.clock.nowMs();
     return { nowMs, prefix, cluster, groups, evidence, statuses, brokerView, similarTopic, logs };
   }

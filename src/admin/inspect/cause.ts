@@ -2,10 +2,10 @@
 
 import type { KafkaClient } from '../../client/client.ts';
 import { findClientSideCause } from '../../client/connections/client-side-causes.ts';
-import { failedWaitOf, Wait } from '../../client/waits.ts';
+import { failedWaitOf, OperationWait } from '../../client/waits.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { hasReason, isRetriable, PeerError } from '../../common/network/errors.ts';
-import type { Reason } from './problems/reasons.ts';
+import type { BlockingCause } from './problems/reasons.ts';
 
 /** The errors whose message already names the cause. */
 const explained = new WeakSet<Error>();
@@ -18,17 +18,17 @@ function isExplained(error: unknown): boolean {
  * Finds the cluster problem that explains a blocked request; undefined when there is none. Never rejects, and is
  * bounded by the probe's timeout. The client may be closed.
  */
-export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason | undefined> {
+export async function findClusterProblem(client: KafkaClient, wait: OperationWait): Promise<BlockingCause | undefined> {
   const knownCause = findClientSideCause(client, wait);
   if (knownCause !== undefined) return knownCause;
-  const [{ mayBeExplained, reasonFor, topicsFor }, { probeCluster }] = await Promise.all([
+  const [{ mayBeExplained, findBlockingCause, topicsToProbe }, { probeCluster }] = await Promise.all([
     import('./problems/reasons.ts'),
     import('./problems/probe.ts'),
   ]);
   if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
-  const probe = await probeCluster(client, topicsFor(wait));
+  const probe = await probeCluster(client, topicsToProbe(wait));
   const clusterId = probe.clusterId ?? client.metadata.clusterId;
-  return reasonFor(wait, probe, await client.environment.localControllers?.(clusterId));
+  return findBlockingCause(wait, probe, await client.environment.localControllers?.(clusterId));
 }
 
 /** Explains why these brokers are unavailable, and whether the controller quorum is lost. Never rejects. */
@@ -36,7 +36,7 @@ export async function explainUnavailableBrokers(
   client: KafkaClient,
   brokers: readonly number[],
 ): Promise<string | undefined> {
-  return (await problemOf(client, new Wait({ brokers }, 0)))?.text;
+  return (await findClusterProblem(client, new OperationWait({ brokers }, 0)))?.text;
 }
 
 /** False for a failure that names its cause: a port with another protocol, or a TLS handshake that fails. */
@@ -49,15 +49,16 @@ function isVague(error: KafkaError): boolean {
  * Explains why a call of this client failed, as a clause without a full stop. Never rejects, and is bounded by the
  * probe's timeout.
  */
-export async function causeOf(client: KafkaClient, error: Error): Promise<string> {
+export async function explainFailure(client: KafkaClient, error: Error): Promise<string> {
   const { message } = await withCause(error);
   // A per-item error in a response has no retry state attached.
   const isItemError =
     error instanceof KafkaError && failedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
   if (!isItemError || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');
-  const wait = new Wait({}, 0).recordError(error);
+  const wait = new OperationWait({}, 0).recordError(error);
   return (
-    (await problemOf(client, wait))?.text ?? (error instanceof PeerError ? wait.statusText : message.replace(/\.$/, ''))
+    (await findClusterProblem(client, wait))?.text ??
+    (error instanceof PeerError ? wait.statusText : message.replace(/\.$/, ''))
   );
 }
 
@@ -69,7 +70,7 @@ export async function withCause<E>(error: E): Promise<E | KafkaError> {
   const ended = failedWaitOf(error);
   if (ended === undefined || !(error instanceof KafkaError) || !isVague(error)) return error;
   const { client, wait } = ended;
-  const reason = await problemOf(client, wait);
+  const reason = await findClusterProblem(client, wait);
   const isWrapper = ended.error !== error && !(ended.error instanceof PeerError);
   if (isWrapper && reason === undefined) return error;
   const hasOwnText = isWrapper && !hasReason(error, 'no-leader');

@@ -4,8 +4,8 @@ import type { KafkaClient } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
 import { comparePartitions, nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { topicsOfGroup } from './consumption/consumption.ts';
-import { type ConsumptionTotals, totalsOf } from './consumption/totals.ts';
-import type { RecordCounts } from './consumption/types.ts';
+import { type ConsumptionTotals, consumptionTotalsOf } from './consumption/totals.ts';
+import type { ConsumptionCounts } from './consumption/types.ts';
 import { type GroupInfo, readListedGroups } from './groups.ts';
 import { readLogMetadata } from './log-metadata.ts';
 import type { GroupObserver } from './status/observer.ts';
@@ -26,7 +26,7 @@ interface PositionOverview extends TopicPartition {
   readonly endOffset: number | null;
   readonly lag: number | null;
   readonly memberId: string | null;
-  readonly records: RecordCounts | null;
+  readonly records: ConsumptionCounts | null;
 }
 
 export interface GroupOverview extends ConsumptionTotals {
@@ -137,7 +137,7 @@ function overviewOf(group: GroupInfo, status: GroupStatus | undefined): GroupOve
     type: group.groupType,
     state: group.state,
     topics: [...new Set([...group.partitions.map(({ topic }) => topic), ...topicsOfGroup(group)])].sort(),
-    ...totalsOf(group.partitions),
+    ...consumptionTotalsOf(group.partitions),
     status: status ?? null,
     members: group.coordinator === undefined ? null : members,
     partitions: group.partitions.map(({ topic, partition, committed, log, lag, member, consumption }) => ({

@@ -7,12 +7,12 @@ import {
   type DescribeGroupsOptions,
   describeConsumerGroups,
   type GroupDescription,
-  type GroupMember,
+  type MemberDescription,
 } from '../../client/admin/groups/describe-groups.ts';
 import { listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import type { GroupListing } from '../../client/admin/groups/list-groups.ts';
 import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
-import type { Subtopology } from '../../client/admin/groups/streams-groups.ts';
+import type { SubtopologyDescription } from '../../client/admin/groups/streams-groups.ts';
 import type { CallOptions, KafkaClient, Result, Results } from '../../client/index.ts';
 import { resultOf } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
@@ -35,14 +35,14 @@ export interface DescribedGroup
   readonly describeError?: KafkaError;
   readonly groupEpoch?: number | undefined;
   /** Only a streams group has these two. */
-  readonly subtopologies?: readonly Subtopology[];
+  readonly subtopologies?: readonly SubtopologyDescription[];
   readonly missingSourceTopics?: readonly string[];
 }
 
 export interface GroupPartitionInfo extends TopicPartition {
   /** The committed offset, or the start offset of a share group; null when there is none. */
   readonly committed: number | null;
-  readonly member?: GroupMember;
+  readonly member?: MemberDescription;
   /** The share partition lag that the broker reports (KIP-1226). Records are acknowledged in any order. */
   readonly shareLag?: number | undefined;
   /** `computeConsumption` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
@@ -63,7 +63,7 @@ export interface GroupInfo extends DescribedGroup {
 }
 
 /** The errors which say that a group is not of the type that was asked for. */
-export function isOtherType(result: unknown): boolean {
+export function isGroupTypeMismatch(result: unknown): boolean {
   return result instanceof KafkaError && ['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION'].includes(result.errorName);
 }
 
@@ -74,13 +74,13 @@ export async function describeGroups(
   options: DescribeGroupsOptions = {},
 ): Promise<Results<string, DescribedGroup>> {
   const results: Results<string, DescribedGroup> = await describeConsumerGroups(client, groupIds, options);
-  const otherIds = groupIds.filter((groupId) => isOtherType(results.get(groupId)));
+  const otherIds = groupIds.filter((groupId) => isGroupTypeMismatch(results.get(groupId)));
   const [streams, shares] = await Promise.all([
     describeStreamsMembers(client, otherIds, options),
     describeShareGroups(client, otherIds, options),
   ]);
   for (const [groupId, result] of [...streams, ...shares]) {
-    if (results.get(groupId) instanceof KafkaError && !isOtherType(result)) results.set(groupId, result);
+    if (results.get(groupId) instanceof KafkaError && !isGroupTypeMismatch(result)) results.set(groupId, result);
   }
   return results;
 }

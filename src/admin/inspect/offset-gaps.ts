@@ -5,7 +5,7 @@
 
 import { BatchFilter } from '../../client/consumer/batch-filter.ts';
 import {
-  type FetchResult,
+  type FetchOnceResult,
   fetchOnce,
   type PartitionData,
   type PartitionFetch,
@@ -30,7 +30,7 @@ export async function fetchCommitted(
       getOrInsert(byLeader, leader.id, () => []).push({ topic, partition, fetchOffset: offset });
   }
   const results = new Map<string, PartitionData>();
-  const collect = ({ partitions }: FetchResult): void => {
+  const collect = ({ partitions }: FetchOnceResult): void => {
     for (const [name, data] of partitions) if (data.errorCode === ErrorCode.NONE) results.set(name, data);
   };
   const calls = Array.from(byLeader, ([node, fetches]) =>

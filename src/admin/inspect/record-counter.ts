@@ -35,7 +35,7 @@ export interface CountLimits {
   readonly maxOffsets: number;
 }
 
-const VIEW_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_000 };
+const DEFAULT_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_000 };
 const BYTES_PER_MS = 2000;
 const MAX_SCAN_MS = 3000;
 const MAX_GAPS = 1_000_000;
@@ -119,7 +119,7 @@ export class RecordCounter {
   #budget: { bytes: number; readonly atMs: number };
   #sweptMs = 0;
 
-  constructor(limits = VIEW_LIMITS) {
+  constructor(limits = DEFAULT_LIMITS) {
     this.#limits = limits;
     this.#budget = { bytes: limits.maxBytes, atMs: 0 };
   }

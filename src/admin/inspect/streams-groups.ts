@@ -2,8 +2,8 @@
 
 import {
   activePartitionsOf,
+  type DescribedStreamsGroup,
   describeStreamsGroups,
-  type StreamsGroupDescription,
   subtopologiesOf,
   topicsReadBy,
 } from '../../client/admin/groups/streams-groups.ts';
@@ -33,7 +33,7 @@ export async function describeStreamsMembers(
 
 /** @param topics undefined when no broker has reported which topics exist */
 function toDescribedGroup(
-  group: StreamsGroupDescription,
+  group: DescribedStreamsGroup,
   topics: ReadonlyMap<string, TopicInfo> | undefined,
 ): DescribedGroup {
   const exists = (topic: string, partition = 0) => topics === undefined || !!topics.get(topic)?.partitions[partition];

@@ -11,7 +11,7 @@ import { durationText } from '../../common/base/text/durations.ts';
 import { sizeText } from '../../common/base/text/sizes.ts';
 import { nameOfPartition, partitionName } from '../../common/base/topic-partition.ts';
 import { topicsOfGroup } from './consumption/consumption.ts';
-import { type ConsumptionTotals, totalsOf } from './consumption/totals.ts';
+import { type ConsumptionTotals, consumptionTotalsOf } from './consumption/totals.ts';
 import { NO_DIAGNOSTICS } from './diagnostics.ts';
 import { nameText } from './format.ts';
 import { readVisibleGroups, visibleGroups } from './group-overview.ts';
@@ -105,7 +105,7 @@ function groupsByTopic({ groups, statuses }: Observation<GroupInfo>): Map<string
     for (const [topic, topicPartitions] of byTopic(partitions))
       getOrInsert(topicGroups, topic, () => []).push({
         group,
-        ...totalsOf(topicPartitions),
+        ...consumptionTotalsOf(topicPartitions),
         ...(status && { status }),
       });
   }

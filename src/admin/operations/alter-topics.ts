@@ -37,7 +37,7 @@ import { planReassignments } from './replicas.ts';
 import { mergeResults, validationErrorsOf } from './step.ts';
 
 /** The change that each of the topics gets. */
-export interface TopicChange {
+export interface TopicAlterationSpec {
   readonly configs?: ReadonlyMap<string, string> | undefined;
   /** The configs that return to their defaults. */
   readonly resetConfigs?: readonly string[] | undefined;
@@ -78,7 +78,7 @@ async function checkConfigNames({ client }: AdminContext, topic: string, names: 
     throw new PlanError('INVALID_CONFIG', 'unknown-config', `a topic has no config ${nameText(unknown)}`);
 }
 
-function partitionCountOf({ name, partitions, isInternal }: TopicInfo, change: TopicChange): number {
+function partitionCountOf({ name, partitions, isInternal }: TopicInfo, change: TopicAlterationSpec): number {
   const count = change.partitions ?? partitions.length + (change.addedPartitions ?? 0);
   if (count < partitions.length) {
     const problem = `topic ${name} has ${partitions.length} partitions, and Kafka cannot remove any`;
@@ -196,7 +196,7 @@ async function alter(context: AdminContext, items: readonly Alteration[]): Promi
 export async function planAlteration(
   context: AdminContext,
   names: readonly string[],
-  change: TopicChange,
+  change: TopicAlterationSpec,
 ): Promise<ChangePlan<Alteration, AlterationReport>> {
   const { configs = new Map<string, string>(), resetConfigs = [], replicationFactor } = change;
   const topics = await requireTopics(context, names);

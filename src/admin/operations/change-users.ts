@@ -15,14 +15,14 @@ import { nameText } from '../inspect/format.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 import { type ChangeStep, executeStep, mergeResults, type ProbeOptions, propagationCheck } from './step.ts';
 
-export type Mechanism = keyof typeof ScramMechanism;
+export type ScramMechanismName = keyof typeof ScramMechanism;
 
-export const MECHANISMS = Object.keys(ScramMechanism) as readonly Mechanism[];
+export const MECHANISMS = Object.keys(ScramMechanism) as readonly ScramMechanismName[];
 /** The default of kafka-configs. */
 const ITERATIONS = 4096;
 
 export interface Credential {
-  readonly mechanism: Mechanism;
+  readonly mechanism: ScramMechanismName;
   readonly iterations: number;
 }
 
@@ -72,7 +72,7 @@ export async function readAllUsers(
 
 function credentialCheck(
   { client }: AdminContext,
-  mechanism: Mechanism,
+  mechanism: ScramMechanismName,
   isPresent: boolean,
 ): ChangeStep['findApplied'] {
   return async (names, requestOptions) => {
@@ -88,7 +88,7 @@ function credentialCheck(
 export async function setPassword(
   context: AdminContext,
   user: string,
-  mechanisms: readonly Mechanism[],
+  mechanisms: readonly ScramMechanismName[],
   password: string,
   before: readonly Credential[],
 ): Promise<ItemResult> {
@@ -118,7 +118,7 @@ export async function setPassword(
 /** Deletes the given mechanisms of each user. Returns the results by user. */
 export async function deleteCredentials(
   context: AdminContext,
-  users: ReadonlyMap<string, readonly Mechanism[]>,
+  users: ReadonlyMap<string, readonly ScramMechanismName[]>,
 ): Promise<Map<string, ItemResult>> {
   const stepResults: Map<string, ItemResult>[] = [];
   for (const mechanism of MECHANISMS) {

@@ -7,7 +7,7 @@ import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { plural, pluralize } from '../../common/base/text/counts.ts';
 import { formatList, nameText } from '../inspect/format.ts';
-import { type DescribedGroup, describeGroups, isOtherType } from '../inspect/groups.ts';
+import { type DescribedGroup, describeGroups, isGroupTypeMismatch } from '../inspect/groups.ts';
 import { authorizationError, fetchTopics, filterResponsiveIsr } from './cluster-checks.ts';
 import type { DeletionReport } from './delete-topics.ts';
 import { type AdminContext, type ChangePlan, type PlanItem, rejectAllIfInvalid, resourceReport } from './outcome.ts';
@@ -24,7 +24,7 @@ export function activeGroupError({ groupId, members }: DescribedGroup): KafkaErr
 
 /** True for the description of a group that does not exist. Brokers before Kafka 4.0 call such a group dead. */
 export function isMissingGroup(described: DescribedGroup | KafkaError | undefined): boolean {
-  return described instanceof KafkaError ? isOtherType(described) : described?.state === 'Dead';
+  return described instanceof KafkaError ? isGroupTypeMismatch(described) : described?.state === 'Dead';
 }
 
 /** True when all in-sync replicas of __consumer_offsets respond, or when ACLs hide that topic. */

@@ -3,7 +3,7 @@ import { OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** Offsets by `topic-partition`. */
-export type OffsetsByPartition = ReadonlyMap<string, number>;
+export type OffsetsByPartitionName = ReadonlyMap<string, number>;
 
 /** The position to reset to in each partition. */
 export type ResetTarget =
@@ -18,7 +18,10 @@ export interface NewOffset extends TopicPartition {
 }
 
 /** Reads the offsets at a time in ms or at an OffsetSpec; -1 when there is none. */
-export type OffsetReader = (partitions: readonly TopicPartition[], timestamp: number) => Promise<OffsetsByPartition>;
+export type OffsetReader = (
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+) => Promise<OffsetsByPartitionName>;
 
 /** Resolves the target to an offset for each of the partitions, in their order. */
 export async function resolveResetOffsets(

@@ -16,7 +16,7 @@ import {
   requireTopics,
 } from './cluster-checks.ts';
 import { activeGroupError, isMissingGroup } from './delete-groups.ts';
-import { type NewOffset, type OffsetsByPartition, type ResetTarget, resolveResetOffsets } from './new-offsets.ts';
+import { type NewOffset, type OffsetsByPartitionName, type ResetTarget, resolveResetOffsets } from './new-offsets.ts';
 import { type AdminContext, PlanError } from './outcome.ts';
 
 export type ResetSpec =
@@ -26,7 +26,7 @@ export type ResetSpec =
   | { readonly kind: 'shift-by'; readonly count: number }
   | { readonly kind: 'to-group'; readonly group: GroupInfo };
 
-export interface ResetRequest {
+export interface OffsetResetRequest {
   readonly spec: ResetSpec;
   /** The default is the topics in which the group, or the one that it copies, has committed. */
   readonly topics?:
@@ -65,7 +65,7 @@ export async function readGroup({ client }: AdminContext, groupId: string, mayBe
   return group;
 }
 
-export function committedOffsetsOf({ partitions }: GroupInfo): OffsetsByPartition {
+export function committedOffsetsOf({ partitions }: GroupInfo): OffsetsByPartitionName {
   return new Map(
     partitions.flatMap((entry) => (entry.committed === null ? [] : [[nameOfPartition(entry), entry.committed]])),
   );
@@ -81,7 +81,7 @@ export async function committedTopics(context: AdminContext, { partitions }: Gro
 async function defaultTopics(
   context: AdminContext,
   source: GroupInfo,
-  { spec, partitions }: ResetRequest,
+  { spec, partitions }: OffsetResetRequest,
 ): Promise<string[]> {
   const names = await committedTopics(context, source);
   const group = `group ${nameText(source.groupId)}`;
@@ -110,7 +110,7 @@ function selectPartitions(
   return (requested ?? [...all.keys()]).map((partition) => ({ topic, partition, isExplicit: requested !== undefined }));
 }
 
-function resetTargetOf(spec: ResetSpec, offsets: OffsetsByPartition): ResetTarget {
+function resetTargetOf(spec: ResetSpec, offsets: OffsetsByPartitionName): ResetTarget {
   if (spec.kind === 'to-offset') return { kind: 'to-offsets', offsetOf: () => spec.offset };
   if (spec.kind !== 'shift-by' && spec.kind !== 'to-group') return spec;
   const count = spec.kind === 'shift-by' ? spec.count : 0;
@@ -139,7 +139,11 @@ function outOfRangeWarnings(spec: ResetSpec, found: readonly NewOffset[]): strin
 /**
  * Plans a reset. Throws KafkaError when a requested topic or partition is missing, or when a leader does not respond.
  */
-export async function planReset(context: AdminContext, group: GroupInfo, request: ResetRequest): Promise<ResetPlan> {
+export async function planReset(
+  context: AdminContext,
+  group: GroupInfo,
+  request: OffsetResetRequest,
+): Promise<ResetPlan> {
   const { client } = context;
   const { spec } = request;
   if (spec.kind === 'to-time' && (spec.timeMs < 0 || spec.timeMs > client.environment.clock.nowMs()))
@@ -165,7 +169,7 @@ export async function planReset(context: AdminContext, group: GroupInfo, request
   if (withoutOffset.some(({ topic, isExplicit }) => isExplicit || !affectedTopics.has(topic)))
     throw new PlanError('INVALID_REQUEST', 'no-offset', `group ${missingText}`);
   await requireLeaders(context, topics, 'changed', partitions);
-  const read = async (subset: readonly TopicPartition[], timestamp: number): Promise<OffsetsByPartition> =>
+  const read = async (subset: readonly TopicPartition[], timestamp: number): Promise<OffsetsByPartitionName> =>
     new Map(
       Array.from(unwrapResults(await listOffsetsAt(client, subset, timestamp)), ([name, { offset }]) => [name, offset]),
     );

@@ -3,12 +3,12 @@
 import { queryAllBrokers } from '../../client/admin/all-brokers.ts';
 import { ignoreKafkaError, resultOf, resultsFor } from '../../client/results.ts';
 import type { ChangeOptions, Results } from '../../client/types.ts';
-import type { Wait } from '../../client/waits.ts';
+import type { OperationWait } from '../../client/waits.ts';
 import { pollUntil } from '../../common/base/async/deadline.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { namedError, timeoutError } from '../../common/network/errors.ts';
-import { causeOf, problemOf, withCause } from '../inspect/cause.ts';
+import { explainFailure, findClusterProblem, withCause } from '../inspect/cause.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 
 /**
@@ -81,7 +81,7 @@ function errorExplainer({ client }: AdminContext): (error: KafkaError) => Promis
     if (causes.size >= MAX_DIAGNOSES && !causes.has(error.message)) return error;
     return getOrInsert(causes, error.message, async () => {
       const cause = await withCause(error);
-      return new KafkaError(cause.errorName, await causeOf(client, cause), { cause });
+      return new KafkaError(cause.errorName, await explainFailure(client, cause), { cause });
     });
   };
 }
@@ -114,7 +114,7 @@ async function awaitPropagation(
   if (checkPropagation === undefined || keys.length === 0) return undefined;
   const { defaultApiTimeoutMs } = client.config;
   const timeoutMs = initialMetadata?.timeoutMs ?? defaultApiTimeoutMs;
-  const waitFor = async (node: number, wait: Wait): Promise<KafkaError | undefined> => {
+  const waitFor = async (node: number, wait: OperationWait): Promise<KafkaError | undefined> => {
     let propagationError: KafkaError | undefined;
     await pollUntil(client.polling(defaultApiTimeoutMs, POLL_INTERVAL_MS), async () => {
       // The result is an error too, so it is wrapped to distinguish it from a failed request.
@@ -125,7 +125,7 @@ async function awaitPropagation(
     });
     if (propagationError === undefined) return undefined;
     const cause =
-      (await problemOf(client, wait))?.text ??
+      (await findClusterProblem(client, wait))?.text ??
       PROPAGATION_DELAY_REASONS[propagationError.errorName] ??
       propagationError.message.replace(/\.$/, '');
     const text = `the change is made, but broker ${node} does not work with it yet: ${cause}`;

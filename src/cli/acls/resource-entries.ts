@@ -5,10 +5,10 @@ import type { Acl } from '../../client/admin/security/acls.ts';
 export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
 /** Kafka's AccessControlEntry: an ACL without its resource pattern. */
-export type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
+export type RequestedAclEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** A resource with its requested entries; an empty list means all entries. */
 export interface ResourceEntries {
   readonly resource: ResourceFilter;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly RequestedAclEntry[];
 }

@@ -124,11 +124,12 @@ export class BrokerStatusReporter {
     if (this.#isBootstrapDone) return;
     const diagnoses = [...this.#addresses.values()].map((address) => diagnose(address, this.#io));
     const elapsedMs = this.#io.clock.monotonicMs() - this.#startMs;
-    const isAbsent = diagnoses.every(({ recoveryChance }) => recoveryChance !== 'some');
+    const isRecoveryUnlikely = diagnoses.every(({ recoveryChance }) => recoveryChance !== 'some');
     const pending = [...this.#addresses.values()].filter(({ error }) => error === undefined);
     const timeoutMs = Math.max(RETRY_TIMEOUT_MS, ...pending.map(({ setupTimeoutMs = 0 }) => setupTimeoutMs));
     const shouldGiveUp =
-      diagnoses.every(({ recoveryChance }) => recoveryChance === 'none') || (isAbsent && elapsedMs >= timeoutMs);
+      diagnoses.every(({ recoveryChance }) => recoveryChance === 'none') ||
+      (isRecoveryUnlikely && elapsedMs >= timeoutMs);
     // No status line with a pipe: its reader may draw on the same screen. Scripts may also rely on the timeouts of Kafka's tools.
     const isPiped = !this.#io.terminal.stdout && this.#io.terminal.isStdoutFile !== true;
     if (
@@ -145,7 +146,7 @@ export class BrokerStatusReporter {
       if (!isPiped) this.#io.exit?.(1);
       return;
     }
-    const suffix = isAbsent ? ` (trying, ${Math.ceil((timeoutMs - elapsedMs) / 1000)} s left)` : ' (waiting)';
+    const suffix = isRecoveryUnlikely ? ` (trying, ${Math.ceil((timeoutMs - elapsedMs) / 1000)} s left)` : ' (waiting)';
     const maxWidth = this.#io.columns - 1 - suffix.length;
     const text = this.#reason().replaceAll('\n', ' ');
     this.#isStatusShown = true;

@@ -1,4 +1,4 @@
-import type { ClientEnvironment, ClientLogger, Exchange, LogEvent } from '../../client/environment.ts';
+import type { ClientEnvironment, ClientExchange, ClientLogger, LogEvent } from '../../client/environment.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
@@ -74,7 +74,7 @@ export function clientEnvironment(io: CommandContext): ClientEnvironment {
 /** Requests that tools send implicitly and can do without, so an authorization failure needs no hint. */
 const OPTIONAL_REQUESTS: ReadonlySet<string> = new Set(['ListPartitionReassignments', 'ListConfigResources']);
 
-function permissionHintListener(io: CommandContext): (exchange: Exchange) => void {
+function permissionHintListener(io: CommandContext): (exchange: ClientExchange) => void {
   return (exchange) => {
     if (OPTIONAL_REQUESTS.has(exchange.apiName) && exchange.apiName !== io.tool?.connects?.requiredApi) return;
     for (const text of permissionHints(exchange, io)) deferHint(io, text);

@@ -36,7 +36,7 @@ export function endpointsOf(addresses: string, io: CommandContext): { host: stri
 }
 
 async function anyHostResolves(endpoints: readonly { host: string }[], io: CommandContext): Promise<boolean> {
-  const resolver = io.target.resolved?.guard.addresses ?? { resolve: resolveHost };
+  const resolver = io.target.resolved?.guard.reachability ?? { resolve: resolveHost };
   return Promise.any(endpoints.map(({ host }) => resolver.resolve(host))).then(Boolean, () => false);
 }
 
@@ -48,7 +48,7 @@ async function anyHostResolves(endpoints: readonly { host: string }[], io: Comma
 export async function mayBeListening(addresses: string, io: CommandContext, hasClient = true): Promise<boolean> {
   const endpoints = endpointsOf(addresses, io);
   const { resolved } = io.target;
-  const addressGuard = resolved?.guard.addresses;
+  const addressGuard = resolved?.guard.reachability;
   if (hasClient && addressGuard !== undefined && !endpoints.every(({ host }) => connectsToLoopback(host))) {
     addressGuard.failsOnConnectionRefused = true;
     return anyHostResolves(endpoints, io);
@@ -96,24 +96,24 @@ export interface TargetWithSettings {
 
 /**
  * Resolves the target cluster of one of ottla's own commands, and reports it to the user.
- * @param purpose with `takesUrl`, OTTLA_URL may specify the target
+ * @param usage with `takesUrl`, OTTLA_URL may specify the target
  */
 export async function openTarget(
   io: CommandContext,
-  purpose: TargetUsage & { readonly takesUrl?: boolean } = {},
+  usage: TargetUsage & { readonly takesUrl?: boolean } = {},
 ): Promise<TargetWithSettings> {
-  const target = await resolveAndAnnounceTarget({ takesUrl: purpose.takesUrl === true }, purpose, io);
+  const target = await resolveAndAnnounceTarget({ takesUrl: usage.takesUrl === true }, usage, io);
   return { target, settings: settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers) };
 }
 
-async function openTargetWithClientId(io: CommandContext, purpose?: TargetUsage): Promise<TargetWithSettings> {
-  const { target, settings } = await openTarget(io, purpose);
+async function openTargetWithClientId(io: CommandContext, usage?: TargetUsage): Promise<TargetWithSettings> {
+  const { target, settings } = await openTarget(io, usage);
   return { target, settings: new Map([['client.id', io.name.replace(' ', '-')], ...settings]) };
 }
 
 /** Like {@link openTarget}, but rejects a target where nothing listens. `client.id` defaults to the command's name. */
-export async function openReachableTarget(io: CommandContext, purpose?: TargetUsage): Promise<TargetWithSettings> {
-  const cluster = await openTargetWithClientId(io, purpose);
+export async function openReachableTarget(io: CommandContext, usage?: TargetUsage): Promise<TargetWithSettings> {
+  const cluster = await openTargetWithClientId(io, usage);
   await checkReachable(cluster.target.bootstrapServers, io, true);
   return cluster;
 }
@@ -126,7 +126,7 @@ export async function withTargetAdmin<T>(
   const cluster = await openTargetWithClientId(io);
   const { bootstrapServers: addresses, guard } = cluster.target;
   if (!(await anyHostResolves(endpointsOf(addresses, io), io))) throw await noBrokerError(addresses, io);
-  if (guard.addresses !== undefined) guard.addresses.failsOnConnectionRefused = true;
+  if (guard.reachability !== undefined) guard.reachability.failsOnConnectionRefused = true;
   return withOttlaAdmin(cluster, io, (admin) =>
     use(admin, cluster).catch(async (error: unknown) => {
       throw hasReason(error, 'no-broker') ? await noBrokerError(addresses, io) : error;

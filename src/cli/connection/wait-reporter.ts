@@ -1,8 +1,8 @@
 /** Tells the user why one of ottla's own commands waits. */
 
-import type { Reason } from '../../admin/inspect/problems/reasons.ts';
+import type { BlockingCause } from '../../admin/inspect/problems/reasons.ts';
 import type { ClientEnvironment, KafkaClient } from '../../client/index.ts';
-import type { Wait } from '../../client/waits.ts';
+import type { OperationWait } from '../../client/waits.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 /** Longer than a normal election or leader change. */
@@ -23,10 +23,10 @@ export class WaitReporter {
   /** The monotonic time at which each reason was last observed. */
   readonly #lastSeenMs = new Map<string, number>();
 
-  readonly #reportedElsewhere: Reason['kind'];
+  readonly #reportedElsewhere: BlockingCause['kind'];
 
   /** @param reportedElsewhere a kind of reason that the command reports itself */
-  constructor(io: CommandContext, reportedElsewhere?: Reason['kind']) {
+  constructor(io: CommandContext, reportedElsewhere?: BlockingCause['kind']) {
     this.#reportedElsewhere = reportedElsewhere;
     this.#io = io;
     this.print = (text) => {
@@ -56,8 +56,8 @@ export class WaitReporter {
     if (client.isClosed) return;
     const wait = this.#longWait(client);
     if (wait === undefined) return this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS);
-    const { problemOf } = await import('../../admin/inspect/cause.ts');
-    const reason = await problemOf(client, wait);
+    const { findClusterProblem } = await import('../../admin/inspect/cause.ts');
+    const reason = await findClusterProblem(client, wait);
     const stillWaiting = this.#longWait(client);
     const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);
     // A logger that gets connection events has reported the lost ones.
@@ -70,7 +70,7 @@ export class WaitReporter {
     this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
   }
 
-  #longWait({ waits, isClosed }: KafkaClient): Wait | undefined {
+  #longWait({ waits, isClosed }: KafkaClient): OperationWait | undefined {
     const wait = isClosed ? undefined : waits.longest;
     return wait !== undefined && this.#io.clock.nowMs() - wait.sinceMs >= REPORT_AFTER_MS ? wait : undefined;
   }

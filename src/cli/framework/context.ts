@@ -6,7 +6,7 @@ import type { Random } from '../../common/base/random.ts';
 import type { CommandList } from './command-list.ts';
 import type { TargetState } from './target-state.ts';
 import type { ToolRun } from './tool.ts';
-import type { Warnings } from './warnings.ts';
+import type { WarningState } from './warnings.ts';
 
 /** A buffered output stream of a tool. Once the reader has closed the pipe, further output is dropped. */
 export interface ToolOutput {
@@ -84,14 +84,14 @@ export type OutputFormat = 'text' | 'json';
  * How a command prints JSON: as one indented `document`, as `lines` with one event each, or as `records`, one per line. Only a stream of
  * records gets its error on stderr.
  */
-export type JsonStyle = 'document' | 'lines' | 'records';
+export type JsonOutputStyle = 'document' | 'lines' | 'records';
 
 /** The process, and the state of one run of a command. */
 export interface CommandContext extends ProcessIo {
   /** The prefix of errors, such as `ottla topics`. */
   readonly name: string;
   readonly output: OutputFormat;
-  readonly jsonStyle: JsonStyle;
+  readonly jsonStyle: JsonOutputStyle;
   /** True when the command changes data. */
   readonly writes: boolean;
   /** True when the command deletes data. */
@@ -100,7 +100,7 @@ export interface CommandContext extends ProcessIo {
   readonly isWatching: boolean;
   readonly commands: CommandList;
   readonly target: TargetState;
-  readonly warnings: Warnings;
+  readonly warnings: WarningState;
   /** Undefined for ottla's own commands. */
   readonly tool?: ToolRun;
 }

@@ -1,6 +1,6 @@
 /** The declaration of one of ottla's own commands. Parsing, help, completion, suggestions and the reference all come from it. */
 import type { Command, Option } from 'commander';
-import type { CommandContext, JsonStyle } from './context.ts';
+import type { CommandContext, JsonOutputStyle } from './context.ts';
 import type { Examples } from './examples.ts';
 import type { CommandResult } from './render.ts';
 
@@ -30,7 +30,7 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   /** Adds `--watch`, which repeats the action every second. */
   readonly watch?: true | 'hidden';
   /** Adds `--output` and `--json`. */
-  readonly json?: JsonStyle;
+  readonly json?: JsonOutputStyle;
   /** The meanings of exit codes, where they differ from 0 for success and 1 for failure. */
   readonly exitCodes?: Readonly<Record<number, string>>;
   /** The hints for options and subcommands that only other tools have. A key may have several words. */

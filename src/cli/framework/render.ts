@@ -95,8 +95,8 @@ function withTargetHint({ target }: CommandContext, error: CommandError): Comman
 }
 
 /** Prints the error that ends a command. Returns the exit code. */
-export function printError(io: CommandContext, thrown: CommandError): number {
-  const error = withTargetHint(io, thrown);
+export function printError(io: CommandContext, thrownError: CommandError): number {
+  const error = withTargetHint(io, thrownError);
   const { message, details } = error;
   const { kafka } = details;
   const isJson = io.output === 'json';

@@ -43,7 +43,7 @@ export interface ReadOnlyProfile {
 }
 
 /** The sources of a target's address, in order of precedence. 'the usual address' is the default, localhost:9092. */
-export type Origin =
+export type TargetOrigin =
   | '--bootstrap-server'
   | '-X'
   | '--profile'
@@ -57,9 +57,9 @@ export type Origin =
   | 'the only local broker'
   | 'the usual address';
 
-export interface Address {
+export interface TargetAddress {
   readonly bootstrapServers: string;
-  readonly origin: Origin;
+  readonly origin: TargetOrigin;
   /** The origin for display, such as `from OTTLA_BOOTSTRAP_SERVERS`. */
   readonly source: string;
   readonly profile?: NamedCluster;
@@ -72,7 +72,7 @@ export interface Address {
 }
 
 /** The cluster that a command connects to, with its client settings. */
-export interface Target extends Address {
+export interface Target extends TargetAddress {
   /** False when the address was auto-discovered on this machine, or is the default. */
   readonly isExplicit: boolean;
   /** The client properties from each source (profile, file, command line), as written. Later layers take precedence. */

@@ -1,7 +1,7 @@
 /** Warnings and hints on stderr. Each text is printed once per run. */
 import type { CommandContext } from './context.ts';
 
-export interface Warnings {
+export interface WarningState {
   readonly printed: Set<string>;
   /** Hints for a terminal, collected while the command runs. The value is true once printed. */
   readonly hints: Map<string, boolean>;

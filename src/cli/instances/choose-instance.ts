@@ -136,7 +136,7 @@ export async function chooseInstances(
 }
 
 /** Excludes instances whose data is gone, unless there are no others. */
-export function existingOrAll(all: readonly LocalInstance[]): readonly LocalInstance[] {
+export function preferInstancesWithData(all: readonly LocalInstance[]): readonly LocalInstance[] {
   return all.every(isStaleInstance) ? all : all.filter((instance) => !isStaleInstance(instance));
 }
 
@@ -147,7 +147,7 @@ export async function chooseInstanceToInspect(
   io: CommandContext,
 ): Promise<LocalInstance> {
   const running = all.filter(({ isRunning }) => isRunning);
-  const candidates = running.length === 1 ? running : existingOrAll(all);
+  const candidates = running.length === 1 ? running : preferInstancesWithData(all);
   const [instance] = await chooseInstances(
     { names, all, candidates, question: 'Select an instance', isReadOnly: true },
     io,

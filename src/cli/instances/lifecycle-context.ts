@@ -22,7 +22,8 @@ export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): Li
       // At a terminal they follow the error, because a person reads that first.
       for (const message of messages) io.terminal.stderr ? deferHint(io, messageLine(message)) : report(message);
     },
-    readValues: async (flags, directory) => (await import('./start-values.ts')).readStartValues(flags, io, directory),
+    resolveOptions: async (flags, directory) =>
+      (await import('./start-values.ts')).readStartValues(flags, io, directory),
     onInterrupt: (run, waitsFor) => io.onInterrupt(run, waitsFor),
   };
 }

@@ -129,19 +129,19 @@ export function previousTopicsHint(
   const current = all.find((instance) => instance.isRunning && isCurrent(instance));
   if (current?.bootstrapServers === undefined) return undefined;
   const addresses = current.bootstrapServers;
-  const former = all.find(
+  const previous = all.find(
     (other) =>
       !other.isRunning &&
       other.bootstrapServers &&
       sharesAddress(addresses, other.bootstrapServers) &&
       hasTopics(other),
   );
-  if (former === undefined) return undefined;
-  const selection = attempt(() => otherSelectedInstance(former, all, env))
-    ? ` && ottla profile use ${former.name}`
+  if (previous === undefined) return undefined;
+  const selection = attempt(() => otherSelectedInstance(previous, all, env))
+    ? ` && ottla profile use ${previous.name}`
     : '';
-  const switchBackCommand = `ottla stop ${current.name} && ${former.startCommand}${selection}`;
-  return `The earlier topics at this address are in the stopped ${instanceLabel(former)}. To go back: ${switchBackCommand}`;
+  const switchBackCommand = `ottla stop ${current.name} && ${previous.startCommand}${selection}`;
+  return `The earlier topics at this address are in the stopped ${instanceLabel(previous)}. To go back: ${switchBackCommand}`;
 }
 
 /**
@@ -151,11 +151,11 @@ export function printStartHints(name: string, isFresh: boolean, io: CommandConte
   const all = localInstances(io.env);
   const started = all.find((instance) => instance.name === name);
   if (started === undefined) return;
-  const former =
+  const previous =
     isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
   const selected = attempt(() => otherSelectedInstance(started, all, io.env));
   const hint =
     selectionOrigin(io.env) === 'OTTLA_PROFILE' ? `set OTTLA_PROFILE=${name}` : `run: ottla profile use ${name}`;
   const selectionHint = selected && `Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
-  for (const line of [former, selectionHint]) if (line !== undefined) io.stderr.write(`${line}\n`);
+  for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(`${line}\n`);
 }

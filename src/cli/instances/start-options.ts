@@ -4,10 +4,10 @@ import { splitList } from '../../common/base/text/lists.ts';
 import { isUuid } from '../../common/base/uuid.ts';
 import {
   flagOf,
-  type OptionName,
   START_OPTIONS,
   type StartCommand,
   type StartOption,
+  type StartOptionName,
   type StartOptions,
   type ValueType,
 } from '../../node/options/table.ts';
@@ -49,17 +49,17 @@ const PARSERS: Partial<Record<ValueType, (text: string, previous: never) => unkn
   voters: parseVoters,
 };
 
-const SHORT_FLAGS: Partial<Record<OptionName, string>> = { topics: '-t', replicationFactor: '-r' };
+const SHORT_FLAGS: Partial<Record<StartOptionName, string>> = { topics: '-t', replicationFactor: '-r' };
 
 /** The headings of the help. All other options come before them. */
-const GROUPS: Readonly<Record<string, readonly OptionName[]>> = {
+const GROUPS: Readonly<Record<string, readonly StartOptionName[]>> = {
   'Security options:': ['users', 'noUsers', 'tls', 'acls'],
   'Network options:': ['host', 'containers', 'containersPort', 'page', 'allowedHosts', 'registryPorts'],
   'Testing options:': ['faults', 'allowControl', 'likeKafka', 'exitWithParent', 'untilStdinEnds'],
   'KRaft options:': ['controllers', 'clusterId', 'directoryId', 'initialControllers'],
 };
 
-function optionsFor(name: OptionName, spec: StartOption, command: StartCommand, helpOverride?: string): Option[] {
+function optionsFor(name: StartOptionName, spec: StartOption, command: StartCommand, helpOverride?: string): Option[] {
   const { type, flag, acceptedBy, help, off = {}, preset, implies } = spec;
   const negation = off[command] === undefined ? [] : [option(flagOf(spec).replace('--', '--no-'), off[command])];
   if (!acceptedBy.includes(command)) return negation;
@@ -77,8 +77,11 @@ function optionsFor(name: OptionName, spec: StartOption, command: StartCommand, 
  * them.
  * @param helpOverride command-specific help texts
  */
-export function startOptions(command: StartCommand, helpOverride: Partial<Record<OptionName, string>> = {}): Option[] {
-  const groupOf = (name: OptionName): string =>
+export function startOptions(
+  command: StartCommand,
+  helpOverride: Partial<Record<StartOptionName, string>> = {},
+): Option[] {
+  const groupOf = (name: StartOptionName): string =>
     Object.keys(GROUPS).find((heading) => GROUPS[heading]?.includes(name)) ?? 'Options:';
   return ['Options:', ...Object.keys(GROUPS)].flatMap((heading) =>
     START_OPTIONS.filter(([name]) => groupOf(name) === heading).flatMap(([name, spec]) =>

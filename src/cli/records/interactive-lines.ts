@@ -5,7 +5,7 @@ import { ReadStream } from 'node:tty';
 import type { Timer } from '../../common/base/clock.ts';
 import { signalSelf } from '../../common/base/system/processes/signals.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { draw } from '../terminal/terminal.ts';
+import { printColoured } from '../terminal/terminal.ts';
 
 const HISTORY_LINES = 1000;
 /** Control characters except tabs and line ends: keys that edit the line. */
@@ -167,7 +167,7 @@ export class InteractiveLines {
   /** Prints a line below the line that is being typed. Readline then draws the typed line again. */
   print(text: string): void {
     const isTyping = !this.#isClosed && (this.#editor?.line ?? '') !== '';
-    draw(this.#io, `${isTyping ? '\n' : ''}${text}\n`);
+    printColoured(this.#io, `${isTyping ? '\n' : ''}${text}\n`);
   }
 
   async *#batches(editor: Interface): AsyncGenerator<readonly string[]> {

@@ -1,5 +1,5 @@
 import { keySpan, type Span, spanOf, valueSpan } from '../../client/consumer/fetched-record.ts';
-import { jsonField, type ReadRecord } from '../../client/record-json.ts';
+import { type ConsumerRecordView, jsonField } from '../../client/record-json.ts';
 import { safeText } from '../../common/base/text/escape.ts';
 import type { OutputBuffer } from './output-buffer.ts';
 
@@ -16,7 +16,7 @@ export interface RecordJson extends KeyValueJson {
   offset: number;
   /** Milliseconds since 1970. */
   timestamp: number | null;
-  timestampType: ReadRecord['timestampType'];
+  timestampType: ConsumerRecordView['timestampType'];
   headers: KeyValueJson[];
   keySchema?: SchemaJson;
   decodedKey?: JsonValue;
@@ -54,7 +54,7 @@ export class JsonLineWriter {
   #beforeHeaders = NULL;
 
   /** Writes all but the closing brace, so that the caller can add members. */
-  begin(record: ReadRecord, output: OutputBuffer): void {
+  begin(record: ConsumerRecordView, output: OutputBuffer): void {
     const { topic, partition, timestampMs, timestampType, headers } = record;
     if (partition !== this.#partition || topic !== this.#topic) {
       [this.#topic, this.#partition] = [topic, partition];

@@ -5,7 +5,7 @@ import { unwrapResults } from '../../client/results.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 /** The records of one partition from offset `from` up to, but not including, `to`. */
-export interface OffsetRange extends TopicPartition {
+export interface PartitionOffsetRange extends TopicPartition {
   readonly from: number;
   readonly to: number;
 }
@@ -22,7 +22,7 @@ export async function fetchLogRanges(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
   readCommitted: boolean,
-): Promise<OffsetRange[]> {
+): Promise<PartitionOffsetRange[]> {
   const logs = unwrapResults(await readLogOffsets(client, partitions, { readCommitted }));
   return partitions.map(({ topic, partition }) => {
     const { startOffset: from = -1, endOffset = -1 } = logs.get(partitionName(topic, partition)) ?? {};
@@ -34,14 +34,14 @@ export async function fetchLogRanges(
  * Advances each range to `start`. The consumer must still check each record: timestamps need not be in order, and a
  * range that ends before `start` just becomes empty.
  */
-export async function trimRanges<Range extends OffsetRange>(
+export async function trimRanges<Range extends PartitionOffsetRange>(
   client: KafkaClient,
   ranges: readonly Range[],
   start: StartPosition,
 ): Promise<Range[]> {
   const found =
     start.kind === 'time' ? unwrapResults(await listOffsetsAt(client, ranges, start.timestampMs)) : undefined;
-  const startOf = (range: OffsetRange): number => {
+  const startOf = (range: PartitionOffsetRange): number => {
     if (start.kind === 'beginning') return range.from;
     if (start.kind === 'end') return range.to;
     if (start.kind === 'offset') return start.offset < 0 ? range.to + start.offset : start.offset;

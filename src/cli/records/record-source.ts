@@ -1,12 +1,12 @@
 import { ByteSearch, FetchedRecord } from '../../client/consumer/fetched-record.ts';
-import type { ReadRecord } from '../../client/record-json.ts';
-import type { DecodedRecord } from '../../schema-registry/index.ts';
+import type { ConsumerRecordView } from '../../client/record-json.ts';
+import type { SchemaDecodeResult } from '../../schema-registry/index.ts';
 import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../schema-registry/serde/wire-format.ts';
 
 const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_SUFFIX));
 
 /** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
-export interface DisplayRecord extends ReadRecord {
+export interface DisplayRecord extends ConsumerRecordView {
   /** The parts that were decoded. */
   readonly encoded?: { readonly key: EncodedPart | undefined; readonly value: EncodedPart | undefined };
 }
@@ -18,14 +18,14 @@ interface EncodedPart {
 }
 
 /** The schema of a file has no id and no GUID. */
-export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message' | 'withDefaults'> &
-  Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
+export type DecodedPart = Pick<SchemaDecodeResult, 'json' | 'type' | 'message' | 'withDefaults'> &
+  Partial<Pick<SchemaDecodeResult, 'schemaId' | 'guid'>>;
 
 /** Receives a record, which is only valid during the call; see {@link copyRecord}. Returns false to stop the current poll. */
 export type DisplayRecordVisitor = (record: DisplayRecord) => boolean;
 
 /** The partitions that are being read, in a group or not. */
-export interface RecordSource {
+export interface DisplayRecordSource {
   /** Waits up to `timeoutMs` for records. */
   poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void>;
   /** True when all requested records were read; never true for a source that waits for new records. */
@@ -37,7 +37,7 @@ export function mayBeEncoded(record: DisplayRecord): boolean {
   if (!(record instanceof FetchedRecord)) return mayHaveSchema(record);
   const { buffer, keyStart, keyLength, valueStart, valueLength, headerCount, headersStart, end } = record.cursor;
   if (hasSchemaAt(buffer, valueStart, valueLength) || hasSchemaAt(buffer, keyStart, keyLength)) return true;
-  return headerCount > 0 && schemaHeaders.isBetween(buffer, headersStart, end) && mayHaveSchema(record);
+  return headerCount > 0 && schemaHeaders.occursBetween(buffer, headersStart, end) && mayHaveSchema(record);
 }
 
 /** Copies a record, so that it can be kept. */

@@ -3,7 +3,7 @@ import type { Clock } from '../../common/base/clock.ts';
 const MIN_SLEEP_MS = 2;
 
 /** Limits the rate of a loop. It never sleeps less than two milliseconds, like Kafka's ThroughputThrottler. */
-export class Throttle {
+export class ThroughputThrottler {
   readonly #clock: Clock;
   readonly #perSecond: number;
   readonly #startMs: number;

@@ -51,14 +51,14 @@ export async function chooseTopic(properties: Properties, io: CommandContext): P
 async function missingTopicError(client: KafkaClient, topic: string): Promise<CommandError | undefined> {
   const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client), listInternal: true });
   if (topics.some(({ name }) => name === topic)) return undefined;
-  const mayMiss = await aclsMayHideTopics(client);
-  if (mayMiss) {
+  const mayBeHidden = await aclsMayHideTopics(client);
+  if (mayBeHidden) {
     const found = (await describeTopics(client, [topic], { timeoutMs: topicsTimeoutMs(client) })).get(topic);
     if (found instanceof KafkaError && found.errorName === 'TOPIC_AUTHORIZATION_FAILED') return undefined;
   }
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const similar = closestName(topic, names);
-  const fallbackHint = names.length > 0 ? LIST_HINT : mayMiss ? NONE_VISIBLE : NONE_YET;
+  const fallbackHint = names.length > 0 ? LIST_HINT : mayBeHidden ? NONE_VISIBLE : NONE_YET;
   const hint = similar === undefined ? fallbackHint : `Did you mean ${similar}?`;
   return new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `unknown topic ${JSON.stringify(topic)}`, { hint });
 }

@@ -52,7 +52,7 @@ export async function withDiagnostics(io: CommandContext, action: () => Promise<
   printDeferredHints(io);
   if (invalidSettings.size > 0)
     (await import('../targeting/settings/origins.ts')).printOrigins([...invalidSettings], io);
-  if (exitCode < SIGNAL_EXIT_CODES.SIGHUP) await io.target.resolved?.guard.addresses?.probeUnused();
+  if (exitCode < SIGNAL_EXIT_CODES.SIGHUP) await io.target.resolved?.guard.reachability?.probeUnused();
   return exitCode;
 }
 

@@ -5,7 +5,7 @@ import type { CommandContext, ToolOutput } from '../framework/context.ts';
 import { createContext } from '../framework/context.ts';
 import { usageError } from '../framework/error.ts';
 import { LiveView } from '../terminal/live-view.ts';
-import { draw } from '../terminal/terminal.ts';
+import { printColoured } from '../terminal/terminal.ts';
 
 const INTERVAL_MS = 1000;
 /** The output is marked as stale when a refresh has taken this long. */
@@ -95,7 +95,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
     unhook();
     view.close();
     io.stdout.write(Buffer.from(LEAVE_ALTERNATE_SCREEN));
-    draw(io, notice + lastOutput);
+    printColoured(io, notice + lastOutput);
   }
   return 0;
 }

@@ -60,23 +60,28 @@ function topicAuthorizationError(
 }
 
 /** Any cluster's `_schemas` may be read. Another registry owns that topic and its rules, unless the brokers are ottla's. */
-async function checkTopic(admin: KafkaClient, use: RegistryUsage, io: CommandContext, urlHint: string): Promise<void> {
+async function checkTopic(
+  admin: KafkaClient,
+  usage: RegistryUsage,
+  io: CommandContext,
+  urlHint: string,
+): Promise<void> {
   const topic = (await describeTopics(admin, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
   const isHidden = topic instanceof Error && topic.errorName === 'TOPIC_AUTHORIZATION_FAILED';
   const isMissing = topic instanceof Error && topic.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
   if (topic instanceof Error && !isHidden && !isMissing) throw topic;
   // Drop the generic hint for the denied request: it suggests Describe, which is not enough.
   if (isHidden) io.warnings.hints.clear();
-  if ((use !== 'read' || isMissing) && !(await areOttlaBrokers(admin, io)))
+  if ((usage !== 'read' || isMissing) && !(await areOttlaBrokers(admin, io)))
     throw new CommandError('INVALID_TARGET', 'the schema registry of this cluster is not known', { hint: urlHint });
   // A hidden topic may not exist yet, and the first change creates it.
   if (isHidden)
-    throw topicAuthorizationError(admin, use === 'change' ? ['Read', 'Write', 'Create'] : ['Read'], io, urlHint);
+    throw topicAuthorizationError(admin, usage === 'change' ? ['Read', 'Write', 'Create'] : ['Read'], io, urlHint);
   if (isMissing) return;
   const allowed = (await ignoreKafkaError(getAuthorizedOperations(admin))) ?? ALL_ALLOWED;
   const missingOperations = [
     ...(allowed.onTopic('READ', SCHEMAS_TOPIC) ? [] : ['Read']),
-    ...(use !== 'change' || allowed.onTopic('WRITE', SCHEMAS_TOPIC) ? [] : ['Write']),
+    ...(usage !== 'change' || allowed.onTopic('WRITE', SCHEMAS_TOPIC) ? [] : ['Write']),
   ];
   if (missingOperations.length > 0) throw topicAuthorizationError(admin, missingOperations, io, urlHint);
 }
@@ -84,13 +89,13 @@ async function checkTopic(admin: KafkaClient, use: RegistryUsage, io: CommandCon
 /** @param urlHint tells how to name another registry */
 export async function openBrokerRegistry(
   connection: TargetWithSettings,
-  use: RegistryUsage,
+  usage: RegistryUsage,
   io: CommandContext,
   urlHint: string,
 ): Promise<SchemaRegistry> {
   await checkReachable(connection.target.bootstrapServers, io);
   const settings = new Map([['client.id', 'ottla-schemas'], ...connection.settings]);
-  await withOttlaAdmin({ ...connection, settings }, io, (admin) => checkTopic(admin, use, io, urlHint));
+  await withOttlaAdmin({ ...connection, settings }, io, (admin) => checkTopic(admin, usage, io, urlHint));
   return openTopicRegistry(
     { ...connection, settings: withClientDefaults(adminTimeoutProperties(10_000), settings) },
     io,

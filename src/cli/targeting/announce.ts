@@ -4,10 +4,10 @@ import { isClassicClusterId } from '../../instances/classic-clusters.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
-import type { ClientUse, Origin, Target } from '../framework/target-state.ts';
+import type { ClientUse, Target, TargetOrigin } from '../framework/target-state.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { instancesOf } from './identity.ts';
-import { addressesOf, isOnlyLocalCluster, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
+import { addressesOf, isOnlyLocalCluster, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
 import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target.ts';
 
 /** How a command uses its target cluster. */
@@ -17,7 +17,7 @@ export interface TargetUsage {
   /** By default, whether the command is declared to write. */
   readonly changesData?: boolean;
   /** By default, whether the command is declared to destroy data. */
-  readonly destroys?: boolean;
+  readonly isDestructive?: boolean;
   /** True when a change is possible, although the command does not announce one. */
   readonly mayChangeData?: boolean;
   /** True when the requested address is a default, not one that the user gave. */
@@ -33,7 +33,7 @@ export interface TargetUsage {
 }
 
 /** Origins that are not visible in a script's text. */
-const IMPLICIT_ORIGINS: readonly Origin[] = ['one of several local brokers', 'ottla profile use'];
+const IMPLICIT_ORIGINS: readonly TargetOrigin[] = ['one of several local brokers', 'ottla profile use'];
 
 function shouldAnnounce(
   { origin, bootstrapServers, commandConfig }: Target,
@@ -55,14 +55,14 @@ function isInteractive({ terminal, isWatching }: CommandContext): boolean {
 }
 
 /** The name in `ottla ps` of a running cluster. */
-function nameOf([node]: LocalCluster, { env }: CommandContext): string | undefined {
+function nameOf([node]: LocalBrokers, { env }: CommandContext): string | undefined {
   return node?.name !== undefined && !isClassicClusterId(node.clusterId)
     ? node.name
     : instancesOf(node?.clusterId ?? '', env)[0]?.name;
 }
 
 /** The running local cluster at the address that ottla has chosen. */
-function localClusterOf({ bootstrapServers }: Target, { env }: CommandContext): LocalCluster | undefined {
+function localClusterOf({ bootstrapServers }: Target, { env }: CommandContext): LocalBrokers | undefined {
   return localClusters(env).find((cluster) => sharesAddress(bootstrapServers, addressesOf(cluster)));
 }
 
@@ -82,7 +82,7 @@ function usingLine(target: Target, isDefaultAddress: boolean, io: CommandContext
   return `Using "${name}" (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
 }
 
-async function promptForCluster(io: CommandContext): Promise<LocalCluster | undefined> {
+async function promptForCluster(io: CommandContext): Promise<LocalBrokers | undefined> {
   const { promptChoice } = await import('../terminal/terminal.ts');
   const clusters = localClusters(io.env);
   const choices = clusters.map((cluster) => safeLine(`${nameOf(cluster, io) ?? 'unnamed'} (${addressesOf(cluster)})`));
@@ -95,23 +95,24 @@ export async function resolveAndAnnounceTarget(
   usage: TargetUsage,
   io: CommandContext,
 ): Promise<Target> {
-  const { changesData = io.writes, destroys = io.isDestructive === true, mayChangeData = changesData } = usage;
+  const { changesData = io.writes, isDestructive = io.isDestructive === true, mayChangeData = changesData } = usage;
   let target = await findTarget(request, io);
-  if (destroys && target.origin === 'one of several local brokers' && io.terminal.stdin && io.terminal.stdout)
+  if (isDestructive && target.origin === 'one of several local brokers' && io.terminal.stdin && io.terminal.stdout)
     target = await findTarget({ ...request, localCluster: await promptForCluster(io) }, io);
   if (mayChangeData && target.selectedReadOnly !== undefined) {
     const { withReadOnlyCluster } = await import('./read-only-cluster.ts');
     const setting = usage.usesControllers === true ? 'bootstrap.controllers' : 'bootstrap.servers';
     target = await withReadOnlyCluster(target, target.selectedReadOnly, setting, io);
   }
-  await announce(target, { ...usage, changesData, destroys }, io);
+  await announce(target, { ...usage, changesData, isDestructive }, io);
   return target;
 }
 
 /** Prints each line once, however often a command asks for its target. */
 async function announce(target: Target, usage: TargetUsage, io: CommandContext): Promise<void> {
-  const { uses = ['admin'], changesData = false, destroys, isDefaultAddress = false, isKafkaTool = false } = usage;
-  const isAmbiguous = destroys === true && (isDefaultAddress || !target.isExplicit) && hasOtherInstance(target, io);
+  const { uses = ['admin'], changesData = false, isDestructive, isDefaultAddress = false, isKafkaTool = false } = usage;
+  const isAmbiguous =
+    isDestructive === true && (isDefaultAddress || !target.isExplicit) && hasOtherInstance(target, io);
   io.target.resolved = target;
   const isQuiet = isKafkaTool && !isInteractive(io);
   // A read-only script is warned only about its command line, not about environment variables.

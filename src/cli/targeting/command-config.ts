@@ -18,10 +18,10 @@ export function commandConfigPath(
 
 /** Reads a properties file that the user has named, and warns when Apache Kafka would misread it. Throws TextError. */
 export function readSettingsFile(path: string, io: ReadContext): Properties {
-  return readPropertiesFile(path, io.cwd, { warn: warnerOf(io) });
+  return readPropertiesFile(path, io.cwd, { warn: warningHandlerOf(io) });
 }
 
-function warnerOf({ stderr, warnings }: ReadContext): ((message: string) => void) | undefined {
+function warningHandlerOf({ stderr, warnings }: ReadContext): ((message: string) => void) | undefined {
   return stderr && warnings && ((message) => warn({ stderr, warnings }, message));
 }
 
@@ -30,7 +30,7 @@ export function fileLayer(path: string, io: ReadContext): SettingsLayer {
   const { target } = io;
   const layer = target?.pipedLayers?.get(path) ?? {
     origin: path,
-    properties: readClientConfigFile(path, io.cwd, warnerOf(io)),
+    properties: readClientConfigFile(path, io.cwd, warningHandlerOf(io)),
     isShared: true,
   };
   if (target !== undefined && !isRegularFile(path, { cwd: io.cwd }))

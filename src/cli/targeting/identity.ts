@@ -104,9 +104,13 @@ export function guardOf(target: Omit<Target, 'guard'>, io: TargetContext): Clust
   const report = (message: string): void => {
     if (stderr !== undefined && warnings !== undefined) warn({ stderr, warnings }, message);
   };
-  const addresses = new ReachabilityTracker(io.clock, ({ text, hint }) => report(`${text}. ${hint}`), io.resolveHost);
+  const reachability = new ReachabilityTracker(
+    io.clock,
+    ({ text, hint }) => report(`${text}. ${hint}`),
+    io.resolveHost,
+  );
   const guard: ClusterGuard = new ClusterGuard({
-    addresses,
+    reachability,
     clusterId,
     otherProcessAt:
       clusterId === undefined ? undefined : unrelatedOwnerFinder(clusterId, bootstrapServers, allowsUnregistered, env),

@@ -6,7 +6,7 @@ import { type RunningNode, runningNodes } from '../../instances/running-nodes.ts
 import type { CommandContext } from '../framework/context.ts';
 
 /** The running brokers of one cluster, by node id. */
-export type LocalCluster = readonly RunningNode[];
+export type LocalBrokers = readonly RunningNode[];
 
 const DEFAULT_PORT = 9092;
 
@@ -15,19 +15,19 @@ const hasDefaultPort = ({ bootstrapServers, ports }: RunningNode): boolean =>
   bootstrapServers.endsWith(`:${DEFAULT_PORT}`) && ports?.includes(DEFAULT_PORT) !== false;
 
 /** The running brokers by cluster. The one that the user most likely means comes first: that at port 9092, else the newest. */
-export function localClusters(env: CommandContext['env']): LocalCluster[] {
+export function localClusters(env: CommandContext['env']): LocalBrokers[] {
   return rankClusters(runningNodes(env).filter(({ roles }) => roles.includes('broker')));
 }
 
-export function rankClusters(brokers: readonly RunningNode[]): LocalCluster[] {
+export function rankClusters(brokers: readonly RunningNode[]): LocalBrokers[] {
   const oldestFirst = brokers.toSorted((a, b) => a.startedAtMs - b.startedAtMs);
   const clusters = [...groupBy(oldestFirst, ({ clusterId }) => clusterId).values()];
   const newestFirst = clusters.reverse().map((cluster) => cluster.toSorted((a, b) => a.nodeId - b.nodeId));
-  const isOnDefaultPort = (cluster: LocalCluster) => cluster.some(hasDefaultPort);
+  const isOnDefaultPort = (cluster: LocalBrokers) => cluster.some(hasDefaultPort);
   return [...newestFirst.filter(isOnDefaultPort), ...newestFirst.filter((cluster) => !isOnDefaultPort(cluster))];
 }
 
-export function addressesOf(cluster: LocalCluster): string {
+export function addressesOf(cluster: LocalBrokers): string {
   return cluster.map(({ bootstrapServers }) => bootstrapServers).join(',');
 }
 

@@ -7,7 +7,7 @@ import { suggestOnTarget } from './suggested-command.ts';
 export type GroupKind = 'consumer' | 'share' | 'streams';
 
 /** The kind of a group; undefined when no tool manages it, such as a group of Kafka Connect. */
-export function kindOf({ groupType, protocolType }: GroupListing): GroupKind | undefined {
+export function groupKindOfListing({ groupType, protocolType }: GroupListing): GroupKind | undefined {
   const type = groupType.toLowerCase();
   if (type === 'share' || type === 'streams') return type;
   return protocolType === '' || protocolType === 'consumer' ? 'consumer' : undefined;
@@ -23,7 +23,7 @@ export function siblingTool({ calledAs }: CommandContext, shortName: string): st
 export function printGroupToolHints(io: CommandContext, groups: readonly GroupListing[], currentKind: GroupKind): void {
   for (const kind of ['consumer', 'share', 'streams'] as const) {
     const [first, ...more] = groups
-      .filter((group) => kindOf(group) === kind)
+      .filter((group) => groupKindOfListing(group) === kind)
       .map(({ groupId }) => groupId)
       .sort();
     if (kind === currentKind || first === undefined) continue;

@@ -24,17 +24,17 @@ import type { SettingsLayer } from '../../common/security/client-settings/layers
 import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type {
-  Address,
   NamedCluster,
-  Origin,
   ReadOnlyProfile,
   Target,
+  TargetAddress,
   TargetOptions,
+  TargetOrigin,
 } from '../framework/target-state.ts';
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
 import { LOCAL_BROKER } from './local-broker.ts';
-import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
+import { addressesOf, isAddressSubset, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
 import { namedCluster, namedClusterAt } from './named-cluster.ts';
 import { readOnlyProfileOf } from './profile-file.ts';
 import { mergedOptions, TargetError } from './target-options.ts';
@@ -46,25 +46,25 @@ export interface TargetRequest extends TargetOptions {
   /** True for the test API commands, which use OTTLA_URL. */
   readonly takesUrl?: boolean;
   /** The local cluster to take in place of the likeliest one. */
-  readonly localCluster?: LocalCluster | undefined;
+  readonly localCluster?: LocalBrokers | undefined;
 }
 
 export const PROPERTY_ADDRESS_LABEL = 'the address in -X';
 /** The origins of an address that the user did not give. `the usual address` is the default, localhost:9092. */
-const DISCOVERED_ORIGINS: readonly Origin[] = [
+const DISCOVERED_ORIGINS: readonly TargetOrigin[] = [
   'one of several local brokers',
   'the only local broker',
   'the usual address',
 ];
 
-async function profileAddress(name: string, origin: Origin, io: TargetContext): Promise<Address> {
+async function profileAddress(name: string, origin: TargetOrigin, io: TargetContext): Promise<TargetAddress> {
   const profile = namedCluster(name, origin, io);
   const originText = origin === '--profile' ? '' : `, from ${origin}`;
   const source = `${profile.description}${profile.isReadOnly ? ' (read-only)' : ''}${originText}`;
   return { bootstrapServers: profile.bootstrapServers, origin, source, profile };
 }
 
-function urlAddress(text: string): Address {
+function urlAddress(text: string): TargetAddress {
   if (!/^https?:\/\//.test(text) || !URL.canParse(text))
     throw new TargetError(`OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${quotedAddress(text)}`);
   const url = new URL(text);
@@ -72,7 +72,7 @@ function urlAddress(text: string): Address {
   return { bootstrapServers, origin: 'OTTLA_URL', source: 'from OTTLA_URL', url };
 }
 
-function localAddress(env: TargetContext['env'], chosen: LocalCluster | undefined): Address {
+function localAddress(env: TargetContext['env'], chosen: LocalBrokers | undefined): TargetAddress {
   const [likeliest, ...others] = localClusters(env);
   const cluster = chosen ?? likeliest;
   if (cluster === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
@@ -89,14 +89,14 @@ function localAddress(env: TargetContext['env'], chosen: LocalCluster | undefine
 /** The address in a layer of settings. Throws TargetError when a setting of a layer without one may be meant as an address. */
 function addressOfLayer(
   layer: SettingsLayer | undefined,
-  origin: Origin,
+  origin: TargetOrigin,
   isExplicit: boolean,
-  suspectIn = findSuspectedBootstrapProperty,
-): Address | undefined {
+  findSuspectProperty = findSuspectedBootstrapProperty,
+): TargetAddress | undefined {
   if (layer === undefined) return undefined;
   const bootstrapServers = bootstrapServersIn(layer.properties);
   if (bootstrapServers) return { bootstrapServers, origin, source: `from ${layer.origin}` };
-  const name = suspectIn(layer.properties);
+  const name = findSuspectProperty(layer.properties);
   if (isExplicit || (name === undefined && bootstrapServers === undefined)) return undefined;
   const message =
     name === undefined
@@ -109,7 +109,7 @@ function addressOfLayer(
  * The address of `--profile`. Other options may select a subset of its brokers, but its credentials are never sent
  * elsewhere.
  */
-async function addressOfProfileOption(name: string, others: readonly (Address | undefined)[], io: TargetContext) {
+async function addressOfProfileOption(name: string, others: readonly (TargetAddress | undefined)[], io: TargetContext) {
   const fromProfile = await profileAddress(name, '--profile', io);
   const explicit = others.filter((other) => other !== undefined);
   const conflicting = explicit.find(
@@ -131,11 +131,11 @@ async function chooseAddress(
   request: TargetRequest,
   { commandLine, file }: Layers,
   io: TargetContext,
-): Promise<Address> {
+): Promise<TargetAddress> {
   const { bootstrapServer, profile, commandConfig, takesUrl } = request;
   const { env } = io;
   const isExplicit = (bootstrapServer ?? profile) !== undefined;
-  const option: Address | undefined =
+  const option: TargetAddress | undefined =
     bootstrapServer === undefined
       ? undefined
       : { bootstrapServers: bootstrapServer, origin: '--bootstrap-server', source: 'from --bootstrap-server' };
@@ -147,14 +147,14 @@ async function chooseAddress(
   if (takesUrl === true && commandConfig === undefined && env['OTTLA_URL']) return urlAddress(env['OTTLA_URL']);
   const servers = env['OTTLA_BOOTSTRAP_SERVERS'];
   // An application's file has keys such as `server.port`. They are suspect only when ottla would have to guess the broker.
-  const suspectIn = (properties: SettingsLayer['properties']) =>
+  const findSuspectProperty = (properties: SettingsLayer['properties']) =>
     servers || selectedProfile(env)
       ? findMisspelledBootstrapProperty(properties)
       : findSuspectedBootstrapProperty(properties);
   const inFile =
     commandConfig === undefined
-      ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']), suspectIn)
-      : addressOfLayer(file, '--command-config', false, suspectIn);
+      ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']), findSuspectProperty)
+      : addressOfLayer(file, '--command-config', false, findSuspectProperty);
   if (inFile !== undefined) return inFile;
   // Test brokers and `ottla exec` set this variable, so it comes before the profiles.
   if (servers)
@@ -171,7 +171,7 @@ async function chooseAddress(
  * is expected.
  */
 function overrideWarningsFor(
-  { origin, bootstrapServers }: Address,
+  { origin, bootstrapServers }: TargetAddress,
   { commandLine }: Layers,
   env: TargetContext['env'],
 ): string[] {
@@ -198,7 +198,7 @@ function overrideWarningsFor(
  * brokers set that, and have their own credentials.
  */
 async function chosenProfileAt(
-  address: Address,
+  address: TargetAddress,
   wantsCredentials: boolean,
   io: TargetContext,
 ): Promise<NamedCluster | undefined> {
@@ -209,7 +209,7 @@ async function chosenProfileAt(
 }
 
 /** The selected profile, if it is read-only or may be. A profile or an instance that the command names takes its place. */
-function selectedReadOnly({ profile }: Address, { env }: TargetContext): ReadOnlyProfile | undefined {
+function selectedReadOnly({ profile }: TargetAddress, { env }: TargetContext): ReadOnlyProfile | undefined {
   const name = profile === undefined ? attempt(() => selectedProfile(env)) : undefined;
   return name === undefined ? undefined : readOnlyProfileOf(name, env);
 }

@@ -8,35 +8,35 @@ const MAX_DEPTH = 30;
 /**
  * Formats a JSON object or array for reading. A value that fits stays on one line; others are indented. Texts and numbers are
  * copied unchanged, because parsing would round large numbers. Undefined when the text is not a JSON object or array.
- * @param paintName adds colour to the names of members
+ * @param colourName adds colour to the names of members
  * @param maxLength only so many characters are formatted; the end of such a result is not meant to be shown
  */
 export function prettyJson(
   text: string,
   columns: number,
-  paintName: (name: string) => string,
+  colourName: (name: string) => string,
   maxLength = text.length,
 ): string | undefined {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined;
   const tokens = jsonTokens(text.length > maxLength ? compactJson(text).slice(0, maxLength) : text).map((token) =>
     safeLine(token),
   );
-  return new Layout(tokens, columns, paintName).value(0, 0, 0);
+  return new Layout(tokens, columns, colourName).value(0, 0, 0);
 }
 
 class Layout {
   readonly #tokens: readonly string[];
   readonly #columns: number;
-  readonly #paintName: (name: string) => string;
+  readonly #colourName: (name: string) => string;
   /** For each token, the width of all tokens before it on one line. */
   readonly #widths: number[] = [0];
   /** The index of the closing bracket for each opening one. */
   readonly #ends = new Map<number, number>();
 
-  constructor(tokens: readonly string[], columns: number, paintName: (name: string) => string) {
+  constructor(tokens: readonly string[], columns: number, colourName: (name: string) => string) {
     this.#tokens = tokens;
     this.#columns = columns;
-    this.#paintName = paintName;
+    this.#colourName = colourName;
     const open: number[] = [];
     tokens.forEach((token, i) => {
       this.#widths.push((this.#widths[i] ?? 0) + token.length + this.#spaceAfter(i).length);
@@ -56,7 +56,7 @@ class Layout {
     const members: string[] = [];
     for (let at = start + 1; at < end; at++) {
       const isNamed = this.#tokens[at + 1] === ':';
-      const name = isNamed ? `${this.#paintName(this.#tokens[at] ?? '')}: ` : '';
+      const name = isNamed ? `${this.#colourName(this.#tokens[at] ?? '')}: ` : '';
       const nameWidth = isNamed ? (this.#tokens[at]?.length ?? 0) + 2 : 0;
       if (isNamed) at += 2;
       members.push(`${indent}${name}${this.value(at, depth + 1, indent.length + nameWidth)}`);
@@ -70,7 +70,7 @@ class Layout {
     let text = '';
     for (let i = start; i <= end; i++) {
       const token = this.#tokens[i] ?? '';
-      text += this.#tokens[i + 1] === ':' ? this.#paintName(token) : token;
+      text += this.#tokens[i + 1] === ':' ? this.#colourName(token) : token;
       if (i < end) text += this.#spaceAfter(i);
     }
     return text;

@@ -15,7 +15,7 @@ export function isTerminalOutput(io: CommandContext): boolean {
 }
 
 /** Prints a text with colours, such as a table. Names outside of a table's cells must have passed `safeLine`. */
-export function draw(io: Pick<CommandContext, 'stdout'>, text: string): void {
+export function printColoured(io: Pick<CommandContext, 'stdout'>, text: string): void {
   io.stdout.write(Buffer.from(safeColouredText(text)));
 }
 
@@ -211,7 +211,7 @@ export async function writeTable(
   rows: readonly (readonly Cell[])[],
   whenEmpty?: string,
 ): Promise<void> {
-  draw(
+  printColoured(
     io,
     rows.length === 0 && whenEmpty !== undefined
       ? `${safeText(whenEmpty)}\n`

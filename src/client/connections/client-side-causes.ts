@@ -5,7 +5,7 @@
 import { PeerError } from '../../common/network/errors.ts';
 import { tunnelTo } from '../../common/network/tunnels.ts';
 import type { KafkaClient } from '../client.ts';
-import type { Wait } from '../waits.ts';
+import type { OperationWait } from '../waits.ts';
 import { routeText, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 
 interface ClientSideCause {
@@ -17,7 +17,7 @@ const QUOTA_HINT = 'Raise the quota, or allow more time with default.api.timeout
 
 export function findClientSideCause(
   client: KafkaClient,
-  { subject, brokerError, connectionError }: Wait,
+  { subject, brokerError, connectionError }: OperationWait,
 ): ClientSideCause | undefined {
   const { metadata, config, network, environment } = client;
   const node = subject.node ?? metadata.topics.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leaderId;

@@ -34,7 +34,7 @@ export interface ClusterIdentity {
 }
 
 export interface GuardOptions {
-  readonly addresses?: ReachabilityTracker;
+  readonly reachability?: ReachabilityTracker;
   /** Without it, the first response pins the cluster id. */
   readonly clusterId?: string | undefined;
   /** Returns the name by which the user knows a cluster, such as `the local broker shop`. */
@@ -60,7 +60,7 @@ export class ClusterGuard {
   /** When set, the cluster at the bootstrap address replaces the former one, and this is called with its description. */
   onReplaced: ((cluster: string) => void) | undefined;
   /** Set for the clients of a command. */
-  readonly addresses: ReachabilityTracker | undefined;
+  readonly reachability: ReachabilityTracker | undefined;
   /** The brokers whose addresses have last led to another broker, by id. */
   readonly misrouted = new Map<number, Node>();
   readonly versions = new ApiVersionsCache();
@@ -70,7 +70,7 @@ export class ClusterGuard {
 
   constructor(options: GuardOptions = {}) {
     this.#options = options;
-    this.addresses = options.addresses;
+    this.reachability = options.reachability;
     this.clusterId = options.clusterId;
   }
 

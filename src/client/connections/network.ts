@@ -30,7 +30,7 @@ import {
 import type { ConnectAttempt } from './open-connection.ts';
 import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
 import { connectFailureText, unreachableError } from './reachability-tracker.ts';
-import { Throttle } from './throttle.ts';
+import { ThrottleTracker } from './throttle.ts';
 
 /**
  * A broker that does not trust a certificate may disconnect without a TLS alert. A single disconnect can have other
@@ -47,7 +47,7 @@ export const SLOW_CONNECTION_MS = 1000;
 export class Network {
   /** Sees the responses on all connections that are opened afterwards. */
   onResponse: Connection['onResponse'];
-  readonly throttle: Throttle;
+  readonly throttle: ThrottleTracker;
   readonly #guard: ClusterGuard;
   readonly #verifier: PeerVerifier;
   readonly #nodes: KnownNodes;
@@ -65,7 +65,7 @@ export class Network {
 
   constructor(config: ClientConfig, environment: ClientEnvironment, guard: ClusterGuard, nodes: KnownNodes) {
     const { random } = environment;
-    this.throttle = new Throttle(environment.clock, config);
+    this.throttle = new ThrottleTracker(environment.clock, config);
     this.#guard = guard;
     this.#verifier = new PeerVerifier(config, environment, guard, nodes);
     this.#nodes = nodes;
@@ -90,7 +90,7 @@ export class Network {
   #usable(state: NodeConnectionState): Connection | undefined {
     const { connection } = state;
     const { maxIdleMs } = this.#config;
-    if (connection === undefined || maxIdleMs < 0 || !connection.hasServed || connection.idleMs <= maxIdleMs)
+    if (connection === undefined || maxIdleMs < 0 || !connection.hasResponded || connection.idleMs <= maxIdleMs)
       return connection;
     state.connection = undefined;
     state.unresponsiveSinceMs = undefined;
@@ -127,7 +127,7 @@ export class Network {
 
   /** True when the node's address last belonged to another cluster, or is unreachable from here. */
   isUnusable(node: Node): boolean {
-    if (this.#guard.addresses?.isUnreachable(node) === true) return true;
+    if (this.#guard.reachability?.isUnreachable(node) === true) return true;
     const state = this.#states.get(node.id);
     if (state === undefined || state.connection !== undefined || !isSameAddress(state.node, node)) return false;
     return hasReason(state.lastError, 'other-cluster');
@@ -223,7 +223,7 @@ export class Network {
     this.#attempts.add(abort);
     state.slowFromMs = startedMs + SLOW_CONNECTION_MS;
     this.#report(state.node, 'connecting', { setupTimeoutMs: this.#config.setupTimeoutMs });
-    const tracker = this.#guard.addresses;
+    const tracker = this.#guard.reachability;
     const isBootstrap = state.node.id < 0;
     const isNew = !isBootstrap && tracker?.hasAccepted(state.node) === false;
     const probe = (): void => void this.probeAddress(state.node);
@@ -257,8 +257,8 @@ export class Network {
       state.unresponsiveSinceMs ??= startedMs;
       connection.onClose = (error) => this.#handleDisconnect(state, connection, error);
       // With SASL the node has already responded to requests.
-      if (connection.hasServed) this.#report(state.node, 'serving');
-      else connection.onServed = () => this.#report(state.node, 'serving');
+      if (connection.hasResponded) this.#report(state.node, 'serving');
+      else connection.onFirstResponse = () => this.#report(state.node, 'serving');
       return connection;
     } catch (failure) {
       const error = state.isAccepted ? failure : await this.#classifyConnectError(state, failure);
@@ -275,7 +275,7 @@ export class Network {
         state.certificateDisconnects = (state.certificateDisconnects ?? 0) + 1;
         if (state.certificateDisconnects >= CERTIFICATE_DISCONNECT_THRESHOLD)
           this.#suspect(state, 'certificate', error);
-      } else if (!agreesOnTls && (state.isAccepted || isLostHandshake(error))) this.#suspect(state, 'TLS', error);
+      } else if (!agreesOnTls && (state.isAccepted || isHandshakeDisconnect(error))) this.#suspect(state, 'TLS', error);
       this.#backOff(state, error);
       throw error instanceof KafkaError ? error : disconnectError(String(error), error);
     } finally {
@@ -293,7 +293,7 @@ export class Network {
    */
   async probeAddress(broker: Node): Promise<void> {
     const { bootstrap } = this.#nodes;
-    await this.#guard.addresses?.probeAdvertised(broker, {
+    await this.#guard.reachability?.probeAdvertised(broker, {
       bootstrap,
       brokers: [...this.#nodes.metadata.brokers.values()],
       tunnels: this.#config.tunnels,
@@ -310,8 +310,8 @@ export class Network {
    * Makes a connection failure non-retriable when waiting cannot help. Kafka's tools keep trying, as scripts expect.
    */
   async #classifyConnectError({ node }: NodeConnectionState, error: unknown): Promise<unknown> {
-    const tracker = this.#guard.addresses;
-    if (tracker === undefined || this.#isClosed || !(error instanceof KafkaError) || isLostHandshake(error))
+    const tracker = this.#guard.reachability;
+    if (tracker === undefined || this.#isClosed || !(error instanceof KafkaError) || isHandshakeDisconnect(error))
       return error;
     if (node.id < 0) {
       const { bootstrap } = this.#nodes;
@@ -360,7 +360,7 @@ export class Network {
   #handleDisconnect(state: NodeConnectionState, connection: Connection, error: KafkaError): void {
     if (state.connection !== connection) return;
     state.connection = undefined;
-    if (connection.hasServed || hasReason(error, 'other-cluster')) state.unresponsiveSinceMs = undefined;
+    if (connection.hasResponded || hasReason(error, 'other-cluster')) state.unresponsiveSinceMs = undefined;
     else {
       this.#report(state.node, 'failed', { error, isBroker: true });
       this.#suspect(state, 'SASL', error);
@@ -369,7 +369,7 @@ export class Network {
   }
 
   #suspect(state: NodeConnectionState, cause: SuspectedCause, error: unknown): void {
-    const isDisconnect = error instanceof PeerError ? error.kind === 'gone' : isLostHandshake(error);
+    const isDisconnect = error instanceof PeerError ? error.kind === 'gone' : isHandshakeDisconnect(error);
     if (isDisconnect && state.node.id < 0 && !this.#ruledOut.has(cause)) state.suspectedCause = cause;
   }
 
@@ -401,7 +401,7 @@ export class Network {
   #report({ id, host, port }: Node, state: ConnectionEvent['state'], more: Partial<ConnectionEvent> = {}): void {
     if (this.#isClosed) return;
     if (state === 'serving') this.#ruledOut.add('TLS').add('SASL').add('certificate');
-    if (state === 'serving' && id < 0) this.#guard.addresses?.onBootstrapServed({ host, port });
+    if (state === 'serving' && id < 0) this.#guard.reachability?.onBootstrapServed({ host, port });
     const isTls = this.#config.securityProtocol.endsWith('SSL');
     this.#environment.logger.onConnectionEvent?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
   }
@@ -421,6 +421,6 @@ function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   });
 }
 
-function isLostHandshake(error: unknown): boolean {
+function isHandshakeDisconnect(error: unknown): boolean {
   return hasReason(error, 'lost-before-tls', 'lost-in-tls');
 }

@@ -211,7 +211,7 @@ async function connectToAny(
       else unreachable.push(address);
     }
   }
-  environment.guard?.addresses?.evictLookup(name);
+  environment.guard?.reachability?.evictLookup(name);
   for (const address of unreachable) {
     environment.logger.warn(
       `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
@@ -223,7 +223,7 @@ async function connectToAny(
 
 async function resolve(host: string, { guard }: ClientEnvironment): Promise<string[]> {
   try {
-    return await (guard?.addresses?.resolve(host) ?? resolveHost(host));
+    return await (guard?.reachability?.resolve(host) ?? resolveHost(host));
   } catch (error) {
     throw disconnectError(`${host} does not resolve`, error);
   }

@@ -70,7 +70,7 @@ export class PeerVerifier {
       hasReason(error, 'other-broker') ? reject(await open(), node) : Promise.reject(error),
     );
     // Before SASL, a broker does not compare the ids.
-    const comparesIds = connection.versions.requestVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
+    const comparesIds = connection.versions.requestVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasResponded;
     const isVerified = comparesIds && attempt.clusterId !== undefined;
     if (broker !== undefined && !isVerified) {
       const isOther = await isOtherBroker(connection, broker.id, this.#nodes.metadata, config.requestTimeoutMs).catch(
@@ -111,6 +111,10 @@ export class PeerVerifier {
   }
 
   recordAdvertised({ brokers }: ClusterIdentity): void {
-    this.#guard.addresses?.onAdvertised({ bootstrap: this.#nodes.bootstrap, brokers, tunnels: this.#config.tunnels });
+    this.#guard.reachability?.onAdvertised({
+      bootstrap: this.#nodes.bootstrap,
+      brokers,
+      tunnels: this.#config.tunnels,
+    });
   }
 }

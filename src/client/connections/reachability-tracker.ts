@@ -61,7 +61,7 @@ interface ClusterAddresses {
 }
 
 /** One client's view of the cluster addresses, with what is needed to probe them. */
-export interface ClusterView extends ClusterAddresses {
+export interface ProbeContext extends ClusterAddresses {
   readonly setupTimeoutMs: number;
   /** Aborts when the client closes. */
   readonly signal: AbortSignal;
@@ -183,7 +183,7 @@ export class ReachabilityTracker {
    * Probes the brokers that are reached like this one: through tunnels, or directly. Sets {@link unreachable}, and
    * never rejects.
    */
-  probeAdvertised(broker: NodeAddress, view: ClusterView): Promise<void> {
+  probeAdvertised(broker: NodeAddress, view: ProbeContext): Promise<void> {
     const hasTunnel = (address: NodeAddress): boolean => tunnelTo(view.tunnels, address) !== undefined;
     const sameRoute = view.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
     const bootstrapKeys = view.bootstrap.map(hostPortText);
@@ -205,7 +205,7 @@ export class ReachabilityTracker {
   async #probeBrokers(
     bootstrapAddress: NodeAddress,
     brokers: readonly NodeAddress[],
-    view: ClusterView,
+    view: ProbeContext,
   ): Promise<void> {
     const startedMs = this.#clock.monotonicMs();
     const dialed = (broker: NodeAddress): NodeAddress => tunnelTo(view.tunnels, broker) ?? broker;
@@ -287,7 +287,7 @@ export function connectFailureText(error: unknown): string | undefined {
 function describe(
   bootstrapAddress: NodeAddress,
   unreachable: readonly UnreachableAddress[],
-  { tunnels, brokers }: ClusterView,
+  { tunnels, brokers }: ProbeContext,
 ) {
   const shown = unreachable.slice(0, MAX_SHOWN);
   const more = unreachable.length > shown.length ? `, and ${unreachable.length - shown.length} more` : '';

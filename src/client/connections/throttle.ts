@@ -18,7 +18,7 @@ function quotasOf(apiName: string): string {
 /** The next response arrives within this time after throttling ends. */
 const RESPONSE_MS = 1000;
 
-export class Throttle {
+export class ThrottleTracker {
   readonly #clock: Clock;
   readonly #config: ClientConfig;
   /** The last throttle of each address, in wall-clock time. */

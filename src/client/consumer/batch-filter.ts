@@ -2,7 +2,7 @@ import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import * as batch from '../../common/records/record-batch.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
 
-export interface AbortedTransaction {
+export interface FetchedAbortedTransaction {
   readonly producerId: ExactInt64;
   readonly firstOffset: number;
 }
@@ -12,10 +12,10 @@ const ABORT_MARKER = 0;
 /** Filters control batches and aborted transactions out of one partition's data in a Fetch response. */
 export class BatchFilter {
   /** Sorted by offset; undefined when aborted records are delivered, too. */
-  readonly #aborted: AbortedTransaction[] | undefined;
+  readonly #aborted: FetchedAbortedTransaction[] | undefined;
   readonly #abortedProducers = new Set<ExactInt64>();
 
-  constructor(aborted: readonly AbortedTransaction[] | undefined) {
+  constructor(aborted: readonly FetchedAbortedTransaction[] | undefined) {
     this.#aborted = aborted?.toSorted((a, b) => a.firstOffset - b.firstOffset);
   }
 

@@ -1,13 +1,13 @@
 import type { TopicPartition } from '../../common/base/topic-partition.ts';
 import type { KafkaClient } from '../client.ts';
-import { longestWaitOf, Wait } from '../waits.ts';
+import { longestWaitOf, OperationWait } from '../waits.ts';
 
 /** The time between two checks, and by which a fetch must be overdue. */
 const CHECK_MS = 2000;
 
 /** The brokers for which a fetcher has a pending request, or a pending attempt to connect. */
 export class BusyBrokers {
-  readonly #waits = new Map<number, Wait | undefined>();
+  readonly #waits = new Map<number, OperationWait | undefined>();
 
   has(node: number): boolean {
     return this.#waits.has(node);
@@ -19,14 +19,14 @@ export class BusyBrokers {
    */
   add(node: number, fetched?: TopicPartition, dueMs = 0): void {
     const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongRunning: true };
-    this.#waits.set(node, subject && new Wait(subject, dueMs));
+    this.#waits.set(node, subject && new OperationWait(subject, dueMs));
   }
 
   delete(node: number): void {
     this.#waits.delete(node);
   }
 
-  get longestWait(): Wait | undefined {
+  get longestWait(): OperationWait | undefined {
     return longestWaitOf([...this.#waits.values()]);
   }
 }

@@ -24,7 +24,7 @@ export interface FetchOnceOptions {
 
 export type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
-export interface FetchResult {
+export interface FetchOnceResult {
   readonly errorCode: number;
   /** By `topic-partition`, including those with an error. */
   readonly partitions: Map<string, PartitionData>;
@@ -44,7 +44,7 @@ export function fetchOnce<T>(
   connection: Connection,
   fetches: readonly PartitionFetch[],
   { mode, maxBytes, partitionMaxBytes, maxWaitMs, timeoutMs }: FetchOnceOptions,
-  read: (result: FetchResult) => T,
+  read: (result: FetchOnceResult) => T,
 ): Promise<T> {
   const namesById = new Map(fetches.map(({ topic, topicId = ZERO_UUID }) => [topicId, topic]));
   const maxVersion = namesById.has(ZERO_UUID) ? LAST_VERSION_WITH_TOPIC_NAMES : undefined;
@@ -70,7 +70,7 @@ export function fetchOnce<T>(
   });
 }
 
-function resultOf({ errorCode, responses }: FetchResponse, namesById: ReadonlyMap<Uuid, string>): FetchResult {
+function resultOf({ errorCode, responses }: FetchResponse, namesById: ReadonlyMap<Uuid, string>): FetchOnceResult {
   const results = new Map<string, PartitionData>();
   for (const { topic, topicId, partitions } of responses) {
     const name = topic || (namesById.get(topicId) ?? '');

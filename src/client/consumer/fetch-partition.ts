@@ -7,7 +7,7 @@ import { hasLegacyMessages, upConvertLegacyMessages } from '../../common/records
 import * as batch from '../../common/records/record-batch.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';
-import { type AbortedTransaction, BatchFilter } from './batch-filter.ts';
+import { BatchFilter, type FetchedAbortedTransaction } from './batch-filter.ts';
 
 /** Called for each record; the result false stops the delivery. */
 export type RecordVisitor = (cursor: RecordCursor, topic: string, partition: number) => unknown;
@@ -19,7 +19,7 @@ export type StartOffset = number | 'earliest' | 'latest';
 const MAX_CHUNKS = 2;
 
 /** An assigned partition: its position, its fetched records, and the reasons not to fetch it. */
-export class FetchPartition implements TopicPartition {
+export class AssignedPartition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   readonly name: string;
@@ -96,7 +96,7 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** Stores the log offsets of a response; -1 means that the response does not have them. */
-  updateOffsets(data: Pick<FetchPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>): void {
+  updateOffsets(data: Pick<AssignedPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>): void {
     if (data.highWatermark >= 0) this.highWatermark = data.highWatermark;
     if (data.lastStableOffset >= 0) this.lastStableOffset = data.lastStableOffset;
     if (data.logStartOffset >= 0) this.logStartOffset = data.logStartOffset;
@@ -164,7 +164,7 @@ export interface Assignment extends TopicPartition {
 
 /** The record batches of one partition from one response. They are delivered record by record. */
 export class FetchChunk {
-  readonly partition: FetchPartition;
+  readonly partition: AssignedPartition;
   /** True when all records were delivered. */
   isDone = false;
   /** True when the last `deliver` ended because `visit` returned false. */
@@ -181,10 +181,10 @@ export class FetchChunk {
   #nextBatchOffset = 0;
 
   constructor(
-    partition: FetchPartition,
+    partition: AssignedPartition,
     records: Buffer,
     checkCrcs: boolean,
-    aborted: readonly AbortedTransaction[] | undefined,
+    aborted: readonly FetchedAbortedTransaction[] | undefined,
   ) {
     this.partition = partition;
     this.records = records;
@@ -274,7 +274,7 @@ export class FetchChunk {
 
 /** Returns fetched records as v2 batches with the offset after them, or the error CORRUPT_MESSAGE. */
 export function completeBatches(
-  { name, fetchOffset }: Pick<FetchPartition, 'name' | 'fetchOffset'>,
+  { name, fetchOffset }: Pick<AssignedPartition, 'name' | 'fetchOffset'>,
   fetched: Buffer,
   checkCrcs: boolean,
 ): { readonly records: Buffer; readonly nextOffset: number; readonly leaderEpoch: number } | KafkaError {

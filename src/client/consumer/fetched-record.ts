@@ -1,6 +1,6 @@
 import { EMPTY_BUFFER } from '../../common/base/bytes.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
-import type { ReadRecord, RecordHeader } from '../record-json.ts';
+import type { ClientRecordHeader, ConsumerRecordView } from '../record-json.ts';
 
 /** The byte range of a key or value in a buffer. `length` is -1 for null. */
 export interface Span {
@@ -9,13 +9,13 @@ export interface Span {
   length: number;
 }
 
-const NO_HEADERS: readonly RecordHeader[] = [];
+const NO_HEADERS: readonly ClientRecordHeader[] = [];
 
 /**
  * A flyweight view of a cursor's current record, so it must not be retained. Its key, value and headers are allocated
  * on access; {@link keySpan} and {@link valueSpan} reach the bytes without allocating.
  */
-export class FetchedRecord implements ReadRecord {
+export class FetchedRecord implements ConsumerRecordView {
   topic = '';
   partition = 0;
   cursor = new RecordCursor();
@@ -44,7 +44,7 @@ export class FetchedRecord implements ReadRecord {
     return this.cursor.timestampType;
   }
 
-  get headers(): readonly RecordHeader[] {
+  get headers(): readonly ClientRecordHeader[] {
     return this.cursor.headerCount === 0 ? NO_HEADERS : this.cursor.headers();
   }
 
@@ -77,12 +77,12 @@ export function spanOf(bytes: Buffer | null): Span {
 }
 
 /** The byte range of the key. It is valid as long as the record. */
-export function keySpan(record: ReadRecord): Span {
+export function keySpan(record: ConsumerRecordView): Span {
   return record instanceof FetchedRecord ? record.keySpan : spanOf(record.key);
 }
 
 /** The byte range of the value. It is valid as long as the record. */
-export function valueSpan(record: ReadRecord): Span {
+export function valueSpan(record: ConsumerRecordView): Span {
   return record instanceof FetchedRecord ? record.valueSpan : spanOf(record.value);
 }
 
@@ -101,7 +101,7 @@ export class ByteSearch {
     this.#needle = needle;
   }
 
-  isBetween(buffer: Buffer, start: number, end: number): boolean {
+  occursBetween(buffer: Buffer, start: number, end: number): boolean {
     const { length } = this.#needle;
     if (end - start < length) return false;
     if (buffer !== this.#buffer || start < this.#searchedFrom || start > this.#matchEnd - length) {
@@ -113,7 +113,7 @@ export class ByteSearch {
     return this.#matchEnd <= end;
   }
 
-  isIn({ buffer, start, length }: Span): boolean {
-    return this.isBetween(buffer, start, start + length);
+  occursIn({ buffer, start, length }: Span): boolean {
+    return this.occursBetween(buffer, start, start + length);
   }
 }

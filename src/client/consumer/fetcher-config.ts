@@ -55,12 +55,12 @@ export const fetcherDefinitions = {
 } as const satisfies ConfigDefinitions;
 
 /** The start position when there is no position, or when the log does not contain it. */
-export type OffsetReset = 'earliest' | 'latest' | 'none' | { readonly durationMs: number };
+export type AutoOffsetResetStrategy = 'earliest' | 'latest' | 'none' | { readonly durationMs: number };
 
 /** Settings of a fetcher. Times are in ms, sizes in bytes. */
 export interface FetcherConfig {
   readonly allowAutoCreateTopics: boolean;
-  readonly offsetReset: OffsetReset;
+  readonly offsetReset: AutoOffsetResetStrategy;
   readonly checkCrcs: boolean;
   readonly rackId: string;
   readonly maxBytes: number;
@@ -87,7 +87,7 @@ export function fetcherConfig(values: ConfigValues): FetcherConfig {
 
 const BY_DURATION = 'by_duration:';
 
-export function parseOffsetReset(text: string): OffsetReset {
+export function parseOffsetReset(text: string): AutoOffsetResetStrategy {
   const policy = text.toLowerCase();
   if (policy === 'earliest' || policy === 'latest' || policy === 'none') return policy;
   const durationMs = policy.startsWith(BY_DURATION) ? parseIsoDuration(text.slice(BY_DURATION.length)) : undefined;

@@ -5,16 +5,16 @@ import { partitionName, type TopicPartition } from '../../common/base/topic-part
 import { ZERO_UUID } from '../../common/base/uuid.ts';
 import type { Connection, Node } from '../../common/network/connection.ts';
 import { errorOf, isRetriable } from '../../common/network/errors.ts';
-import { type FetchPosition, FetchSession, type FetchTarget } from '../../common/network/fetch-session.ts';
+import { FetchSession, type FetchTarget, type SessionFetchPosition } from '../../common/network/fetch-session.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
 import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
 import {
+  AssignedPartition,
   type Assignment,
   completeBatches,
   FetchChunk,
-  FetchPartition,
   type RecordVisitor,
   type StartOffset,
 } from './fetch-partition.ts';
@@ -27,7 +27,7 @@ import {
   type ServedPartition,
 } from './fetcher-config.ts';
 import { MetadataRefresh } from './metadata-refresh.ts';
-import { PartitionErrors } from './partition-errors.ts';
+import { FetchErrorHandler } from './partition-errors.ts';
 import { PendingError } from './pending-error.ts';
 import { PositionLookup } from './position-lookup.ts';
 
@@ -47,11 +47,11 @@ export class Fetcher {
   readonly client: KafkaClient;
   readonly config: FetcherConfig;
   readonly #options: FetcherOptions;
-  #partitions = new Map<string, FetchPartition>();
+  #partitions = new Map<string, AssignedPartition>();
   readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
   readonly #busy = new BusyBrokers();
   readonly #positions: PositionLookup;
-  readonly #errors: PartitionErrors;
+  readonly #errors: FetchErrorHandler;
   readonly #refresh: MetadataRefresh;
   #chunks: FetchChunk[] = [];
   readonly #error = new PendingError();
@@ -82,7 +82,7 @@ export class Fetcher {
       failed: (error) => this.#fail(error),
       ended: () => this.#fetch(),
     });
-    this.#errors = new PartitionErrors(client, options, this.config.offsetReset !== 'none', {
+    this.#errors = new FetchErrorHandler(client, options, this.config.offsetReset !== 'none', {
       fail: (error, partition) => this.fail(error, partition),
       backOff: (partition) => this.#backOff(partition),
       refreshMetadata: () => this.#refresh.start(),
@@ -98,7 +98,7 @@ export class Fetcher {
     const before = this.#partitions;
     this.#partitions = new Map();
     for (const { topic, partition, offset, leaderEpoch, topicId = ZERO_UUID, endOffset } of partitions) {
-      const fresh = new FetchPartition(topic, partition);
+      const fresh = new AssignedPartition(topic, partition);
       const known = before.get(fresh.name);
       const state = known ?? fresh;
       if (known === undefined || offset !== undefined) state.seek(offset ?? 'policy', leaderEpoch);
@@ -121,7 +121,7 @@ export class Fetcher {
     return [...this.#partitions.values()];
   }
 
-  #get(topic: string, partition: number): FetchPartition {
+  #get(topic: string, partition: number): AssignedPartition {
     const known = this.#partitions.get(partitionName(topic, partition));
     if (known === undefined) throw new RangeError(`No current assignment for partition ${topic}-${partition}`);
     return known;
@@ -133,7 +133,7 @@ export class Fetcher {
   }
 
   /** With `onTopicRecreated`, a partition starts again at the beginning when its topic was deleted and created again. */
-  #resetIfRecreated(partition: FetchPartition): FetchPartition {
+  #resetIfRecreated(partition: AssignedPartition): AssignedPartition {
     const { onTopicRecreated } = this.#options;
     if (
       onTopicRecreated &&
@@ -255,13 +255,13 @@ export class Fetcher {
   }
 
   /** Stops fetching, and makes a poll reject once the fetched records are delivered. */
-  fail(error: unknown, partition?: FetchPartition): void {
+  fail(error: unknown, partition?: AssignedPartition): void {
     if (this.client.isClosed) return;
     this.#error.set(error, partition);
     this.#wake();
   }
 
-  #fail(error: unknown, partition?: FetchPartition): void {
+  #fail(error: unknown, partition?: AssignedPartition): void {
     this.fail(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)), partition);
   }
 
@@ -304,12 +304,12 @@ export class Fetcher {
     return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
   }
 
-  #nodeOf(partition: FetchPartition, nowMs: number): Node | undefined {
+  #nodeOf(partition: AssignedPartition, nowMs: number): Node | undefined {
     return partition.selectReadReplica(this.client.metadata, nowMs, this.#options.replicaId);
   }
 
-  #byNode(): Map<Node, FetchPartition[]> {
-    const nodes = new Map<Node, FetchPartition[]>();
+  #byNode(): Map<Node, AssignedPartition[]> {
+    const nodes = new Map<Node, AssignedPartition[]>();
     const nowMs = this.#monotonicMs();
     for (const partition of this.#partitions.values()) {
       if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
@@ -349,9 +349,9 @@ export class Fetcher {
     );
   }
 
-  #send(connection: Connection, node: Node, partitions: readonly FetchPartition[]): void {
+  #send(connection: Connection, node: Node, partitions: readonly AssignedPartition[]): void {
     const { metadata, config, environment } = this.client;
-    const positions = new Map<FetchTarget, FetchPosition>();
+    const positions = new Map<FetchTarget, SessionFetchPosition>();
     const generations = new Map<string, number>();
     for (const target of partitions) {
       const { name, topic, partition, fetchOffset } = target;
@@ -372,14 +372,14 @@ export class Fetcher {
       this.#busy.delete(node.id);
       for (const target of partitions) target.isFetching = false;
       if (response === undefined) {
-        session.failed(false);
+        session.handleError(false);
         for (const target of partitions) this.#backOff(target);
         if (error !== undefined && !isRetriable(error)) this.#fail(error);
         this.#refresh.start();
       } else if (response.errorCode !== ErrorCode.NONE) {
-        session.failed(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+        session.handleError(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
       } else {
-        session.succeeded(response.sessionId);
+        session.handleResponse(response.sessionId);
         this.#storeResponse(node, response, generations);
       }
       this.#fetch();
@@ -410,10 +410,11 @@ export class Fetcher {
   }
 
   /** Handles errors and redirections, for which it returns false. */
-  #isServed(partition: FetchPartition, data: PartitionData): boolean {
+  #isServed(partition: AssignedPartition, data: PartitionData): boolean {
     const error = errorOf(data.errorCode);
-    if (error !== undefined) this.#errors.failed(partition, error);
-    else if (data.divergingEpoch.endOffset >= 0) this.#errors.diverged(partition, data.divergingEpoch.endOffset);
+    if (error !== undefined) this.#errors.handleError(partition, error);
+    else if (data.divergingEpoch.endOffset >= 0)
+      this.#errors.handleDivergingEpoch(partition, data.divergingEpoch.endOffset);
     else if (partition.needsLeader) {
       // The offset is valid, so the chosen replica has yet to catch up.
       partition.needsLeader = false;
@@ -428,7 +429,7 @@ export class Fetcher {
     return false;
   }
 
-  #storeRecords(partition: FetchPartition, data: PartitionData): void {
+  #storeRecords(partition: AssignedPartition, data: PartitionData): void {
     if (data.records === null || data.records.length === 0) return;
     const fetched = completeBatches(partition, data.records, this.config.checkCrcs);
     if (fetched instanceof KafkaError) {
@@ -443,7 +444,7 @@ export class Fetcher {
     this.#chunks.push(new FetchChunk(partition, records, this.config.checkCrcs, aborted));
   }
 
-  #backOff(partition: FetchPartition): void {
+  #backOff(partition: AssignedPartition): void {
     const backoffMs = this.client.config.retryBackoffMs;
     partition.retryAtMs = this.#monotonicMs() + backoffMs;
     this.#fetchWhenDue(backoffMs);

@@ -2,7 +2,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { ClientError } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
 import { topicAuthorizationError } from '../diagnostics/authorization-errors.ts';
-import type { FetchPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './fetch-partition.ts';
 import type { FetcherOptions } from './fetcher-config.ts';
 
 const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
@@ -10,14 +10,14 @@ const TRUNCATED = 'org.apache.kafka.clients.consumer.LogTruncationException';
 
 export interface FetchErrorActions {
   /** Makes a poll reject, after the fetched records. */
-  fail(error: KafkaError, partition: FetchPartition): void;
+  fail(error: KafkaError, partition: AssignedPartition): void;
   /** Fetches the partition again after a pause. */
-  backOff(partition: FetchPartition): void;
+  backOff(partition: AssignedPartition): void;
   refreshMetadata(): void;
 }
 
 /** Handles the partition-level errors and diverging epochs of Fetch responses. */
-export class PartitionErrors {
+export class FetchErrorHandler {
   readonly #client: KafkaClient;
   readonly #options: FetcherOptions;
   readonly #mayReset: boolean;
@@ -31,7 +31,7 @@ export class PartitionErrors {
     this.#actions = actions;
   }
 
-  failed(partition: FetchPartition, error: KafkaError): void {
+  handleError(partition: AssignedPartition, error: KafkaError): void {
     const { logPrefix } = this.#client.config;
     const { logger } = this.#client.environment;
     switch (error.errorName) {
@@ -59,7 +59,7 @@ export class PartitionErrors {
   }
 
   /** The log of a new leader diverges from the fetched records at `endOffset` (KIP-320). */
-  diverged(fetched: FetchPartition, endOffset: number): void {
+  handleDivergingEpoch(fetched: AssignedPartition, endOffset: number): void {
     const { name, topic, partition, fetchOffset } = fetched;
     if (endOffset >= fetchOffset) {
       fetched.fetchEpoch = -1;
@@ -73,7 +73,7 @@ export class PartitionErrors {
     this.#options.onOffsetReset?.({ topic, partition, from: fetchOffset, to: endOffset, isTruncated: true });
   }
 
-  #outOfRange(partition: FetchPartition): void {
+  #outOfRange(partition: AssignedPartition): void {
     // A leader that does not know the epoch gives this error, too. The next fetch asks only for the offset.
     if (partition.hasSentEpoch) {
       partition.fetchEpoch = -1;
@@ -85,7 +85,7 @@ export class PartitionErrors {
     partition.resetOutOfRange(this.#options.resetsToNearest === true ? 'nearest' : 'policy');
   }
 
-  #canResetPosition(partition: FetchPartition, exception: string, text: string): boolean {
+  #canResetPosition(partition: AssignedPartition, exception: string, text: string): boolean {
     if (partition.preferredReplica >= 0 || (this.#options.replicaId !== undefined && !partition.needsLeader)) {
       // The replica may lag or be truncated, so the next fetch goes to the leader.
       partition.preferredReplica = -1;

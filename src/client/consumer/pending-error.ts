@@ -1,4 +1,4 @@
-import type { FetchPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './fetch-partition.ts';
 
 /** The first error of a fetcher, which waits until the fetched records are delivered. */
 export class PendingError {
@@ -8,7 +8,7 @@ export class PendingError {
    * The error of a partition is dropped after a seek, pause or revocation, or at its end offset. A later fetch would
    * raise it again.
    */
-  set(error: unknown, partition?: FetchPartition): void {
+  set(error: unknown, partition?: AssignedPartition): void {
     if (this.isSet) return;
     const generation = partition?.generation;
     const applies = (): boolean =>

@@ -3,11 +3,11 @@ import { ClientError, isRetriable } from '../../common/network/errors.ts';
 import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../diagnostics/authorization-errors.ts';
-import type { FetchPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './fetch-partition.ts';
 import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 
 interface Query {
-  readonly partition: FetchPartition;
+  readonly partition: AssignedPartition;
   readonly generation: number;
   /** Undefined without a reset policy. */
   readonly timestamp: number | undefined;
@@ -20,7 +20,7 @@ export class PositionLookup {
   readonly #options: FetcherOptions;
   readonly #done: (error?: unknown) => void;
   /** The generation of each partition whose lookup is running. */
-  readonly #running = new Map<FetchPartition, number>();
+  readonly #running = new Map<AssignedPartition, number>();
   #isNotifying = false;
 
   /** @param done called when there are new positions, and with the error of a lookup that cannot succeed */
@@ -32,7 +32,7 @@ export class PositionLookup {
   }
 
   /** Starts a lookup for the partitions that need one and have none running. */
-  lookUp(partitions: Iterable<FetchPartition>): void {
+  lookUp(partitions: Iterable<AssignedPartition>): void {
     const queries: Query[] = [];
     for (const partition of partitions) {
       const { position, isPaused, generation } = partition;
@@ -91,7 +91,7 @@ export class PositionLookup {
     });
   }
 
-  #resetPosition(fetched: FetchPartition, found: number): void {
+  #resetPosition(fetched: AssignedPartition, found: number): void {
     const { topic, partition, outOfRangeOffset, resetTo } = fetched;
     if (outOfRangeOffset === undefined) fetched.seek(found < 0 ? 'latest' : found);
     // The log start offset is not above the out-of-range offset, so that was past the log end.
@@ -103,7 +103,7 @@ export class PositionLookup {
     }
   }
 
-  #timestampOf(partition: FetchPartition): number | undefined {
+  #timestampOf(partition: AssignedPartition): number | undefined {
     const isFirst = partition.resetTo === 'policy' && partition.outOfRangeOffset === undefined;
     const startMs = isFirst ? this.#options.startTimeOf?.(partition.name) : undefined;
     if (startMs !== undefined) return startMs;

@@ -25,7 +25,7 @@ export async function fetchReplicas(
   limits: ReplicaFetchLimits,
 ): Promise<Map<string, ReplicaRecords>> {
   const deadlineMs = client.environment.clock.nowMs() + CONNECT_TIMEOUT_MS;
-  const connection = await client.assign(brokerId, deadlineMs, 'fetch');
+  const connection = await client.assignNode(brokerId, deadlineMs, 'fetch');
   return fetchOnce(connection, fetches, { ...limits, mode: 'replica' }, ({ partitions }) => partitions);
 }
 

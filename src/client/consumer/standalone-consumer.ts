@@ -1,6 +1,6 @@
 import type { RecordVisitor } from './fetch-partition.ts';
 import type { Fetcher } from './fetcher.ts';
-import { Subscription, type SubscriptionRequest } from './group/subscription.ts';
+import { type SubscriptionRequest, TopicSubscription } from './group/subscription.ts';
 
 /** The metadata refresh interval while a topic does not exist yet. */
 const MISSING_TOPIC_REFRESH_MS = 500;
@@ -8,12 +8,12 @@ const MISSING_TOPIC_REFRESH_MS = 500;
 /** Reads all partitions of a subscription without a group. It begins by `auto.offset.reset`, also in partitions that come later. */
 export class StandaloneConsumer {
   readonly #fetcher: Fetcher;
-  readonly #subscription: Subscription;
+  readonly #subscription: TopicSubscription;
   #refreshAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(fetcher: Fetcher, request: SubscriptionRequest) {
     this.#fetcher = fetcher;
-    this.#subscription = new Subscription(fetcher.client, request, false);
+    this.#subscription = new TopicSubscription(fetcher.client, request, false);
   }
 
   /** See {@link Fetcher.poll}. */

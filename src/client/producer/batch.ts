@@ -2,7 +2,7 @@ import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { BatchBuilder } from '../../common/records/batch-builder.ts';
 import { incrementSequence, setProducer, writeCrc } from '../../common/records/record-batch.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
-import { Wait } from '../waits.ts';
+import { OperationWait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
 
 /** The identity of an idempotent producer (KIP-98). */
@@ -162,7 +162,7 @@ export class PartitionQueue {
   /** The identity for the next batches; undefined without idempotence. */
   identity: ProducerIdAndEpoch | undefined;
   /** The last errors since the last delivered batch; undefined when there were none. */
-  failures: Wait | undefined;
+  failures: OperationWait | undefined;
   /** The wall time of that delivery. */
   deliveredAtMs = 0;
   #nextSequence = 0;
@@ -223,16 +223,16 @@ export class PartitionQueue {
   }
 
   /** Describes what a batch is waiting for, to explain delays and timeouts. */
-  waitOf(batch: ProducerBatch): Wait {
+  waitOf(batch: ProducerBatch): OperationWait {
     const { topic, partition, failures } = this;
     const sinceMs = Math.max(batch.createdAtMs, this.deliveredAtMs);
-    return new Wait({ topic, partition, isWrite: true }, sinceMs)
+    return new OperationWait({ topic, partition, isWrite: true }, sinceMs)
       .recordError(failures?.brokerError)
       .recordError(failures?.connectionError);
   }
 
   /** What the oldest closed or in-flight batch is waiting for; undefined when there is none. */
-  get wait(): Wait | undefined {
+  get wait(): OperationWait | undefined {
     const batch = this.inFlight[0] ?? this.closed[0];
     return batch && this.waitOf(batch);
   }

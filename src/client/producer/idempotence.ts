@@ -65,18 +65,18 @@ export class IdempotenceFallback {
     this.#warn = warn;
   }
 
-  get coversCluster(): boolean {
+  get appliesToCluster(): boolean {
     return this.#clusterCause !== undefined;
   }
 
-  covers(queue: PartitionQueue): boolean {
+  appliesTo(queue: PartitionQueue): boolean {
     return this.#partitionCauses.has(queue);
   }
 
   /** Handles an error of InitProducerId. True when the producer continues without an id. */
   acceptsInitError(error: KafkaError): boolean {
     if (this.#config.idempotenceRequiredBy === undefined) this.#clusterCause = causeOf(error);
-    return this.coversCluster;
+    return this.appliesToCluster;
   }
 
   /** Handles the error of a batch. True when the batch is to be sent again. */

@@ -7,13 +7,13 @@ import type { RecordCursor } from '../../common/records/record-cursor.ts';
 import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import { throwIfReadOnly } from '../read-only.ts';
-import { longestWaitOf, Wait } from '../waits.ts';
+import { longestWaitOf, OperationWait } from '../waits.ts';
 import { BuilderPool, PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
 import { IdempotenceFallback } from './idempotence.ts';
 import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
 import { checkRecordSize, estimatedSize, safeEstimatedSize } from './record-size.ts';
-import { closedForcefully, type Delivery, ProducerSender } from './sender.ts';
+import { type BatchDeliveryResult, closedForcefully, ProducerSender } from './sender.ts';
 import { lookUpTopic } from './topic-lookup.ts';
 import { ProducerTransactions } from './transactions.ts';
 
@@ -286,7 +286,9 @@ export class Producer {
     const queue = topic.queues[partition];
     if (queue === undefined) {
       throw this.client.waits.timeout(
-        new Wait({ topic: topic.name, partition }, this.#nowMs()).recordError(namedError('UNKNOWN_TOPIC_OR_PARTITION')),
+        new OperationWait({ topic: topic.name, partition }, this.#nowMs()).recordError(
+          namedError('UNKNOWN_TOPIC_OR_PARTITION'),
+        ),
         `Partition ${partition} of topic ${topic.name} with partition count ${topic.queues.length} is not present in metadata after ${this.config.maxBlockMs} ms.`,
       );
     }
@@ -362,7 +364,7 @@ export class Producer {
     this.setLargeBatchBytes(queue.topic, Math.min(this.#connectedTopic(queue.topic).batchBytes, sizeBytes >> 1));
   }
 
-  #delivered(batch: ProducerBatch, delivery: Delivery): void {
+  #delivered(batch: ProducerBatch, delivery: BatchDeliveryResult): void {
     const { builder, queue } = batch;
     const recordCount = batch.recordCount === 0 ? builder.recordCount : batch.recordCount;
     this.#usedBytes -= batch.reservedBytes;

@@ -23,7 +23,7 @@ import type { ProducerTransactions } from './transactions.ts';
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
 /** The final result of a batch. */
-export interface Delivery {
+export interface BatchDeliveryResult {
   readonly error: KafkaError | undefined;
   readonly baseOffset: number;
   readonly logAppendTimeMs: number;
@@ -31,7 +31,7 @@ export interface Delivery {
 
 /** The sender's callbacks into the producer. */
 export interface BatchOwner {
-  delivered(batch: ProducerBatch, delivery: Delivery): void;
+  delivered(batch: ProducerBatch, delivery: BatchDeliveryResult): void;
   /** Called when a batch has been split in two. Without it, a batch that is too large fails as a whole. */
   readonly onSplit: ((batch: ProducerBatch) => void) | undefined;
   /** Without it, batches fail where idempotence is not allowed. */
@@ -116,7 +116,7 @@ export class ProducerSender {
   }
 
   get #needsIdentity(): boolean {
-    const isIdempotent = this.#config.isIdempotent && !this.#owner.fallback?.coversCluster;
+    const isIdempotent = this.#config.isIdempotent && !this.#owner.fallback?.appliesToCluster;
     return isIdempotent && this.#identity === undefined && this.#transactions === undefined;
   }
 
@@ -189,7 +189,7 @@ export class ProducerSender {
     const batches: ProducerBatch[] = [];
     let size = 0;
     for (const queue of queues) {
-      queue.updateIdentity(this.#owner.fallback?.covers(queue) ? undefined : this.#identity);
+      queue.updateIdentity(this.#owner.fallback?.appliesTo(queue) ? undefined : this.#identity);
       const head = queue.closed[0];
       if (head === undefined || !queue.mayDrain(nowMs, this.#config.isIdempotent)) continue;
       if (size > 0 && size + head.sizeBytes > this.#config.maxRequestSize) continue;

@@ -11,7 +11,7 @@ import { partitionsByTopic } from '../admin/by-topic.ts';
 import type { KafkaClient } from '../client.ts';
 import { Coordinator } from '../consumer/group/coordinator.ts';
 import { CoordinatorType } from '../lookups.ts';
-import { failedWaitOf, Wait } from '../waits.ts';
+import { failedWaitOf, OperationWait } from '../waits.ts';
 import type { PartitionQueue, ProducerIdAndEpoch } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
 
@@ -227,7 +227,7 @@ export class ProducerTransactions {
       });
     } catch (error) {
       if (!isRetriable(error)) throw error;
-      const wait = failedWaitOf(error)?.wait ?? new Wait({}, deadlineMs - maxBlockMs).recordError(error);
+      const wait = failedWaitOf(error)?.wait ?? new OperationWait({}, deadlineMs - maxBlockMs).recordError(error);
       throw this.#client.waits.timeout(wait, `Timeout expired after ${maxBlockMs}ms while awaiting ${name}`, error);
     }
   }

@@ -30,7 +30,7 @@ export const SERVES_HTTP_CONFIG = 'ottla.serves.http';
  * - `ottla-command`: any other command of ottla, such as `ottla consume`.
  * - `admin-tool`: Kafka's admin client with its default id, or another vendor's command line.
  */
-export type ClientKind = 'internal' | 'ottla-command' | 'admin-tool' | 'application';
+export type ClientCategory = 'internal' | 'ottla-command' | 'admin-tool' | 'application';
 
 const INTERNAL =
   /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|probe|topics|groups)$)/;
@@ -38,7 +38,7 @@ const INTERNAL =
 const SCHEMA_COMMAND = /^ottla-(?:consume|produce|schemas)$/;
 const ADMIN_TOOL = /^(?:adminclient-|rpk|kaf$|kafkactl|kcl$)/;
 
-export function classifyClient(clientId: string): ClientKind {
+export function classifyClient(clientId: string): ClientCategory {
   if (INTERNAL.test(clientId)) return 'internal';
   if (clientId === 'ottla' || clientId.startsWith('ottla-')) return 'ottla-command';
   return ADMIN_TOOL.test(clientId) ? 'admin-tool' : 'application';

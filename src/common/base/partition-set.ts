@@ -1,5 +1,5 @@
 /** Some partitions of one topic. */
-export interface TopicPartitions {
+export interface NamedTopicPartitions {
   readonly name: string;
   readonly partitions: readonly number[];
 }
@@ -11,7 +11,7 @@ export interface TopicPartitions {
 export class PartitionSet {
   readonly #byTopic = new Map<string, Set<number>>();
 
-  constructor(topics: readonly TopicPartitions[] = []) {
+  constructor(topics: readonly NamedTopicPartitions[] = []) {
     for (const { name, partitions } of topics) for (const partition of partitions) this.add(name, partition);
   }
 
@@ -34,8 +34,8 @@ export class PartitionSet {
     if (ofTopic?.delete(partition) === true && ofTopic.size === 0) this.#byTopic.delete(topic);
   }
 
-  toTopics(): TopicPartitions[] {
-    const topics: TopicPartitions[] = [];
+  toTopics(): NamedTopicPartitions[] {
+    const topics: NamedTopicPartitions[] = [];
     for (const [name, partitions] of this.#byTopic) topics.push({ name, partitions: [...partitions] });
     return topics;
   }

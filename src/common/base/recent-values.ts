@@ -33,7 +33,7 @@ export type SampleSeries = readonly number[];
  * which it changes, and not while it is idle. Above `maxSamples` samples, old steps are merged, and then the oldest are
  * evicted.
  */
-export class RecentValues<T extends Sampled> {
+export class MetricHistory<T extends Sampled> {
   readonly #valuesOf: (owner: T) => readonly number[];
   readonly #maxSamples: number;
   /** Oldest first. */

@@ -10,14 +10,14 @@ export type ConfigType = 'BOOLEAN' | 'STRING' | 'INT' | 'SHORT' | 'LONG' | 'DOUB
  * A parsed value: boolean; number for the numeric types (Infinity is the largest LONG, -Infinity the smallest); string;
  * string[] for LIST.
  */
-export type ConfigValue = boolean | number | string | readonly string[];
+export type ParsedConfigValue = boolean | number | string | readonly string[];
 
 /** Throws KafkaError INVALID_CONFIG when the value is not allowed; `value` is null when the config has none. */
-export type ConfigCheck = (name: string, value: ConfigValue | null, type: ConfigType) => void;
+export type ConfigCheck = (name: string, value: ParsedConfigValue | null, type: ConfigType) => void;
 
 type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
-export interface ConfigOptions {
+export interface ConfigDefinitionOptions {
   readonly check?: ConfigCheck;
   /** The scope in which a broker config can be changed while the broker runs. */
   readonly updateMode?: UpdateMode;
@@ -55,7 +55,7 @@ function definer<V>(type: ConfigType) {
   return <const N extends string, D extends string | null | undefined>(
     name: N,
     defaultValue: D,
-    options: ConfigOptions = {},
+    options: ConfigDefinitionOptions = {},
   ): TypedConfig<N, D extends null ? V | null : V> => ({
     name,
     type,
@@ -83,7 +83,7 @@ export function enumConfig<const N extends string, const V extends string>(
   name: N,
   defaultValue: V,
   values: readonly V[],
-  options: ConfigOptions = {},
+  options: ConfigDefinitionOptions = {},
 ): TypedConfig<N, V> {
   return definer<V>('STRING')(name, defaultValue, { ...options, check: oneOf(...values) });
 }
@@ -113,7 +113,7 @@ const DOUBLE = /^[+-]?(NaN|Infinity|((\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d+)?)[fFdD]
  * Parses a value like Kafka's ConfigDef.parseType. Spaces at both ends are removed; a LIST is split at commas, and an
  * empty text is an empty list. Throws KafkaError INVALID_CONFIG.
  */
-export function parseConfig(name: string, text: string, type: ConfigType): ConfigValue {
+export function parseConfig(name: string, text: string, type: ConfigType): ParsedConfigValue {
   const trimmed = text.trim();
   switch (type) {
     case 'BOOLEAN': {
@@ -155,7 +155,7 @@ function parseInteger(name: string, text: string, trimmed: string, type: 'INT' |
 }
 
 /** Parses and checks a value; null and undefined mean the default. Throws KafkaError INVALID_CONFIG. */
-export function readConfig(definition: ConfigDefinition, text: string | null | undefined): ConfigValue | null {
+export function readConfig(definition: ConfigDefinition, text: string | null | undefined): ParsedConfigValue | null {
   const rawValue = text ?? definition.defaultValue;
   if (rawValue === undefined) {
     throw new KafkaError(
@@ -173,7 +173,7 @@ export function readConfig(definition: ConfigDefinition, text: string | null | u
 }
 
 /** Formats a value as Java prints it in messages. */
-export function formatConfigValue(value: ConfigValue | null, type: ConfigType): string {
+export function formatConfigValue(value: ParsedConfigValue | null, type: ConfigType): string {
   if (value === null) return 'null';
   if (typeof value === 'boolean' || typeof value === 'string') return String(value);
   if (typeof value !== 'number') return `[${value.join(', ')}]`;
@@ -187,7 +187,7 @@ export function formatConfigValue(value: ConfigValue | null, type: ConfigType): 
  * Formats a value like Kafka's ConfigDef.convertToString; DescribeConfigs returns this text.
  * @param rawText the text that was parsed. A LONG takes its digits from there, because a number above 2^53 has lost some.
  */
-export function configText(value: ConfigValue | null, type: ConfigType, rawText?: string | null): string | null {
+export function configText(value: ParsedConfigValue | null, type: ConfigType, rawText?: string | null): string | null {
   if (value === null) return null;
   if (type === 'LONG' && typeof rawText === 'string') return BigInt(rawText.trim()).toString();
   if (typeof value === 'object') return value.join(',');

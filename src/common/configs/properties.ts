@@ -163,9 +163,9 @@ export function readPropertiesFile(path: string, cwd: string, options: Propertie
  * Parses `key=value` options such as `--command-property`. The first `=` separates key and value. Without `=` the value
  * is empty. A later option replaces an earlier one.
  */
-export function parseKeyValues(warnings: readonly string[]): Properties {
+export function parseKeyValues(pairs: readonly string[]): Properties {
   const properties: Properties = new Map();
-  for (const text of warnings) {
+  for (const text of pairs) {
     const at = text.indexOf('=');
     properties.set(at < 0 ? text : text.slice(0, at), at < 0 ? '' : text.slice(at + 1));
   }

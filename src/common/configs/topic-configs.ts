@@ -1,13 +1,13 @@
 import {
   booleanConfig,
   type ConfigTable,
-  type ConfigValue,
   configTable,
   doubleConfig,
   enumConfig,
   intConfig,
   listConfig,
   longConfig,
+  type ParsedConfigValue,
   parseConfig,
   readConfig,
   type TypedConfig,
@@ -100,7 +100,7 @@ function camelCase(name: string): string {
  * because the configs were checked when they were set.
  */
 export function logConfigFrom(texts: ReadonlyMap<string, string>, defaults: LogConfig = DEFAULT_LOG_CONFIG): LogConfig {
-  const values: Record<string, ConfigValue> = {};
+  const values: Record<string, ParsedConfigValue> = {};
   for (const { name, type } of TOPIC_CONFIGS) {
     const text = texts.get(name);
     if (text !== undefined) values[camelCase(name)] = parseConfig(name, text, type);

@@ -2,9 +2,15 @@
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { parseIsoDuration } from '../base/text/durations.ts';
-import { type ConfigCheck, type ConfigValue, formatConfigValue, invalidConfig, oneOf } from './config-definition.ts';
+import {
+  type ConfigCheck,
+  formatConfigValue,
+  invalidConfig,
+  oneOf,
+  type ParsedConfigValue,
+} from './config-definition.ts';
 
-function number(name: string, value: ConfigValue | null): number {
+function number(name: string, value: ParsedConfigValue | null): number {
   if (typeof value === 'number') return value;
   throw invalidConfig(name, String(value), 'Value must be non-null');
 }
@@ -42,7 +48,12 @@ export function oneOfIgnoringCase(...valid: string[]): ConfigCheck {
   };
 }
 
-function checkList(name: string, value: ConfigValue | null, valid: readonly string[], isEmptyAllowed: boolean): void {
+function checkList(
+  name: string,
+  value: ParsedConfigValue | null,
+  valid: readonly string[],
+  isEmptyAllowed: boolean,
+): void {
   if (value === null || typeof value !== 'object') return;
   const configError = (reason: string): KafkaError =>
     new KafkaError('INVALID_CONFIG', `Configuration '${name}' ${reason}`);
@@ -56,7 +67,7 @@ function checkList(name: string, value: ConfigValue | null, valid: readonly stri
   }
 }
 
-function checkDistinct(name: string, value: ConfigValue | null): void {
+function checkDistinct(name: string, value: ParsedConfigValue | null): void {
   if (value === null || typeof value !== 'object' || new Set(value).size === value.length) return;
   throw new KafkaError('INVALID_CONFIG', `Configuration '${name}' values must not be duplicated.`);
 }

@@ -44,7 +44,7 @@ export interface PeerCheck {
   verify(response: object): KafkaError | undefined;
 }
 
-type Done<P> = (error: KafkaError | undefined, response: P | undefined) => void;
+type ResponseCallback<P> = (error: KafkaError | undefined, response: P | undefined) => void;
 
 interface InFlight {
   readonly correlationId: number;
@@ -62,7 +62,7 @@ interface QueuedRequest {
 /** SaslHandshake and SaslAuthenticate. */
 const SASL_API_KEYS: readonly number[] = [17, 36];
 
-export interface ConnectionOptions {
+export interface NodeConnectionOptions {
   readonly node: Node;
   readonly clientId: string;
   readonly environment: {
@@ -91,9 +91,9 @@ export class Connection {
   /** The API versions of the node; empty until its ApiVersions response. */
   versions: NodeVersions = NO_VERSIONS;
   /** True after the first response that follows the handshake. */
-  hasServed = false;
-  /** Called once, when {@link hasServed} becomes true. */
-  onServed: () => void = () => {};
+  hasResponded = false;
+  /** Called once, when {@link hasResponded} becomes true. */
+  onFirstResponse: () => void = () => {};
   /** Called once when the connection ends, with the reason. */
   onClose: (error: KafkaError) => void = () => {};
   /** Called for each decoded response, with its request body or the function that built it. */
@@ -106,7 +106,7 @@ export class Connection {
   peerCheck: PeerCheck | undefined;
   pacer: Pacer | undefined;
   readonly #stream: Duplex;
-  readonly #environment: ConnectionOptions['environment'];
+  readonly #environment: NodeConnectionOptions['environment'];
   readonly #splitter: FrameSplitter;
   readonly #inFlight: InFlight[] = [];
   #firstInFlight = 0;
@@ -126,7 +126,7 @@ export class Connection {
   /** Set while the stream holds new requests back. */
   #throttleTimer: Timer | undefined;
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: NodeConnectionOptions) {
     const { node, clientId, environment, open, maxResponseBytes = MAX_RESPONSE_BYTES, allocate } = options;
     this.node = node;
     this.clientId = clientId;
@@ -204,7 +204,7 @@ export class Connection {
     version: number,
     body: Body<Q>,
     timeoutMs: number,
-    done: Done<DecodedFields<P>>,
+    done: ResponseCallback<DecodedFields<P>>,
   ): void {
     this.requestRaw(request, version, body, timeoutMs, (error, frame) => {
       if (frame === undefined) return done(error, undefined);
@@ -222,9 +222,9 @@ export class Connection {
       }
       const isChecked = this.peerCheck === undefined || SASL_API_KEYS.includes(request.apiKey);
       if (!isChecked && !this.#passesCheck(decoded)) return done(this.#closedBy, undefined);
-      if (!this.hasServed) {
-        this.hasServed = true;
-        this.onServed();
+      if (!this.hasResponded) {
+        this.hasResponded = true;
+        this.onFirstResponse();
       }
       this.#throttle(request.name, decoded);
       this.onResponse?.(request.name, body, decoded);
@@ -272,7 +272,7 @@ export class Connection {
     version: number,
     body: Body<Q>,
     timeoutMs: number,
-    done: Done<Buffer>,
+    done: ResponseCallback<Buffer>,
   ): void {
     const chunks = this.#closedBy ?? this.#encode(request, version, body);
     if (chunks instanceof KafkaError) {
@@ -379,7 +379,7 @@ export class Connection {
       this.#splitter.push(chunk);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      const reason = this.hasServed ? undefined : detectOtherProtocol(chunk);
+      const reason = this.hasResponded ? undefined : detectOtherProtocol(chunk);
       this.close(
         reason ? wrongProtocolError(this.node, reason, error) : invalidResponseError(this.node, error.message, error),
       );
@@ -427,7 +427,9 @@ export class Connection {
   #disconnectError(cause: Error | undefined): KafkaError {
     const isUnreachable = cause !== undefined && 'syscall' in cause && cause.syscall !== 'read';
     if (isUnreachable) return new PeerError(this.node, `cannot be reached: ${cause.message}`, 'gone', { cause });
-    const detail = this.hasServed ? 'closed the connection' : 'accepts connections and closes them without an answer';
+    const detail = this.hasResponded
+      ? 'closed the connection'
+      : 'accepts connections and closes them without an answer';
     return new PeerError(this.node, detail, 'gone', { cause });
   }
 

@@ -2,7 +2,7 @@ import { type Uuid, ZERO_UUID } from '../base/uuid.ts';
 import type { FetchRequestInput } from '../protocol/messages/01-fetch.ts';
 
 /** The position from which a partition is fetched; a fetch session caches it (KIP-227). */
-export interface FetchPosition {
+export interface SessionFetchPosition {
   readonly fetchOffset: number;
   readonly logStartOffset: number;
   readonly currentLeaderEpoch: number;
@@ -42,18 +42,18 @@ export class FetchSession<T extends FetchTarget> {
   #sessionId = NO_SESSION;
   #epoch = INITIAL_EPOCH;
   /** The partitions to fetch, in the order of a full request. */
-  #positions = new Map<T, FetchPosition>();
+  #positions = new Map<T, SessionFetchPosition>();
   /** The differences to the last request. */
-  readonly #changed = new Map<T, FetchPosition>();
+  readonly #changed = new Map<T, SessionFetchPosition>();
   readonly #forgotten = new Set<T>();
 
   /** The position in the last request, until it is set again; undefined when the partition is not fetched. */
-  sentPosition(target: T): FetchPosition | undefined {
+  sentPosition(target: T): SessionFetchPosition | undefined {
     return this.#positions.get(target);
   }
 
   /** Fetches a partition from `position`, beginning with the next request. */
-  set(target: T, position: FetchPosition): void {
+  set(target: T, position: SessionFetchPosition): void {
     const known = this.#positions.get(target);
     if (known !== undefined && isSame(known, position)) return;
     // Moves the partition to the end, so that a leader without sessions serves all partitions in turn.
@@ -68,7 +68,7 @@ export class FetchSession<T extends FetchTarget> {
   }
 
   /** The next request, for exactly these partitions in their order. */
-  nextFor(targets: ReadonlyMap<T, FetchPosition>, partitionMaxBytes: number): SessionRequest | undefined {
+  nextFor(targets: ReadonlyMap<T, SessionFetchPosition>, partitionMaxBytes: number): SessionRequest | undefined {
     for (const target of this.#positions.keys()) if (!targets.has(target)) this.forget(target);
     for (const [target, position] of targets) this.set(target, position);
     this.#positions = new Map(targets);
@@ -99,14 +99,14 @@ export class FetchSession<T extends FetchTarget> {
   }
 
   /** Handles a response without an error. */
-  succeeded(sessionId: number): void {
+  handleResponse(sessionId: number): void {
     this.#sessionId = sessionId;
     if (sessionId === NO_SESSION) this.#epoch = INITIAL_EPOCH;
     else this.#epoch = this.#epoch === MAX_EPOCH ? 1 : this.#epoch + 1;
   }
 
   /** Handles an error or a missing response: the next request closes the old session and starts a new one. */
-  failed(isSessionUnknown: boolean): void {
+  handleError(isSessionUnknown: boolean): void {
     if (isSessionUnknown) this.#sessionId = NO_SESSION;
     this.#epoch = INITIAL_EPOCH;
   }
@@ -120,7 +120,7 @@ function topicKey({ topicId, topic }: FetchTarget): string {
   return topicId === ZERO_UUID ? topic : topicId;
 }
 
-function isSame(a: FetchPosition, b: FetchPosition): boolean {
+function isSame(a: SessionFetchPosition, b: SessionFetchPosition): boolean {
   return (
     a.fetchOffset === b.fetchOffset &&
     a.logStartOffset === b.logStartOffset &&

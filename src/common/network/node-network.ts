@@ -5,10 +5,10 @@ import type { Logger } from '../base/logger.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import type { Connector } from './connector.ts';
 import { PeerConnection, type PeerResult } from './peer-connection.ts';
-import type { Settings } from './settings.ts';
+import type { SettingsReader } from './settings.ts';
 
 /** The address of a node on one of its listeners. */
-export interface NodeAddress {
+export interface NodeListenerAddress {
   readonly id: number;
   readonly host: string;
   readonly port: number;
@@ -19,7 +19,7 @@ export interface NodeRoute {
   /** Adds TLS to the streams of a connector. */
   readonly withTls?: (connector: Connector) => Connector;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the listener requires authentication. */
-  readonly saslConfig?: Settings | undefined;
+  readonly saslConfig?: SettingsReader | undefined;
 }
 
 /** The routes to the inter-broker listener and to the controller listener. */
@@ -76,7 +76,7 @@ export class NodeNetwork {
    * @param destination the current address of the node; undefined while it is not known
    * @param reusesMemory true when responses are valid only until `done` returns
    */
-  link(clientId: string, destination: () => NodeAddress | undefined, reusesMemory = false): NodeLink {
+  link(clientId: string, destination: () => NodeListenerAddress | undefined, reusesMemory = false): NodeLink {
     return this.#link(this.brokerRoute, { clientId, destination, reusesMemory });
   }
 
@@ -86,7 +86,7 @@ export class NodeNetwork {
   }
 
   /** Creates a link to one controller, like {@link link}. */
-  controllerLink(clientId: string, destination: () => NodeAddress | undefined): NodeLink {
+  controllerLink(clientId: string, destination: () => NodeListenerAddress | undefined): NodeLink {
     return this.#link(this.#options.routes?.controller ?? {}, { clientId, destination, reusesMemory: false });
   }
 
@@ -104,7 +104,11 @@ export class NodeNetwork {
   }
 
   // All links to a node try again and again, so only a change is logged.
-  #logAuthentication({ host, port }: NodeAddress, { saslConfig }: NodeRoute, error: KafkaError | undefined): void {
+  #logAuthentication(
+    { host, port }: NodeListenerAddress,
+    { saslConfig }: NodeRoute,
+    error: KafkaError | undefined,
+  ): void {
     const address = `${host}:${port}`;
     const { logger } = this.#options;
     if (this.#isClosed || this.#authFailures.get(address) === error?.message) return;
@@ -154,12 +158,12 @@ function failedStream(reason: string): Duplex {
 
 interface NodeLinkOptions {
   readonly clientId: string;
-  readonly destination: () => NodeAddress | undefined;
+  readonly destination: () => NodeListenerAddress | undefined;
   readonly reusesMemory: boolean;
   readonly clock: Clock;
   readonly connector: Connector;
-  readonly saslConfig: Settings | undefined;
-  readonly onAuthentication: (address: NodeAddress, error: KafkaError | undefined) => void;
+  readonly saslConfig: SettingsReader | undefined;
+  readonly onAuthentication: (address: NodeListenerAddress, error: KafkaError | undefined) => void;
   readonly onClosed: () => void;
 }
 
@@ -167,7 +171,7 @@ interface NodeLinkOptions {
 export class NodeLink {
   readonly #options: NodeLinkOptions;
   #connection: PeerConnection | undefined;
-  #address: NodeAddress | undefined;
+  #address: NodeListenerAddress | undefined;
   #isClosed = false;
 
   constructor(options: NodeLinkOptions) {
@@ -217,7 +221,7 @@ export class NodeLink {
     return this.#connection;
   }
 
-  #isCurrentAddress(address: NodeAddress | undefined): boolean {
+  #isCurrentAddress(address: NodeListenerAddress | undefined): boolean {
     const known = this.#address;
     return address?.id === known?.id && address?.host === known?.host && address?.port === known?.port;
   }

@@ -9,7 +9,7 @@ import { PeerError } from './errors.ts';
 import { reusingAllocator } from './frame-splitter.ts';
 import { negotiateVersions } from './negotiation.ts';
 import { authenticate } from './sasl/sasl.ts';
-import type { Settings } from './settings.ts';
+import type { SettingsReader } from './settings.ts';
 
 /** A response, or the error when there is none. */
 export type PeerResult<T> =
@@ -30,7 +30,7 @@ export interface PeerConnectionOptions {
    */
   readonly reusesMemory?: boolean;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the node requires authentication. */
-  readonly saslConfig?: Settings | undefined;
+  readonly saslConfig?: SettingsReader | undefined;
   /** Called after each authentication, with its error if it has failed. */
   readonly onAuthentication?: (error: KafkaError | undefined) => void;
   readonly random?: Random;
@@ -73,7 +73,7 @@ export class PeerConnection {
     });
   }
 
-  #authenticate(saslConfig: Settings, random: Random): void {
+  #authenticate(saslConfig: SettingsReader, random: Random): void {
     authenticate(this.#connection, saslConfig, HANDSHAKE_TIMEOUT_MS, { clock: this.#options.clock, random }).then(
       () => {
         this.#options.onAuthentication?.(undefined);

@@ -34,7 +34,7 @@ export type RejectionContext =
   /** The broker has closed the connection instead of a response. */
   | 'closed';
 
-export interface RejectionKind {
+export interface RequestRejection {
   readonly api: string;
   readonly error: ErrorName;
   readonly clientId: string;
@@ -52,7 +52,7 @@ export interface Tolerance {
 interface Row {
   readonly errors?: readonly ErrorName[];
   readonly apis?: RegExp;
-  readonly when?: (rejection: RejectionKind) => boolean;
+  readonly when?: (rejection: RequestRejection) => boolean;
   /** null when the rejection is never expected. */
   readonly tolerance: Tolerance | null;
 }
@@ -224,7 +224,7 @@ const TABLE: readonly Row[] = [
 ];
 
 /** For how long a rejection is expected; null when it never is. */
-export function toleranceOf(rejection: RejectionKind): Tolerance | null {
+export function toleranceOf(rejection: RequestRejection): Tolerance | null {
   const matches = ({ errors, apis, when }: Row): boolean =>
     (errors?.includes(rejection.error) ?? true) && (apis?.test(rejection.api) ?? true) && (when?.(rejection) ?? true);
   return TABLE.find(matches)?.tolerance ?? null;

@@ -81,17 +81,17 @@ export function visitOutcomes(
       );
       ownCode ||= code;
     }
-    for (const { name, shape, versions } of inner) {
+    for (const { name, layout, versions } of inner) {
       const child = value[name];
       if (!child || !includesVersion(versions, version)) continue;
-      for (const element of Array.isArray(child) ? child : [child]) visit(shape, element, resource, ownCode);
+      for (const element of Array.isArray(child) ? child : [child]) visit(layout, element, resource, ownCode);
     }
   };
   const root = resourceIn(request as Struct, {
     ...NO_RESOURCE,
     transactionalId: nonEmptyString(v3AndBelowTransactionalId),
   });
-  visit(shapeOf(schema.fields), response as Struct, { ...root, topic: null }, 0);
+  visit(layoutOf(schema.fields), response as Struct, { ...root, topic: null }, 0);
 }
 
 function nonEmptyString(value: unknown): string | null {
@@ -101,16 +101,16 @@ function nonEmptyString(value: unknown): string | null {
 /** The error code fields of a struct, and its nested structs that contain any. */
 interface ErrorFieldLayout {
   readonly codes: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly messageName: string })[];
-  readonly inner: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly shape: ErrorFieldLayout })[];
+  readonly inner: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly layout: ErrorFieldLayout })[];
 }
 
-const shapes = new WeakMap<Fields, ErrorFieldLayout>();
+const layouts = new WeakMap<Fields, ErrorFieldLayout>();
 
-function shapeOf(fields: Fields): ErrorFieldLayout {
-  const cached = shapes.get(fields);
+function layoutOf(fields: Fields): ErrorFieldLayout {
+  const cached = layouts.get(fields);
   if (cached !== undefined) return cached;
   const entries = Object.entries(fields);
-  const shape: ErrorFieldLayout = {
+  const layout: ErrorFieldLayout = {
     codes: entries.flatMap(([name, field]) =>
       isErrorCodeField(name, field)
         ? { name, messageName: name.replace(/Code$/, 'Message'), versions: field.versions }
@@ -118,12 +118,12 @@ function shapeOf(fields: Fields): ErrorFieldLayout {
     ),
     inner: entries.flatMap(([name, field]) => {
       const members = (field.element ?? field).fields;
-      const nestedShape = members && shapeOf(members);
-      return nestedShape && nestedShape.codes.length + nestedShape.inner.length > 0
-        ? { name, shape: nestedShape, versions: field.versions }
+      const nestedLayout = members && layoutOf(members);
+      return nestedLayout && nestedLayout.codes.length + nestedLayout.inner.length > 0
+        ? { name, layout: nestedLayout, versions: field.versions }
         : [];
     }),
   };
-  shapes.set(fields, shape);
-  return shape;
+  layouts.set(fields, layout);
+  return layout;
 }

@@ -93,7 +93,7 @@ export interface FieldOptions {
 }
 type NullableOptions = FieldOptions & { readonly nullable: string };
 
-interface FieldMaker<T, I = T> {
+interface FieldFactory<T, I = T> {
   (versions: string, options: NullableOptions): Field<T | null, I | null>;
   (versions: string, options?: FieldOptions): Field<T, I>;
 }
@@ -114,8 +114,8 @@ function makeField(kind: Field['kind'], versions: string, options: FieldOptions,
   };
 }
 
-function primitive<T, I = T>(kind: PrimitiveKind, zero: I): FieldMaker<T, I> {
-  return ((versions: string, options: FieldOptions = {}) => makeField(kind, versions, options, zero)) as FieldMaker<
+function primitive<T, I = T>(kind: PrimitiveKind, zero: I): FieldFactory<T, I> {
+  return ((versions: string, options: FieldOptions = {}) => makeField(kind, versions, options, zero)) as FieldFactory<
     T,
     I
   >;
@@ -178,13 +178,13 @@ function isField(value: Fields | Field): value is Field {
   return typeof (value as Field).kind === 'string';
 }
 
-export type MessageType = 'request' | 'response' | 'data';
+export type MessageSchemaType = 'request' | 'response' | 'data';
 
 /** A message in all its versions. */
 export class MessageSchema<F extends Fields = Fields> {
   /** The name in Kafka without the suffix Request or Response. */
   readonly name: string;
-  readonly type: MessageType;
+  readonly type: MessageSchemaType;
   /** The number of the request type or record type; -1 when it has none. */
   readonly apiKey: number;
   readonly versions: VersionRange;
@@ -194,7 +194,14 @@ export class MessageSchema<F extends Fields = Fields> {
   readonly #decoders: (Decoder | undefined)[] = [];
   readonly #encoders: (Encoder | undefined)[] = [];
 
-  constructor(name: string, type: MessageType, apiKey: number, versions: string, flexible: string, fields: () => F) {
+  constructor(
+    name: string,
+    type: MessageSchemaType,
+    apiKey: number,
+    versions: string,
+    flexible: string,
+    fields: () => F,
+  ) {
     this.name = name;
     this.type = type;
     this.apiKey = apiKey;

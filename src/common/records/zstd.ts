@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import zlib from 'node:zlib';
 import { KafkaError } from '../base/kafka-error.ts';
-import { dependencyPath, missingDependency } from '../base/system/dependencies.ts';
+import { dependencyPath, missingDependencyError } from '../base/system/dependencies.ts';
 
 /**
  * zstd from node:zlib if Node has it (22.15 and newer) and it works, else from @bokuweb/zstd-wasm. That package starts asynchronously,
@@ -74,7 +74,7 @@ function loadWasm(): ZstdModule {
     wasm ??= instantiateWasm(dirname(dependencyPath(WASM_PACKAGE)));
     return wasm;
   } catch (error) {
-    throw missingDependency(WASM_PACKAGE, error);
+    throw missingDependencyError(WASM_PACKAGE, error);
   }
 }
 

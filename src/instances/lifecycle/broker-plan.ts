@@ -5,7 +5,7 @@ import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/u
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../common/configs/log-dirs.ts';
 import { listOf } from '../../common/configs/properties.ts';
-import { isFree } from '../../local/cluster/spec/ports.ts';
+import { isPortFree } from '../../local/cluster/spec/ports.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
@@ -179,7 +179,7 @@ async function firstPortOf(name: string, { env }: LifecycleContext): Promise<num
   const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);
   for (let i = 0; i < NAMED_PORTS.count; i++) {
     const port = NAMED_PORTS.first + ((offset + i) % NAMED_PORTS.count);
-    if (!taken.includes(port) && (await isFree(port))) return port;
+    if (!taken.includes(port) && (await isPortFree(port))) return port;
   }
   return 0;
 }
@@ -189,7 +189,7 @@ export async function withAssignedPort({ options, node, hasListeners, context }:
   const { name, port } = options;
   if (name === undefined || port || (port === undefined && hasListeners)) return options;
   const last = portOfAddress(node?.entry?.bootstrapServers);
-  if (port === 0) return { ...options, assignedPort: last !== undefined && (await isFree(last)) ? last : 0 };
+  if (port === 0) return { ...options, assignedPort: last !== undefined && (await isPortFree(last)) ? last : 0 };
   return {
     ...options,
     assignedPort: last ?? (name === DEFAULT_BROKER ? DEFAULT_PORT : await firstPortOf(name, context)),

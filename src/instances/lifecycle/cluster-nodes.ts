@@ -6,13 +6,13 @@ import { portsOf } from '../../local/cluster/layout.ts';
 import { isNodeResponsive } from '../../local/cluster/readiness.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
-import type { LocalCluster, LocalInstance } from '../instance.ts';
+import type { LocalInstance, ManagedCluster } from '../instance.ts';
 import { rethrowWithPortOwner } from '../ports.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { dryRun } from './detached-broker.ts';
 import type { PreparedStart } from './start.ts';
 import { lostClusterError, startCluster } from './start-cluster.ts';
-import { killLostNodes } from './stop.ts';
+import { killNodesWithLostData } from './stop.ts';
 
 /** Validates the start of some nodes with a spec that need not be the stored one. */
 export async function checkNodes(
@@ -42,7 +42,7 @@ export async function checkNodes(
 
 export function prepareCluster(
   instance: LocalInstance,
-  { path, spec, layout }: LocalCluster,
+  { path, spec, layout }: ManagedCluster,
   ids: readonly number[] | undefined,
   context: LifecycleContext,
 ): PreparedStart {
@@ -54,7 +54,7 @@ export function prepareCluster(
   return {
     check: async () => checkNodes(open(), open().spec, selected, context),
     async run() {
-      await killLostNodes(instance, context);
+      await killNodesWithLostData(instance, context);
       // This rejects a paused node, as Docker does. Only the start of a whole cluster leaves it paused.
       const responsive = await Promise.all(ids || isCompose ? selected.map((id) => isNodeResponsive(open(), id)) : []);
       if (ids === undefined) return startCluster({ directory: path }, {}, context);

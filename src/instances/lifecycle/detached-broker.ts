@@ -49,7 +49,7 @@ export async function dryRun(
   context: LifecycleContext,
 ): Promise<void> {
   const launch = new DetachedBroker({ ...options, dryRun: { ownPorts } }, devNull, context);
-  await launch.next();
+  await launch.waitForState();
   if (launch.exitCode === 0) return;
   const { code, message, details } = launch.error();
   throw new InstanceError(code, message, {
@@ -108,7 +108,7 @@ export class DetachedBroker extends Launch<StartupInfo> {
   /**
    * Waits for the next startup state; `starting` after a timeout. `waiting` is a node that waits for its controllers.
    */
-  async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'exited' | 'waiting' | 'starting'> {
+  async waitForState(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'exited' | 'waiting' | 'starting'> {
     const { clock, env } = this.#context;
     let nextCheckMs = clock.monotonicMs() + REGISTRY_POLL_MS;
     let registeredAtMs: number | undefined;

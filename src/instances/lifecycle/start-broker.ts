@@ -26,7 +26,7 @@ import { planBroker, withAssignedPort } from './broker-plan.ts';
 import { DetachedBroker, dryRun } from './detached-broker.ts';
 import { reportFreshStart } from './missing-data.ts';
 import type { PreparedStart } from './start.ts';
-import { hasLostData, killLostNodes } from './stop.ts';
+import { hasLostData, killNodesWithLostData } from './stop.ts';
 
 const POLL_MS = 100;
 
@@ -42,7 +42,7 @@ async function differingOptions(plan: BrokerPlan): Promise<string[]> {
   const { port, users, noUsers, ephemeral } = options;
   const requestedPort = port ?? (options.name === undefined && !hasListeners ? DEFAULT_PORT : 0);
   // The users of OTTLA_USERS count, too. A password is not asked for.
-  const fromEnv = users === undefined && !noUsers ? await context.readValues({}) : {};
+  const fromEnv = users === undefined && !noUsers ? await context.resolveOptions({}) : {};
   return [
     ...(name === node?.name ? [] : ['--name']),
     ...(requestedPort === 0 || requestedPort === portOfAddress(node?.entry?.bootstrapServers) ? [] : ['--port']),
@@ -93,7 +93,7 @@ async function inputsOf(requested: ServeOptions, plan: BrokerPlan): Promise<Serv
 
 /** Reports the changes of a start that is about to launch its node, and completes the options. */
 async function finalPlan(plan: BrokerPlan, inputs: ServeOptions): Promise<BrokerPlan> {
-  await killLostNodes(plan.existing, plan.context);
+  await killNodesWithLostData(plan.existing, plan.context);
   reportFreshStart(plan.existing, plan.context);
   if (plan.notice !== undefined) plan.context.report(plan.notice);
   return { ...plan, options: { ...(await withAssignedPort(plan)), ...inputs } };
@@ -108,7 +108,7 @@ function throwLockError(cause: unknown): never {
  * Calls `launch` unless the broker of a command line is running. Other starts of that broker wait until `launch` ends, or calls
  * `release`.
  */
-export async function unlessRunning<T>(
+export async function launchUnlessRunning<T>(
   cliOptions: ServeOptions,
   context: LifecycleContext,
   launch: (plan: BrokerPlan, release: () => void, replan: () => BrokerPlan) => Promise<T>,
@@ -147,7 +147,7 @@ function waitingText({ name, node, context }: BrokerPlan): string {
 
 /** Starts a broker in the background, and creates it if needed. Resolves when it serves clients. */
 export function startBroker(cliOptions: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
-  return unlessRunning({ ...cliOptions, detach: true }, context, async (plan, _release, replan) => {
+  return launchUnlessRunning({ ...cliOptions, detach: true }, context, async (plan, _release, replan) => {
     const hadLog = existsSync(brokerLogPath(plan.name, plan.node?.logPath, context.env) ?? '');
     const launch = DetachedBroker.of(plan);
     let interrupt: NodeJS.Signals | undefined;
@@ -155,9 +155,9 @@ export function startBroker(cliOptions: ServeOptions, context: LifecycleContext)
       interrupt = signal;
       launch.stop();
     }, 'the broker to stop cleanly');
-    let state = await launch.next();
+    let state = await launch.waitForState();
     if (state === 'waiting') context.report(waitingText(plan));
-    for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await launch.next())
+    for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await launch.waitForState())
       await sleep(context.clock, POLL_MS);
     unhook();
     launch.disconnect();

@@ -15,9 +15,9 @@ import { changeSpec } from '../../local/cluster/spec/changes.ts';
 import { containerPortsOf } from '../../local/cluster/spec/container-ports.ts';
 import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
 import { DEFAULT_BROKERS, planCluster } from '../../local/cluster/spec/plan.ts';
-import { isFree } from '../../local/cluster/spec/ports.ts';
-import { planOf } from '../../node/options/cluster-plan.ts';
-import type { OptionName, StartOptions } from '../../node/options/table.ts';
+import { isPortFree } from '../../local/cluster/spec/ports.ts';
+import { clusterPlanOf } from '../../node/options/cluster-plan.ts';
+import type { StartOptionName, StartOptions } from '../../node/options/table.ts';
 import { optionsAcceptedBy } from '../../node/options/table.ts';
 import { hasPendingMarker } from '../../services/test-api/seeds/store/pending.ts';
 import type { LifecycleContext } from '../context.ts';
@@ -35,10 +35,10 @@ import { findInstanceIn, syncInstances, unregisterMissing } from '../registry.ts
 import { markSeeding } from '../seeding.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { checkParentExists, reportFreshStart } from './missing-data.ts';
-import { killLostNodes } from './stop.ts';
+import { killNodesWithLostData } from './stop.ts';
 
 /** The reason why a command still runs after Ctrl-C. */
-export const NODES_TO_STOP = 'the nodes to stop cleanly';
+export const SHUTDOWN_WAIT_REASON = 'the nodes to stop cleanly';
 
 export interface ClusterLocation {
   readonly directory: string;
@@ -55,7 +55,7 @@ export interface StartedCluster {
   readonly runningBefore: number;
 }
 
-const PERSISTENT_OPTIONS: readonly OptionName[] = optionsAcceptedBy('cluster').flatMap(([name]) =>
+const PERSISTENT_OPTIONS: readonly StartOptionName[] = optionsAcceptedBy('cluster').flatMap(([name]) =>
   ['port', 'seed', 'faults'].includes(name) ? [] : name,
 );
 
@@ -78,7 +78,8 @@ async function firstPortFor(name: string, brokers: number, { env }: LifecycleCon
   const last = localInstances(env).find((each) => each.name === name);
   const first = portOfAddress(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
   const taken = portsOfOtherInstances(name, env);
-  for (let port = first; port < first + brokers; port++) if (taken.includes(port) || !(await isFree(port))) return 0;
+  for (let port = first; port < first + brokers; port++)
+    if (taken.includes(port) || !(await isPortFree(port))) return 0;
   return first;
 }
 
@@ -174,7 +175,7 @@ async function findOrCreate(
 ): Promise<StartedCluster> {
   const { directory, name } = location;
   const { env, report } = context;
-  const [plan, environment] = [planOf(options), clusterEnvironment(context)];
+  const [plan, environment] = [clusterPlanOf(options), clusterEnvironment(context)];
   const existing = findInstanceIn(directory, env);
   const found = Cluster.find(directory, environment);
   const realDir = existing?.directory ?? realDirectory(directory);
@@ -183,7 +184,7 @@ async function findOrCreate(
   const former = existing ?? all.find((each) => each.name === name && isStaleInstance(each));
   if (former && options.dataDir === undefined) checkParentExists(former, context);
   const last = former && (found ? clustersOf(former)[0] : optionsToReuse(former, location, options, context));
-  await killLostNodes(existing, context);
+  await killNodesWithLostData(existing, context);
   reportFreshStart(former, context);
   const specBefore = found?.spec;
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
@@ -224,7 +225,7 @@ export function startCluster(
   let isCancelled = false;
   const unhook = context.onInterrupt(() => {
     isCancelled = true;
-  }, NODES_TO_STOP);
+  }, SHUTDOWN_WAIT_REASON);
   const start = (): Promise<StartedCluster> => findOrCreate(location, options, () => isCancelled, context);
   return withLauncherLock(location.directory, context.clock, () => isCancelled, start)
     .catch((error: unknown) =>

@@ -21,8 +21,8 @@ export async function writeStartSeed(
   { seed, startedMs, stopped }: StartSeed,
   { report, onInterrupt }: LifecycleContext,
 ): Promise<void> {
-  const { Session } = await import('../../services/test-api/session.ts');
-  const session = new Session(target);
+  const { TestApiSession } = await import('../../services/test-api/session.ts');
+  const session = new TestApiSession(target);
   const reportAll = (messages: readonly string[]): void => {
     for (const message of messages) report(safeLine(message));
   };

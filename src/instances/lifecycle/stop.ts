@@ -52,7 +52,10 @@ export async function terminateNode(
   return true;
 }
 
-export async function killLostNodes(instance: LocalInstance | undefined, context: LifecycleContext): Promise<void> {
+export async function killNodesWithLostData(
+  instance: LocalInstance | undefined,
+  context: LifecycleContext,
+): Promise<void> {
   await settleAll(instance?.nodes.filter(hasLostData).map((node) => terminateNode(node, 'kill', context)) ?? []);
 }
 

@@ -94,7 +94,7 @@ export async function readInputs(cliOptions: ServeOptions, context: LifecycleCon
   const options = withFileProperties(cliOptions, context);
   const { seed: _, ...withoutSeed } = options;
   const seedDirectory = () => firstDataDir(brokerProperties(options, context).properties, context);
-  const read = await context.readValues(options.seedSource === undefined ? options : withoutSeed, seedDirectory);
+  const read = await context.resolveOptions(options.seedSource === undefined ? options : withoutSeed, seedDirectory);
   const values: StartOptions = { ...read, ...(options.seedSource && { seed: options.seedSource }) };
   return { values, complete: { ...withUsers(options, values), seedSource: values.seed } };
 }

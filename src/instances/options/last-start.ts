@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../common/configs/variables.ts';
-import type { OptionName } from '../../node/options/table.ts';
+import type { StartOptionName } from '../../node/options/table.ts';
 import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type InstanceError, rejectionError } from '../error.ts';
@@ -29,12 +29,12 @@ export interface LastStart {
 }
 
 /** A start by name does not reuse these options. */
-const ONE_TIME_OPTIONS: readonly OptionName[] = [
+const ONE_TIME_OPTIONS: readonly StartOptionName[] = [
   ...(['topics', 'seed', 'faults', 'verbose', 'exitWithParent', 'untilStdinEnds', 'logTimes'] as const),
   ...(['clusterId', 'directoryId', 'initialControllers'] as const),
 ];
 /** A named broker keeps its directory and its port in any case. */
-const LOCATION_OPTIONS: readonly OptionName[] = ['dataDir', 'ephemeral', 'port'];
+const LOCATION_OPTIONS: readonly StartOptionName[] = ['dataDir', 'ephemeral', 'port'];
 
 const OPTIONS = optionsAcceptedBy('serve');
 const PERSISTENT_OPTIONS = OPTIONS.map(([name]) => name).filter(
@@ -45,7 +45,7 @@ function pick(options: Options, names: readonly (keyof ServeOptions)[]): Options
   return Object.fromEntries(names.flatMap((name) => (options[name] === undefined ? [] : [[name, options[name]]])));
 }
 
-function flagsOf(names: readonly OptionName[]): string[] {
+function flagsOf(names: readonly StartOptionName[]): string[] {
   return OPTIONS.filter(([name]) => names.includes(name)).map(([, option]) => flagOf(option));
 }
 
@@ -104,7 +104,7 @@ export function lastStartOf(
  * The options that enable something, and that a start by name would reuse. OTTLA_USERS replaces the last users. `page`
  * is the web UI option, which counts also when it is false.
  */
-function activePersistentOptions(options: Options, { env }: LifecycleContext): OptionName[] {
+function activePersistentOptions(options: Options, { env }: LifecycleContext): StartOptionName[] {
   return PERSISTENT_OPTIONS.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
     (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),
   );
@@ -194,7 +194,7 @@ export function changedOptions(options: ServeOptions, start: LastStart, context:
   const previous = start.options;
   const isSameUser = (user: string, i: number): boolean =>
     [previous.users?.[i], userNameIn(previous.users?.[i] ?? '')].includes(user);
-  const differs = (name: OptionName): boolean => {
+  const differs = (name: StartOptionName): boolean => {
     if (name === 'configFile') return current.file !== start.file;
     if (name === 'noUsers') return false;
     if (name === 'users')

@@ -13,7 +13,7 @@ import {
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
-  SEEDS_FILES,
+  TEST_API_FILES,
 } from '../../common/base/system/files/safe-removal.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
 import { isUuid, type Uuid } from '../../common/base/uuid.ts';
@@ -188,7 +188,7 @@ function nodeDirectoryFilter(fileSystem: FileSystem, directory: string): (name: 
 const CLUSTER_FILES: FilePatterns = [
   [/^node-\d+$/, NODE_FILES, nodeDirectoryFilter],
   ...SECURITY_FILES,
-  ...SEEDS_FILES,
+  ...TEST_API_FILES,
   [/^control-consent\.json(\.tmp)?$/],
   [/^fault-rules\.jsonl$/],
   [/^cluster\.json(\.tmp)?$/],

@@ -6,7 +6,7 @@ import { systemRandom } from '../../common/base/random.ts';
 import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
 import { abandonedDirectories, makeTemporaryDirectory } from '../../common/base/system/files/temporary-directory.ts';
 import { blockUntilReleased, killProcess } from '../../common/base/system/processes/signals.ts';
-import type { ListenerSecurity } from '../../common/security/setup/client-settings.ts';
+import type { ClientSecurityInfo } from '../../common/security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clusterAdminClient } from './cluster-client.ts';
 import { type ContainerAddresses, containerAddressesOf } from './container-addresses.ts';
@@ -15,7 +15,7 @@ import { ClusterError } from './layout.ts';
 import { ClusterNodes, type NodeControl } from './node-control.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
 import { waitForTopics } from './readiness.ts';
-import { userAccess } from './security/access.ts';
+import { clientSecurityOf } from './security/access.ts';
 import type { ClusterPlan } from './spec/plan.ts';
 
 /** A topic that exists when the cluster is ready. */
@@ -170,8 +170,8 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
     return this.cluster.bootstrapServers;
   }
 
-  get access(): ListenerSecurity {
-    return userAccess(this.cluster);
+  get access(): ClientSecurityInfo {
+    return clientSecurityOf(this.cluster);
   }
 
   get url(): string {

@@ -143,7 +143,7 @@ export class HttpAcceptor {
       ...this.#options,
       broker: this.#broker,
       allowedHosts: [...allowedHosts, ...advertised],
-      terminal: commandPrefixOf(view, command(), clusterDirectory),
+      commandPrefix: commandPrefixOf(view, command(), clusterDirectory),
     });
   }
 
@@ -155,8 +155,10 @@ export class HttpAcceptor {
   async #openRegistryPort({ host, port, isOpen }: RegistryPort): Promise<void> {
     // The listener for containers gives every client the web UI, so it must not serve a port that other machines reach.
     const listeners = this.#listeners.filter(({ name }) => name !== CONTAINER_LISTENER || isLoopback(host));
-    const open = isOpen ? listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') : undefined;
-    const listener = open ?? this.#mostSecureListener(listeners);
+    const plaintextListener = isOpen
+      ? listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT')
+      : undefined;
+    const listener = plaintextListener ?? this.#mostSecureListener(listeners);
     const onStream = (socket: AcceptedStream): void => {
       if (listener === undefined) socket.destroy();
       else this.#broker.gateway.adoptSocket(listener.name, socket);
@@ -175,7 +177,7 @@ export class HttpAcceptor {
         await containers.listenOnBridges({ port: bound, backlog: NODE_BACKLOG, onStream, onError }),
       );
     }
-    if (open === undefined) this.#publishedPorts.add(bound);
+    if (plaintextListener === undefined) this.#publishedPorts.add(bound);
     const name = host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host;
     this.registryUrls.push(`${schemeOf(listener)}://${name}:${bound}`);
   }

@@ -62,7 +62,7 @@ export class HttpApp {
   readonly #isMetadataOnly: boolean;
 
   constructor(options: HttpServiceOptions) {
-    const { clock, random, logger, broker, terminal: commandPrefix, schemaRegistry } = options;
+    const { clock, random, logger, broker, commandPrefix, schemaRegistry } = options;
     this.#isMetadataOnly = options.isMetadataOnly === true;
     const properties = options.clientProperties ?? (broker === undefined ? [] : internalClientProperties(broker.view));
     const clientProperties = new Map([['client.id', WEB_UI_CLIENT_ID], ...properties]);

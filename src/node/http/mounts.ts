@@ -1,5 +1,5 @@
 import type { Mount } from '../../http/mount.ts';
-import { health, metrics } from '../../services/metrics/index.ts';
+import { healthMount, metricsMount } from '../../services/metrics/index.ts';
 import { testApiMount } from '../../services/test-api/http/mount.ts';
 import type { WebUiContext } from '../../services/web-ui/context.ts';
 import { webUiApi } from '../../services/web-ui/index.ts';
@@ -10,8 +10,8 @@ import { schemaRegistryMount } from './registry.ts';
  * The first mount that owns a request handles it. A mount must start no work before its first request.
  */
 export const MOUNTS: readonly ((context: WebUiContext) => Mount)[] = [
-  health, // /healthz, /readyz
-  metrics, // /metrics
+  healthMount, // /healthz, /readyz
+  metricsMount, // /metrics
   schemaRegistryMount, // /subjects, /schemas, /config and the other paths of Confluent's registry
   testApiMount, // /ottla/v1, /_/steer
   webUiApi, // /_/

@@ -23,10 +23,12 @@ export function isSchemaChange({ method, path }: RequestHead): boolean {
 
 const ACCESS: AccessRule = {
   name: 'registry',
-  denialOf(request, { name, lacks, aclHint }) {
+  denialOf(request, { name, missingPermissions, aclHint }) {
     // The response to a change can quote stored schemas, so a change needs READ too.
     const isChange = isSchemaChange(request);
-    const missing = isChange ? lacks('TOPIC', SCHEMAS_TOPIC, 'READ', 'WRITE') : lacks('TOPIC', SCHEMAS_TOPIC, 'READ');
+    const missing = isChange
+      ? missingPermissions('TOPIC', SCHEMAS_TOPIC, 'READ', 'WRITE')
+      : missingPermissions('TOPIC', SCHEMAS_TOPIC, 'READ');
     if (missing.length === 0) return undefined;
     const text = isChange
       ? `${name} may not change schemas: that needs READ and WRITE on the topic ${SCHEMAS_TOPIC}. ${aclHint('--operation', 'Read', '--operation', 'Write', '--topic', SCHEMAS_TOPIC)}`

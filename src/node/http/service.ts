@@ -52,7 +52,7 @@ export interface HttpServiceOptions {
   readonly schemaRegistry?: RegistryConnection | undefined;
   /** True to compute record counts from offsets, without fetching records from that cluster. */
   readonly isMetadataOnly?: boolean;
-  readonly terminal: CommandPrefix;
+  readonly commandPrefix: CommandPrefix;
   /** Returns the name of the instance or profile, for the header of the web UI. */
   readonly name?: (() => string | undefined) | undefined;
   readonly clusterDirectory?: string | undefined;
@@ -75,16 +75,16 @@ export class HttpService {
   #app: Promise<HttpApp> | undefined;
 
   constructor(options: HttpServiceOptions) {
-    const { clock, logger, allowedHosts, broker, terminal } = options;
+    const { clock, logger, allowedHosts, broker, commandPrefix } = options;
     this.#options = options;
-    const access = webUiAccess(terminal, broker?.view.bootstrapServers ?? terminal.bootstrapServers);
+    const access = webUiAccess(commandPrefix, broker?.view.bootstrapServers ?? commandPrefix.bootstrapServers);
     // Send the file before loading the rest.
     this.#files = webUiAssets(access, () => clock.schedule(0, () => void this.#loadApp().catch(() => {}), true));
     this.#server = new HttpServer({
       clock,
       logger,
       allowedHosts: new Set(allowedHosts.map((name) => name.toLowerCase())),
-      guard: broker && new HttpGuard(broker, options, (...args) => commandLine(terminal, ...args)),
+      guard: broker && new HttpGuard(broker, options, (...args) => commandLine(commandPrefix, ...args)),
       mountOf: (request) => this.#mountOf(request),
     });
   }

@@ -6,7 +6,7 @@ import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
 import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
 
 /** The security options that the user set explicitly. */
-export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityFlags> {
+export function securityFlagsOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityFlags> {
   return {
     ...(noUsers === true && { users: [] }),
     ...(users !== undefined && { users }),
@@ -21,6 +21,6 @@ export function nodeFlagsOf(options: Readonly<Partial<Record<keyof StartOptions,
   return Object.fromEntries(forwarded.map(([name, option]) => [flagOf(option), options[name] as NodeFlags[string]]));
 }
 
-export function planOf(options: StartOptions): ClusterPlan {
-  return { ...options, security: securityOf(options), nodeFlags: nodeFlagsOf(options) };
+export function clusterPlanOf(options: StartOptions): ClusterPlan {
+  return { ...options, security: securityFlagsOf(options), nodeFlags: nodeFlagsOf(options) };
 }

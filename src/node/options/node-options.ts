@@ -5,24 +5,24 @@ import { NO_SECURITY } from '../../common/security/setup/security-options.ts';
 import type { SecurityRequest } from '../security/prepare.ts';
 import type { AllowedDowngrade } from '../security/security-state.ts';
 import type { NodeOptions } from '../start-node.ts';
-import { securityOf } from './cluster-plan.ts';
+import { securityFlagsOf } from './cluster-plan.ts';
 import type { StartOptions } from './table.ts';
 
 /** The settings in which `ottla serve` and `startBroker` differ. */
 interface CallerOptions extends Omit<NodeOptions, 'security'> {
   readonly security: Pick<AllowedDowngrade, 'hasExplicitListeners' | 'optionStyle'> &
-    Pick<SecurityRequest, 'ownListener' | 'repeatedUsers'>;
+    Pick<SecurityRequest, 'launcherListener' | 'unchangedUsers'>;
 }
 
 /** The names that clients may use for a node, beside those of its listeners. */
-export function otherHostsOf({ allowedHosts = [], containers }: StartOptions): readonly string[] {
+export function extraHostsOf({ allowedHosts = [], containers }: StartOptions): readonly string[] {
   return containers === true ? [...allowedHosts, ...CONTAINER_HOSTS] : allowedHosts;
 }
 
 /** Converts startup options to NodeOptions. Used for every node, including those of a cluster. */
 export function nodeOptionsOf(options: StartOptions, caller: CallerOptions): NodeOptions {
   const { clusterId, directoryId, initialControllers, topics = [], noUsers = false, tls, acls } = options;
-  const { ownListener, repeatedUsers, ...downgradeContext } = caller.security;
+  const { launcherListener, unchangedUsers, ...downgradeContext } = caller.security;
   return {
     ...caller,
     clusterId,
@@ -34,11 +34,11 @@ export function nodeOptionsOf(options: StartOptions, caller: CallerOptions): Nod
     clusterDirectory: options.clusterDir,
     containers: options.containers === true ? { port: options.containersPort } : undefined,
     security: {
-      choice: { ...NO_SECURITY, ...securityOf(options) },
+      flags: { ...NO_SECURITY, ...securityFlagsOf(options) },
       downgrade: { noUsers, noTls: tls === false, noAcls: acls === false, ...downgradeContext },
-      otherHosts: otherHostsOf(options),
-      ownListener,
-      repeatedUsers,
+      extraHosts: extraHostsOf(options),
+      launcherListener,
+      unchangedUsers,
     },
     environment: {
       ...caller.environment,

@@ -247,8 +247,8 @@ const TABLE = {
   openRegistryPorts: option('ports', '--open-schema-registry <port>', ['serve']),
   /** The directory of the cluster that this node belongs to. */
   clusterDir: option('text', '--cluster-dir <dir>', ['serve']),
-  /** The file that lists the nodes from which this one is partitioned; see `watchFaultFile`. */
-  cutsFile: option('text', '--faults <file>', ['serve']),
+  /** The file that lists the nodes from which this one is partitioned; see `watchNetworkPartitionFile`. */
+  faultsFile: option('text', '--faults <file>', ['serve']),
   /** The current addresses of the controllers; they override those in the metadata log. */
   controllersAt: option('voters', '--controllers-at <id@host:port:directory-id,...>', ['serve']),
   /** The node never syncs, because the launcher removes its data. */
@@ -257,10 +257,10 @@ const TABLE = {
   logTimes: option('switch', '--log-times', ['serve']),
 };
 
-export type OptionName = keyof typeof TABLE;
+export type StartOptionName = keyof typeof TABLE;
 
 /** The parsed startup options. */
-export type StartOptions = { readonly [Name in OptionName]?: Values[(typeof TABLE)[Name]['type']] };
+export type StartOptions = { readonly [Name in StartOptionName]?: Values[(typeof TABLE)[Name]['type']] };
 
 /** The options as given on a command line. Four are still unparsed strings. */
 export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'users' | 'seed'> {
@@ -270,9 +270,9 @@ export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'us
   readonly seed?: string;
 }
 
-export const START_OPTIONS = Object.entries(TABLE) as [OptionName, StartOption][];
+export const START_OPTIONS = Object.entries(TABLE) as [StartOptionName, StartOption][];
 
-export function optionsAcceptedBy(entryPoint: StartEntryPoint): [OptionName, StartOption][] {
+export function optionsAcceptedBy(entryPoint: StartEntryPoint): [StartOptionName, StartOption][] {
   return START_OPTIONS.filter(([, { acceptedBy }]) => acceptedBy.includes(entryPoint));
 }
 
@@ -287,7 +287,7 @@ export function flagOf({ flag }: StartOption): string {
 export function unsupportedOnExternalCluster(
   options: StartOptions,
   handling: 'rejected' | 'ignored',
-): [OptionName, StartOption][] {
+): [StartOptionName, StartOption][] {
   const isSet = (value: unknown): boolean =>
     Boolean(typeof value === 'object' ? Object.keys(value ?? {}).length : value);
   return START_OPTIONS.filter(

@@ -12,14 +12,14 @@ import type { SecuredBroker } from './secure-broker.ts';
 import type { AllowedDowngrade } from './security-state.ts';
 
 export interface SecurityRequest {
-  readonly choice: SecurityFlags;
+  readonly flags: SecurityFlags;
   readonly downgrade: AllowedDowngrade;
   /** The users in `flags` whose credentials in the metadata log are left as they are, even if they were deleted. */
-  readonly repeatedUsers?: readonly string[] | undefined;
+  readonly unchangedUsers?: readonly string[] | undefined;
   /** Host names for the certificate, in addition to those of the listeners. */
-  readonly otherHosts?: readonly string[];
+  readonly extraHosts?: readonly string[];
   /** A listener that only the launcher of a cluster uses. */
-  readonly ownListener?: string | undefined;
+  readonly launcherListener?: string | undefined;
 }
 
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
@@ -40,7 +40,7 @@ export async function prepareSecurity(
   const mayBeSecured =
     Boolean(properties.get('authorizer.class.name')) ||
     /SASL|SSL/i.test(`${properties.get('listeners')} ${properties.get('listener.security.protocol.map')}`);
-  if (!isSecured(request.choice) && !wasSecured && !mayBeSecured) return undefined;
+  if (!isSecured(request.flags) && !wasSecured && !mayBeSecured) return undefined;
   const { secureBroker } = await import('./secure-broker.ts');
   return secureBroker(properties, request, environment);
 }

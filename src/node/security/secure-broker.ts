@@ -12,9 +12,9 @@ import { dataDirsOf, hasMetadataRecords } from '../../common/configs/log-dirs.ts
 import { listOf, propertiesText } from '../../common/configs/properties.ts';
 import { ensureCertificates } from '../../common/security/certificates/generated-certificates.ts';
 import {
+  type ClientSecurityInfo,
   checkClientFiles,
   clientFilesIn,
-  type ListenerSecurity,
   UNSECURED_LISTENER,
   writeClientFiles,
 } from '../../common/security/setup/client-settings.ts';
@@ -36,7 +36,7 @@ export interface SecuredBroker {
   /** These options replace those of the broker. */
   readonly options: Pick<BrokerServerOptions, 'properties' | 'userChanges' | 'beforeOpening' | 'beforeServing'>;
   /** The settings for the clients of the started broker; undefined when none of the three options is used. */
-  accessOf(server: BrokerServer): ListenerSecurity | undefined;
+  listenerSecurityOf(server: BrokerServer): ClientSecurityInfo | undefined;
   /** Throws KafkaError INVALID_CONFIG for a start without the authentication or ACLs that the directory had. */
   check(view: Pick<BrokerView, 'node' | 'requiresAuthentication'>): void;
   /** The warning for a started broker that is less protected than before. */
@@ -49,17 +49,17 @@ export interface SecuredBroker {
  */
 export function secureBroker(
   userProperties: ReadonlyMap<string, string>,
-  { choice, downgrade, otherHosts = [], ownListener, repeatedUsers = [] }: SecurityRequest,
+  { flags, downgrade, extraHosts = [], launcherListener, unchangedUsers = [] }: SecurityRequest,
   environment: SecurityEnvironment,
 ): SecuredBroker {
-  validateSecurityFlags(choice);
-  const hasOptions = isSecured(choice);
+  validateSecurityFlags(flags);
+  const hasOptions = isSecured(flags);
   if (hasOptions) checkIsStandalone(userProperties);
   const { fileSystem, clock, random } = environment;
-  const { users } = choice;
+  const { users } = flags;
   const directories = dataDirsOf(userProperties).map((path) => resolve(path));
   const [directory = ''] = directories;
-  const inDirectory = <T>(run: () => T): T => {
+  const withStorageErrors = <T>(run: () => T): T => {
     try {
       return run();
     } catch (error) {
@@ -71,16 +71,16 @@ export function secureBroker(
     directories.find((path) => fileSystem.exists(join(path, SECURITY_FILE_NAMES.state))) ?? directory;
   const previous = readSecurityState(fileSystem, stateDirectory);
   const nodePassword = previous?.nodePassword ?? makeNodePassword(random);
-  const certificates = inDirectory(() => {
+  const certificates = withStorageErrors(() => {
     if (hasOptions) checkClientFiles(fileSystem, directory);
     if (users.length > 0) makePrivateDirectories(environment, directories);
-    if (!choice.tls) return undefined;
+    if (!flags.tls) return undefined;
     fileSystem.makeDirectory(directory);
-    const hosts = [...hostsOf(userProperties), ...otherHosts];
+    const hosts = [...hostsOf(userProperties), ...extraHosts];
     return ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
   });
   const properties = hasOptions
-    ? securedProperties(userProperties, { ...choice, nodePassword, certificates })
+    ? securedProperties(userProperties, { ...flags, nodePassword, certificates })
     : userProperties;
   const names = users.map(({ name }) => name);
   const storedNames = previous?.userNames ?? [];
@@ -93,22 +93,23 @@ export function secureBroker(
     stored = state;
   };
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
-    const features = securityFeaturesOf(server.view, ownListener);
+    const features = securityFeaturesOf(server.view, launcherListener);
     const isByProperties =
-      users.length === 0 && (features.login || features.acls || (previous?.isByProperties ?? !choice.tls));
+      users.length === 0 && (features.login || features.acls || (previous?.isByProperties ?? !flags.tls));
     return { nodePassword, userNames, ...featuresToRecord(previous, features, downgrade), isByProperties };
   };
   let warning: string | undefined;
   const check: SecuredBroker['check'] = (view) => {
     warning =
-      previous && checkSecurityDowngrade(stateDirectory, previous, securityFeaturesOf(view, ownListener), downgrade);
+      previous &&
+      checkSecurityDowngrade(stateDirectory, previous, securityFeaturesOf(view, launcherListener), downgrade);
   };
   const beforeOpening = (server: BrokerServer): void => {
     check(server.view);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) saveState(stateOf(server, [...names, ...droppedNames]));
   };
-  const accessOf = ({ view }: BrokerServer): ListenerSecurity => {
+  const listenerSecurityOf = ({ view }: BrokerServer): ClientSecurityInfo => {
     const tls = view.firstListener.securityProtocol.endsWith('SSL');
     return { users, tls, caFile: certificates?.caFile };
   };
@@ -116,25 +117,28 @@ export function secureBroker(
     for (const name of droppedNames)
       server.logger.warn(`${name} is no longer given with --user, and can no longer authenticate`);
     saveState(stateOf(server, users.length === 0 ? storedNames : names));
-    inDirectory(() => {
+    withStorageErrors(() => {
       if (!hasOptions) return resetClientFiles(server, directory, environment);
       const changed = [...properties].filter(([name, value]) => userProperties.get(name) !== value);
       const head = `${GENERATED_FILE_HEADER} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
       const path = join(directory, SECURITY_FILE_NAMES.server);
       fileSystem.writeFileAtomically(path, head + propertiesText(Object.fromEntries(changed)), OWNER_ONLY);
-      writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers: server.bootstrapServers });
+      writeClientFiles(fileSystem, directory, {
+        ...listenerSecurityOf(server),
+        bootstrapServers: server.bootstrapServers,
+      });
     });
   };
   const hasMetadata = [directory, userProperties.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
   const toStore = users.filter(
     ({ name }) =>
-      !(hasMetadata && repeatedUsers.includes(name) && (previous === undefined || storedNames.includes(name))),
+      !(hasMetadata && unchangedUsers.includes(name) && (previous === undefined || storedNames.includes(name))),
   );
   const userChanges =
     users.length === 0 ? undefined : { users: toStore, clientUser: users[0], droppedNames, storedNames };
   return {
     options: { properties, userChanges, beforeOpening, beforeServing },
-    accessOf: (server) => (hasOptions ? accessOf(server) : undefined),
+    listenerSecurityOf: (server) => (hasOptions ? listenerSecurityOf(server) : undefined),
     check,
     warning: () => warning,
   };

@@ -100,13 +100,13 @@ export function writeSecurityState(fileSystem: FileSystem, directory: string, st
   }
 }
 
-/** @param ownListener a listener that only ottla itself uses */
+/** @param launcherListener a listener that only ottla itself uses */
 export function securityFeaturesOf(
   { node, requiresAuthentication }: Pick<BrokerView, 'node' | 'requiresAuthentication'>,
-  ownListener: string | undefined,
+  launcherListener: string | undefined,
 ): SecurityFeatures {
   const type = node.roles.has('broker') ? 'broker' : 'controller';
-  const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
+  const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== launcherListener);
   return {
     login: listeners.some(requiresAuthentication),
     loginEverywhere: listeners.length > 0 && listeners.every(requiresAuthentication),

@@ -3,7 +3,7 @@ const MAX_STEPS = 1_000_000;
 const TOO_COMPLEX = 'The schemas are too complex to be compared';
 
 /** Bounds the steps of one schema comparison, which blocks the event loop. Large unions can make it quadratic. */
-export class StepBudget {
+export class ComparisonBudget {
   #steps = MAX_STEPS;
 
   /** Throws Error when the budget is used up. */

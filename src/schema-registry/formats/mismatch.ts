@@ -1,7 +1,7 @@
 /** Errors for JSON that does not fit a schema. */
 
 import { isUtf8 } from 'node:buffer';
-import { AS_WRITTEN, type Json, printJson } from '../../common/base/text/json-values.ts';
+import { AS_WRITTEN, type LosslessJson, printJson } from '../../common/base/text/json-values.ts';
 
 const MAX_SHOWN_LENGTH = 100;
 
@@ -16,7 +16,11 @@ export interface JsonPath {
 export const NO_VALUE = 'no value';
 
 /** An error like `items[2].total: a number is needed, received "x"`. */
-export function mismatchError(jsonPath: JsonPath | undefined, expected: string, received: Json | undefined): Error {
+export function mismatchError(
+  jsonPath: JsonPath | undefined,
+  expected: string,
+  received: LosslessJson | undefined,
+): Error {
   const path = formatJsonPath(jsonPath);
   const text = received === undefined ? 'nothing' : printJson(received, AS_WRITTEN);
   const excerpt = text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text;

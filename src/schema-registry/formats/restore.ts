@@ -5,11 +5,11 @@
 
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { canonicalNumber } from '../../common/base/text/decimal.ts';
-import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../common/base/text/json-values.ts';
+import { AS_WRITTEN, JsonNumber, type LosslessJson, printJson } from '../../common/base/text/json-values.ts';
 import { tryParseJson } from './json-text.ts';
 import { formatJsonPath, type JsonPath } from './mismatch.ts';
 
-export interface RestoreOptions {
+export interface JsonRestoreOptions {
   /**
    * An unedited copy of the original that passed through the same tool; a number that is intact there was not rounded.
    */
@@ -24,7 +24,7 @@ export interface RestoreOptions {
  * Returns `original` itself when nothing else has changed, and otherwise the edited text with the original's numbers and order.
  * Throws Error when a rounded number could be one of several.
  */
-export function restoreUnedited(edited: string, original: string, options: RestoreOptions = {}): string {
+export function restoreUnedited(edited: string, original: string, options: JsonRestoreOptions = {}): string {
   const { roundTripped } = options;
   if (edited === original) return original;
   const [value, before] = [tryParseJson(edited), tryParseJson(original)];
@@ -37,16 +37,16 @@ export function restoreUnedited(edited: string, original: string, options: Resto
   return restored === beforeText ? original : restored === valueText ? edited : restored;
 }
 
-const print = (value: Json): string => printJson(value, AS_WRITTEN);
+const print = (value: LosslessJson): string => printJson(value, AS_WRITTEN);
 
 /** Gives the same text for values that differ only by rounding or key order. */
-const printNormalized = (value: Json): string =>
+const printNormalized = (value: LosslessJson): string =>
   printJson(value, {
     number: (text) => String(Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE))),
     sorted: true,
   });
 
-function numbersIn(value: Json | undefined, found = new Set<string>()): Set<string> {
+function numbersIn(value: LosslessJson | undefined, found = new Set<string>()): Set<string> {
   if (value instanceof JsonNumber) found.add(value.text);
   else if (value instanceof Map || Array.isArray(value)) for (const part of value.values()) numbersIn(part, found);
   return found;
@@ -63,9 +63,9 @@ class Restorer {
   readonly #preserved: ReadonlySet<string>;
   /** The original numbers by the forms that they may have become. */
   readonly #sources = new Map<string, Map<string, string>>();
-  readonly #options: RestoreOptions;
+  readonly #options: JsonRestoreOptions;
 
-  constructor(original: Json, roundTripped: Json | undefined, options: RestoreOptions) {
+  constructor(original: LosslessJson, roundTripped: LosslessJson | undefined, options: JsonRestoreOptions) {
     this.#options = options;
     this.#preserved = numbersIn(roundTripped);
     for (const text of numbersIn(original)) {
@@ -78,7 +78,12 @@ class Restorer {
   }
 
   /** `isInPlace` is false within a list that was changed, because its items may have moved. */
-  restore(value: Json, original: Json | undefined, isInPlace: boolean, path: JsonPath | undefined): Json {
+  restore(
+    value: LosslessJson,
+    original: LosslessJson | undefined,
+    isInPlace: boolean,
+    path: JsonPath | undefined,
+  ): LosslessJson {
     if (value === null || value instanceof JsonNumber) {
       if (this.#options.restoreNumbers === false) return value;
       const restored = this.#number(value, original, isInPlace, path);
@@ -97,7 +102,7 @@ class Restorer {
       return value.map((item, name) => this.restore(item, items[name], isSame, { parent: path, name }));
     }
     if (!(value instanceof Map)) return value;
-    const members = original instanceof Map ? original : new Map<string, Json>();
+    const members = original instanceof Map ? original : new Map<string, LosslessJson>();
     const names = new Set([...members.keys(), ...value.keys()].filter((name) => value.has(name)));
     return new Map(
       [...names].map((name) => [
@@ -107,7 +112,12 @@ class Restorer {
     );
   }
 
-  #number(value: JsonNumber | null, original: Json | undefined, isInPlace: boolean, path: JsonPath | undefined): Json {
+  #number(
+    value: JsonNumber | null,
+    original: LosslessJson | undefined,
+    isInPlace: boolean,
+    path: JsonPath | undefined,
+  ): LosslessJson {
     if (value === null) {
       // JavaScript writes a number that is too large for it as null.
       const isTooLarge = original instanceof JsonNumber && !Number.isFinite(Number(original.text));

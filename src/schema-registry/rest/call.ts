@@ -6,7 +6,7 @@ import type { ParsedSchemaCache } from '../store/parsed-schemas.ts';
 import type { SchemasRecord } from '../store/records.ts';
 import type { SchemaState } from '../store/state.ts';
 import { inContext, isValidSubject, normalizeSubject } from '../subject-names.ts';
-import type { TimeSlicer } from '../time-slicer.ts';
+import type { SteppedTaskScheduler } from '../time-slicer.ts';
 
 /** A request to the registry, from an HTTP server or from another node. */
 export interface RegistryRequest {
@@ -28,10 +28,10 @@ export interface WriteResult {
 
 /** A body that is sent as it is, not as JSON. */
 export class PlainText {
-  readonly queryParam: string;
+  readonly text: string;
 
   constructor(text: string) {
-    this.queryParam = text;
+    this.text = text;
   }
 }
 
@@ -54,8 +54,8 @@ export class RestCall {
   readonly schemas: ParsedSchemaCache;
   readonly clusterId: string;
   /** Runs CPU-heavy work, first yielding to the event loop if this iteration has taken long. */
-  readonly runStep: TimeSlicer['run'];
-  readonly runSteps: TimeSlicer['runAll'];
+  readonly runStep: SteppedTaskScheduler['run'];
+  readonly runSteps: SteppedTaskScheduler['runAll'];
   readonly #results: Map<string, unknown>;
   readonly #request: RegistryRequest;
   readonly context: string;

@@ -54,10 +54,10 @@ async function compareWithVersion(
   const parsed = await call.runSteps(call.schemas.getInSteps(previous));
   const forward = level.startsWith('BACKWARD')
     ? []
-    : await call.runStep(() => parsed.readIncompatibilities(schema, 'old', { isLenient }));
+    : await call.runStep(() => parsed.findReadIncompatibilities(schema, 'old', { isLenient }));
   const backward = level.startsWith('FORWARD')
     ? []
-    : await call.runStep(() => schema.readIncompatibilities(parsed, 'new', { isLenient }));
+    : await call.runStep(() => schema.findReadIncompatibilities(parsed, 'new', { isLenient }));
   if (forward.length + backward.length === 0) return [];
   const text = parsed.canonicalText;
   const excerpt = text.length <= MAX_SHOWN_TEXT ? `'${text}'` : `<truncated> '${text.slice(0, MAX_SHOWN_TEXT)}...'`;

@@ -21,10 +21,10 @@ export interface WriteRoute {
    * Resolves the last path segment to a fixed value. A request is retried when its outcome is unknown, and `latest`
    * would then name another version.
    */
-  readonly pin?: (call: RestCall) => string;
+  readonly resolveVersion?: (call: RestCall) => string;
 }
 
-export type Route = ReadRoute | WriteRoute;
+export type RegistryRoute = ReadRoute | WriteRoute;
 
 /** The version of Confluent's registry whose requests and responses these routes have. */
 const API_VERSION = '8.1.0';
@@ -41,7 +41,7 @@ const MODE_ROUTES = {
 };
 
 /** The routes by path and method. A part of a path in braces is a parameter. */
-export const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
+export const ROUTES: Readonly<Record<string, Readonly<Record<string, RegistryRoute>>>> = {
   '/': { GET: { read: () => ({}) } },
   '/subjects': { GET: { read: lookups.listSubjects } },
   '/subjects/{subject}': { POST: { read: lookups.findSchema }, DELETE: { decide: deleteSubject } },
@@ -49,7 +49,7 @@ export const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> =
   '/subjects/{subject}/versions': { GET: { read: lookups.listVersions }, POST: { decide: register } },
   '/subjects/{subject}/versions/{version}': {
     GET: { read: lookups.getVersion },
-    DELETE: { decide: deleteVersion, pin: (call) => String(versionToDelete(call).version) },
+    DELETE: { decide: deleteVersion, resolveVersion: (call) => String(versionToDelete(call).version) },
   },
   '/subjects/{subject}/versions/{version}/schema': { GET: { read: lookups.getVersionText } },
   '/subjects/{subject}/versions/{version}/referencedby': { GET: { read: lookups.listReferencedBy } },
@@ -93,7 +93,7 @@ const UNSUPPORTED_PARAMETERS: Readonly<Record<string, string>> = {
   associationType: NO_ASSOCIATIONS,
   lifecycle: NO_ASSOCIATIONS,
 };
-export const CONTEXT_ROUTES: Readonly<Record<string, Route>> = { DELETE: { decide: settings.deleteContext } };
+export const CONTEXT_ROUTES: Readonly<Record<string, RegistryRoute>> = { DELETE: { decide: settings.deleteContext } };
 
 function compareWithVersion(call: RestCall): Promise<unknown> {
   const isFirst = call.version === -1 && call.state.versions(call.subject, false).length === 0;
@@ -107,7 +107,7 @@ function clusterIds({ clusterId }: RestCall): unknown {
 
 interface Pattern {
   readonly parts: readonly string[];
-  readonly methods: Readonly<Record<string, Route>>;
+  readonly methods: Readonly<Record<string, RegistryRoute>>;
 }
 
 const isParameter = (part: string): boolean => part.startsWith('{');
@@ -124,7 +124,7 @@ function partsOf(path: string): string[] {
 }
 
 /** Finds the route of a request and the parameters in its path. Throws RegistryError. */
-export function findRoute({ method, path, query }: RegistryRequest): RouteMatch & { readonly route: Route } {
+export function findRoute({ method, path, query }: RegistryRequest): RouteMatch & { readonly route: RegistryRoute } {
   const all = partsOf(path);
   const contextName = all[0] === 'contexts' ? all[1] : undefined;
   const parts = contextName === undefined ? all : all.slice(2);

@@ -13,14 +13,18 @@ import {
 } from './content-text.ts';
 import { schemaPrefixLength } from './wire-format.ts';
 
-export interface FileContent {
+export interface FileDecodeResult {
   readonly json: string;
   /** The length of the schema id prefix before the payload; usually 0. */
   readonly prefixBytes: number;
 }
 
 /** If decoding fails, retries after skipping a schema id prefix. Throws Error when both fail. */
-export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?: () => void): FileContent {
+export function decodeWithSchemaFile(
+  schema: FileSchema,
+  bytes: Buffer,
+  onUnknownFields?: () => void,
+): FileDecodeResult {
   try {
     return { json: schema.toJson(bytes, onUnknownFields), prefixBytes: 0 };
   } catch (error) {
@@ -42,7 +46,7 @@ export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?
  * Encodes a key or value. An unedited one keeps its exact original bytes. Throws Error when it does not match the
  * schema.
  */
-export function encodeWithFile(schema: FileSchema, input: EncoderInput, options: EncoderOptions): Buffer {
+export function encodeWithSchemaFile(schema: FileSchema, input: EncoderInput, options: EncoderOptions): Buffer {
   try {
     return encode(schema, input, options);
   } catch (error) {
@@ -57,14 +61,14 @@ function encode(schema: FileSchema, input: EncoderInput, options: EncoderOptions
   const { part, content, encodingInfo, header } = input;
   const hasHeader = header !== undefined && encodingInfo?.original?.subarray(0, header.length).equals(header) === true;
   const original = hasHeader ? encodingInfo?.original?.subarray(header.length) : encodingInfo?.original;
-  const source = original && attempt(() => readWithFile(schema, original));
+  const source = original && attempt(() => decodeWithSchemaFile(schema, original));
   const isOriginal = encodingInfo?.form !== 'json' && original?.equals(content) === true;
   const decoded = encodingInfo?.decoded ?? source?.json;
   if (!isOriginal && isEncoded(schema, input, options)) {
-    rejectConflictingEdits(part, readWithFile(schema, content).json, decoded, source?.json);
+    rejectConflictingEdits(part, decodeWithSchemaFile(schema, content).json, decoded, source?.json);
     return content;
   }
-  if (isOriginal && decoded === undefined) readWithFile(schema, content);
+  if (isOriginal && decoded === undefined) decodeWithSchemaFile(schema, content);
   let text = isOriginal ? (decoded ?? '') : inputToJson(input, schema.shapes, source?.json ?? decoded, options);
   if (!isOriginal) rejectConflictingEdits(part, text, decoded, source?.json);
   if (original === undefined || source === undefined) return schema.fromJson(text, undefined, options.avroJson);
@@ -81,7 +85,7 @@ function isEncoded(
   { isFromJson }: EncoderOptions,
 ): boolean {
   if (isFromJson !== true || encodingInfo?.form === 'json') return false;
-  const isDecodable = (): boolean => attempt(() => readWithFile(schema, content)) !== undefined;
+  const isDecodable = (): boolean => attempt(() => decodeWithSchemaFile(schema, content)) !== undefined;
   if (encodingInfo?.form === 'base64') return !schema.shapes.has('bytes') || isDecodable();
   const isText = schema.shapes.has('string') || schema.shapes.has('bytes');
   // Hand-written text has no control characters, and nearly every binary payload has some.

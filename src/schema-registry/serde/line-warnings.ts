@@ -1,6 +1,6 @@
 /** Warns when consumers of a record would not see the content that its JSON input line shows. */
 
-import type { EncodingInfo, RecordHeader } from '../../client/record-json.ts';
+import type { ClientRecordHeader, EncodingInfo } from '../../client/record-json.ts';
 import { restoreUnedited } from '../formats/restore.ts';
 import type { RecordDecoder } from './record-decoder.ts';
 import { hasSchema, type KeyOrValue, schemaHeaderIn } from './wire-format.ts';
@@ -11,7 +11,7 @@ export type WarningHandler = (kind: string, text: string) => void;
 export interface RecordToEncode {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  readonly headers: readonly RecordHeader[];
+  readonly headers: readonly ClientRecordHeader[];
   /**
    * The schema, original bytes and decoded content that the JSON input line gives for the key; likewise for the value.
    */

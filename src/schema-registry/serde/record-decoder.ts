@@ -9,7 +9,7 @@ import type { EncodingOptions, ValueShape } from '../types.ts';
 import { ID_BYTES, type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from './wire-format.ts';
 
 /** A key or value that was written with a schema. */
-export interface DecodedRecord {
+export interface SchemaDecodeResult {
   /** The content as JSON text; undefined when the bytes do not fit the schema. */
   readonly json: string | undefined;
   /** The reason when there is no `json`. */
@@ -29,7 +29,7 @@ export interface DecodedRecord {
   readonly mayBeNumber?: true | undefined;
 }
 
-export interface RecordHeader {
+export interface SerdeHeader {
   readonly key: string;
   readonly value: Uint8Array | null;
 }
@@ -89,8 +89,8 @@ export class RecordDecoder {
     topic: string,
     part: KeyOrValue,
     bytes: Buffer | null,
-    headers: readonly RecordHeader[] = [],
-  ): Promise<DecodedRecord | undefined> {
+    headers: readonly SerdeHeader[] = [],
+  ): Promise<SchemaDecodeResult | undefined> {
     if (bytes === null) return undefined;
     const framed = withHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
@@ -115,8 +115,8 @@ export class RecordDecoder {
     topic: string,
     part: KeyOrValue,
     bytes: Buffer,
-    headers: readonly RecordHeader[],
-  ): DecodedRecord | 'unknown' | undefined {
+    headers: readonly SerdeHeader[],
+  ): SchemaDecodeResult | 'unknown' | undefined {
     const framed = withHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
     if (idOrGuid === undefined) return undefined;
@@ -125,7 +125,7 @@ export class RecordDecoder {
     return schema === 'missing' ? undefined : this.#decodeWith(schema, topic, framed, framed !== bytes);
   }
 
-  #decodeWith(schema: StoredSchema, topic: string, framed: Buffer, hasHeader: boolean): DecodedRecord | undefined {
+  #decodeWith(schema: StoredSchema, topic: string, framed: Buffer, hasHeader: boolean): SchemaDecodeResult | undefined {
     const found = this.#read(schema, framed);
     if (hasHeader || framed.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`)) return found;
     // Longs from 16,777,216 on look like a schema id prefix. Most of them decode with a primitive schema, but few with
@@ -135,7 +135,7 @@ export class RecordDecoder {
   }
 
   /** Decodes a payload with a schema id or GUID prefix. Undefined when there is no such schema. */
-  async read(bytes: Buffer, subject = ''): Promise<DecodedRecord | undefined> {
+  async read(bytes: Buffer, subject = ''): Promise<SchemaDecodeResult | undefined> {
     const schema = await this.schemaOf(bytes, subject);
     return schema && this.#read(schema, bytes);
   }
@@ -168,7 +168,7 @@ export class RecordDecoder {
   async encode(schemaId: number, text: string, original?: Buffer, options?: EncodingOptions): Promise<Buffer> {
     const schema = await this.#get(schemaId);
     const parsed = this.source.parsed(schema);
-    if (options?.message !== undefined && parsed.messageOf === undefined) {
+    if (options?.message !== undefined && parsed.messageTypeOf === undefined) {
       throw new Error(`Only Protobuf has messages, and schema ${schemaId} is of the type ${schema.type}`);
     }
     const prefixBytes = original && schemaPrefixLength(original);
@@ -179,7 +179,7 @@ export class RecordDecoder {
     const isSame = originalSchema.guid === schema.guid;
     if (isSame && json === text && (options?.message ?? message) === message) return original;
     const encoded = parsed.fromJson(text, isSame ? payload : undefined, options);
-    if (json !== undefined && message !== undefined && !(isSame && parsed.messageOf?.(encoded).name === message)) {
+    if (json !== undefined && message !== undefined && !(isSame && parsed.messageTypeOf?.(encoded).name === message)) {
       this.#rejectUnknownFieldLoss(originalSchema, json, payload, message);
     }
     return Buffer.concat([isSame ? original.subarray(0, prefixBytes) : idPrefix(schemaId), encoded]);
@@ -193,7 +193,7 @@ export class RecordDecoder {
     const prefixBytes = schemaPrefixLength(encoded) ?? 0;
     const schema = this.#findCached(encoded);
     if (schema === undefined) throw new Error('The schema was deleted a moment ago');
-    const end = prefixBytes + (this.source.parsed(schema).messageOf?.(encoded.subarray(prefixBytes)).length ?? 0);
+    const end = prefixBytes + (this.source.parsed(schema).messageTypeOf?.(encoded.subarray(prefixBytes)).length ?? 0);
     const prefix = originalHeader[0] === ID_MAGIC ? idPrefix(schema.id) : guidPrefix(schema.guid);
     return { headerValue: Buffer.concat([prefix, encoded.subarray(prefixBytes, end)]), payload: encoded.subarray(end) };
   }
@@ -222,7 +222,7 @@ export class RecordDecoder {
     const [fullLength, knownFieldsLength] = [
       parsed.fromJson(json, payload),
       parsed.fromJson(json, undefined, { message }),
-    ].map((bytes) => bytes.length - (parsed.messageOf?.(bytes).length ?? 0));
+    ].map((bytes) => bytes.length - (parsed.messageTypeOf?.(bytes).length ?? 0));
     if (fullLength !== knownFieldsLength)
       throw new Error(`The record has fields that schema ${schema.id} lacks; another type would lose them`);
   }
@@ -231,7 +231,7 @@ export class RecordDecoder {
    * The id or GUID in a key or value for which {@link decode} has found no schema. Undefined when the bytes look like something else,
    * such as a number.
    */
-  unresolvedSchemaId(part: KeyOrValue, bytes: Buffer, headers: readonly RecordHeader[]): SchemaIdOrGuid | undefined {
+  unresolvedSchemaId(part: KeyOrValue, bytes: Buffer, headers: readonly SerdeHeader[]): SchemaIdOrGuid | undefined {
     const framed = withHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
     if (framed !== bytes) return idOrGuid;
@@ -241,7 +241,7 @@ export class RecordDecoder {
   }
 
   /** @param framed the payload with its schema id or GUID prefix */
-  #read(schema: StoredSchema, framed: Buffer): DecodedRecord {
+  #read(schema: StoredSchema, framed: Buffer): SchemaDecodeResult {
     const { id: schemaId, guid, type, subject, version } = schema;
     const payload = framed.subarray(schemaPrefixLength(framed));
     try {
@@ -250,7 +250,7 @@ export class RecordDecoder {
       return {
         json,
         error: undefined,
-        message: parsed.messageOf?.(payload).name,
+        message: parsed.messageTypeOf?.(payload).name,
         withDefaults: parsed.toJsonWithDefaults && (() => parsed.toJsonWithDefaults?.(payload)),
         schemaId,
         guid,
@@ -286,7 +286,7 @@ export class TopicDecoder extends RecordDecoder {
 }
 
 /** Protobuf also needs the bytes that follow the id in a header: they name the message within the schema. */
-export function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part: KeyOrValue): Buffer {
+export function withHeader(bytes: Buffer, headers: readonly SerdeHeader[], part: KeyOrValue): Buffer {
   const header = schemaHeaderIn(headers, part);
   return header === undefined ? bytes : Buffer.concat([header, bytes]);
 }

@@ -9,7 +9,7 @@ import {
   rejectConflictingEdits,
   restorePrecision,
 } from './content-text.ts';
-import { encodeWithFile } from './file-records.ts';
+import { encodeWithSchemaFile } from './file-records.ts';
 import {
   DECODED_FIELD,
   type RecordToEncode,
@@ -17,7 +17,7 @@ import {
   warnAboutChangedBytes,
   warnIfSchemaIdDiffers,
 } from './line-warnings.ts';
-import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
+import type { RecordDecoder, SchemaDecodeResult } from './record-decoder.ts';
 import { hasSchema, type KeyOrValue, withSchemaHeader } from './wire-format.ts';
 
 /**
@@ -105,7 +105,7 @@ export class TopicEncoder {
       if (content === null) continue;
       const input = { part, content, encodingInfo, header };
       const file = this.#options.files?.[part];
-      if (file !== undefined) result = { ...result, [part]: encodeWithFile(file, input, this.#options) };
+      if (file !== undefined) result = { ...result, [part]: encodeWithSchemaFile(file, input, this.#options) };
       if (!usesRegistry(part, this.#options)) continue;
       const writer = await this.#resolveWriterSchema(input);
       const encodedBytes = await this.#encodePart(input, writer);
@@ -234,7 +234,7 @@ export class TopicEncoder {
     text: string,
     { part, encodingInfo }: EncoderInput,
     { decoder, template }: WriterSchemaInfo,
-    source: DecodedRecord | undefined,
+    source: SchemaDecodeResult | undefined,
   ): Promise<Buffer> {
     const messageName = this.#messageFor(part);
     let failure: unknown;

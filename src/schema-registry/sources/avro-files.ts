@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import { attempt } from '../../common/base/errors.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { type JsonReader, unquoted } from '../../common/base/text/json-reader.ts';
-import { AS_WRITTEN, type Json, printJson, readJson } from '../../common/base/text/json-values.ts';
+import { AS_WRITTEN, type LosslessJson, printJson, readJson } from '../../common/base/text/json-values.ts';
 import { decodeToJson } from '../formats/avro/decoder.ts';
 import { encodeJson } from '../formats/avro/encoder.ts';
 import { AvroParser, UndefinedTypeError } from '../formats/avro/parser.ts';
@@ -26,7 +26,7 @@ import {
 import type { FileSchema } from './source.ts';
 
 interface AvroFile {
-  readonly json: Json;
+  readonly json: LosslessJson;
   readonly root: AvroType;
   readonly defined: readonly NamedType[];
   /** The paths of the files whose names it uses itself. */
@@ -50,7 +50,7 @@ class AvroFiles {
   read(): AvroFile {
     const json = this.#readJson(this.#main);
     const mainFileNodes = new Set(this.#stringMarkers.keys());
-    const others: Json[] = [];
+    const others: LosslessJson[] = [];
     const dependencies: string[] = [];
     return this.#locations.withErrorLocation(this.#main, () => {
       for (;;) {
@@ -105,14 +105,14 @@ class AvroFiles {
     return parser.defined.map(({ fullName }) => fullName);
   }
 
-  #readJson(file: SchemaText): Json {
+  #readJson(file: SchemaText): LosslessJson {
     return readLenientJson(file, (reader) => this.#readValue(reader, file));
   }
 
-  #readValue(reader: JsonReader, file: SchemaText): Json {
+  #readValue(reader: JsonReader, file: SchemaText): LosslessJson {
     const kind = reader.enter();
     if (kind === undefined) return readJson(reader);
-    const container = kind === 'array' ? ([] as Json[]) : new Map<string, Json>();
+    const container = kind === 'array' ? ([] as LosslessJson[]) : new Map<string, LosslessJson>();
     const markers = new Map<string, object>();
     const recordLocation = (marker: object, line = reader.line): void => this.#locations.set(marker, file, () => line);
     recordLocation(container);

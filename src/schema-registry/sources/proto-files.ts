@@ -4,13 +4,13 @@ import { realpathSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 import { attempt, messageOf } from '../../common/base/errors.ts';
 import { parseRecordJson } from '../formats/json-text.ts';
-import { checkLikeProtoc, checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
+import { checkLikeProtoc, checkNewSchema, checkTypes } from '../formats/protobuf/schema/checks.ts';
 import { findWellKnownFile, LinkedFile, qualify } from '../formats/protobuf/schema/linker.ts';
 import type { Import, ProtoFile } from '../formats/protobuf/schema/model.ts';
 import { parseProtoFile } from '../formats/protobuf/schema/parser.ts';
 import { ProtoSyntaxError } from '../formats/protobuf/schema/tokenizer.ts';
-import { JsonPrinter } from '../formats/protobuf/values/json-printer.ts';
-import { JsonReader } from '../formats/protobuf/values/json-reader.ts';
+import { ProtoJsonPrinter } from '../formats/protobuf/values/json-printer.ts';
+import { ProtoJsonReader } from '../formats/protobuf/values/json-reader.ts';
 import { decodeMessage, type UnknownFields } from '../formats/protobuf/values/message-decoder.ts';
 import { encodeMessage } from '../formats/protobuf/values/message-encoder.ts';
 import { MessageTypes } from '../formats/protobuf/values/message-types.ts';
@@ -78,7 +78,7 @@ class ProtoTree {
     } catch (error) {
       throw missing[0] === undefined ? error : new Error(missing[0]);
     }
-    for (const check of [checkRules, checkLikeProtoc]) this.#locations.withErrorLocation(source, () => check(file));
+    for (const check of [checkNewSchema, checkLikeProtoc]) this.#locations.withErrorLocation(source, () => check(file));
     for (const text of missing) this.#options.onWarning(`${text}. No field needs it, so it is left out`);
     this.#files.set(key, file);
     // Registries have the well-known files built in. The subject of any other is its import path, as with Confluent's serializers.
@@ -179,14 +179,14 @@ export function readProtoSchema(source: SchemaText, options: SchemaFileOptions):
     toJson(payload, onUnknownFields) {
       if (unknown.size > 0) unknown.clear();
       const value = decodeMessage(types, type, payload, unknown);
-      const json = new JsonPrinter(types).printMessage(message, value);
+      const json = new ProtoJsonPrinter(types).printMessage(message, value);
       if (unknown.size > 0) onUnknownFields?.();
       return json;
     },
     toJsonWithDefaults: (payload) =>
-      new JsonPrinter(types, { withDefaults: true }).printMessage(message, decodeMessage(types, type, payload)),
+      new ProtoJsonPrinter(types, { withDefaults: true }).printMessage(message, decodeMessage(types, type, payload)),
     fromJson(text, original) {
-      const bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, parseRecordJson(text)));
+      const bytes = encodeMessage(types, type, new ProtoJsonReader(types).readMessage(type, parseRecordJson(text)));
       return original === undefined ? bytes : withUnknownFields(types, type, bytes, original);
     },
     messageIndexesLength(rest) {

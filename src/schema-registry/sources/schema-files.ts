@@ -5,7 +5,7 @@ import { isAbsolute, relative, resolve } from 'node:path';
 import { attempt } from '../../common/base/errors.ts';
 import { decodeText, readUserFile } from '../../common/base/text/decode.ts';
 import { JsonError, JsonReader } from '../../common/base/text/json-reader.ts';
-import { type Json, readJson } from '../../common/base/text/json-values.ts';
+import { type LosslessJson, readJson } from '../../common/base/text/json-values.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
 
 export interface SchemaFileOptions {
@@ -67,7 +67,10 @@ export function checkIsSchema({ name, text }: SchemaText): void {
 }
 
 /** Reads the JSON of a file, which may have comments and trailing commas. Throws Error. */
-export function readLenientJson(file: SchemaText, readValue: (reader: JsonReader) => Json = readJson): Json {
+export function readLenientJson(
+  file: SchemaText,
+  readValue: (reader: JsonReader) => LosslessJson = readJson,
+): LosslessJson {
   const reader = new JsonReader(file.text, { isJsonc: true });
   try {
     const json = readValue(reader);

@@ -16,13 +16,13 @@ export interface SchemaSource {
   /** True when the last lookup failed authorization, so a schema that was not found may still exist. */
   readonly isAccessDenied: boolean;
   /** Cache lookup, without a request: `missing` after a recent miss, undefined when `find` must be called. */
-  getCached(name: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined;
+  getCached(idOrGuid: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined;
   /**
    * Rejects with {@link SchemaSourceError} when an HTTP registry gives no usable response.
-   * @param isGuess true when the bytes may not be a schema id. Redpanda returns 403 for unknown ids, which then counts
+   * @param mayBeRawData true when the bytes may not be a schema id. Redpanda returns 403 for unknown ids, which then counts
    *   as a miss.
    */
-  find(name: SchemaIdOrGuid, subject: string, isGuess?: boolean): Promise<StoredSchema | undefined>;
+  find(idOrGuid: SchemaIdOrGuid, subject: string, mayBeRawData?: boolean): Promise<StoredSchema | undefined>;
   /** True when a lookup with `mayBeRawData` failed authorization for this subject. */
   wasLookupDenied?(subject: string): boolean;
   /** The ids of a subject's versions, the newest last, or one id that exists. A source may leave out the older versions. */
@@ -37,7 +37,7 @@ export interface SchemaSource {
   /** Throws InvalidSchemaError. */
   parsed(schema: StoredSchema): ParsedSchema;
   /** False when the bytes are probably not a schema id. `mayBeNumber`: the data has the size of an int64. */
-  isPlausibleId(name: SchemaIdOrGuid, mayBeNumber: boolean): boolean;
+  isPlausibleId(idOrGuid: SchemaIdOrGuid, mayBeNumber: boolean): boolean;
   /** A subject of another context in which the id means another schema, unless only the given schema belongs to the subject. */
   conflictingSubjectOf?(schema: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined;
   close(): void;

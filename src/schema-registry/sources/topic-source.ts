@@ -25,15 +25,15 @@ export class TopicSource implements SchemaSource {
     this.#misses = new RecentMisses(monotonicMs, MISS_TTL_MS);
   }
 
-  getCached(name: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined {
-    return this.#lookUp(name, subject) ?? (this.#misses.has(this.#keyOf(name)) ? 'missing' : undefined);
+  getCached(idOrGuid: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined {
+    return this.#lookUp(idOrGuid, subject) ?? (this.#misses.has(this.#keyOf(idOrGuid)) ? 'missing' : undefined);
   }
 
-  async find(name: SchemaIdOrGuid, subject: string): Promise<StoredSchema | undefined> {
+  async find(idOrGuid: SchemaIdOrGuid, subject: string): Promise<StoredSchema | undefined> {
     const outcome = await this.#topic.catchUp().catch((error: unknown) => error);
     this.isAccessDenied = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
-    const found = this.#lookUp(name, subject);
-    if (found === undefined) this.#misses.add(this.#keyOf(name));
+    const found = this.#lookUp(idOrGuid, subject);
+    if (found === undefined) this.#misses.add(this.#keyOf(idOrGuid));
     return found;
   }
 
@@ -60,9 +60,11 @@ export class TopicSource implements SchemaSource {
     return this.#schemas.get(schema);
   }
 
-  isPlausibleId(name: SchemaIdOrGuid, mayBeNumber = false): boolean {
+  isPlausibleId(idOrGuid: SchemaIdOrGuid, mayBeNumber = false): boolean {
     if (mayBeNumber) return false;
-    return typeof name === 'number' && name > 0 && name < this.#topic.state.nextId(DEFAULT_CONTEXT) + MAX_ID_GAP;
+    return (
+      typeof idOrGuid === 'number' && idOrGuid > 0 && idOrGuid < this.#topic.state.nextId(DEFAULT_CONTEXT) + MAX_ID_GAP
+    );
   }
 
   conflictingSubjectOf({ id, guid }: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined {
@@ -77,16 +79,16 @@ export class TopicSource implements SchemaSource {
     this.#topic.close();
   }
 
-  #keyOf(name: SchemaIdOrGuid): SchemaIdOrGuid {
-    return this.isPlausibleId(name) ? name : IMPLAUSIBLE_ID_KEY;
+  #keyOf(idOrGuid: SchemaIdOrGuid): SchemaIdOrGuid {
+    return this.isPlausibleId(idOrGuid) ? idOrGuid : IMPLAUSIBLE_ID_KEY;
   }
 
-  #lookUp(name: SchemaIdOrGuid, subject: string): StoredSchema | undefined {
+  #lookUp(idOrGuid: SchemaIdOrGuid, subject: string): StoredSchema | undefined {
     const { state } = this.#topic;
     const schemas =
-      typeof name === 'number'
-        ? state.withIdFor(name, state.resolveAlias(subject))
-        : state.withGuid(name, contextOf(subject));
+      typeof idOrGuid === 'number'
+        ? state.withIdFor(idOrGuid, state.resolveAlias(subject))
+        : state.withGuid(idOrGuid, contextOf(subject));
     return schemas.find((schema) => schema.subject === subject) ?? schemas[0];
   }
 }

@@ -1,6 +1,6 @@
 import { contextOf } from '../subject-names.ts';
 import { highestIdsRecord, type SchemasRecord, schemaRecord, schemaTombstone } from './records.ts';
-import type { Conflict, SchemaState } from './state.ts';
+import type { SchemaIdConflict, SchemaState } from './state.ts';
 
 /** The records of a change, preceded by any repair records, and the warnings to log once they are written. */
 export interface SchemasBatch {
@@ -24,7 +24,7 @@ export function compactionSafeBatch(state: SchemaState, records: readonly Schema
  * Two records with one id come from registries that wrote at once. The first one has the id, but compaction can change which one is the
  * first. So the ignored records are removed, and then the valid ones are written again.
  */
-function repairRecords(state: SchemaState, conflicts: readonly Conflict[]): SchemasRecord[] {
+function repairRecords(state: SchemaState, conflicts: readonly SchemaIdConflict[]): SchemasRecord[] {
   const valid = conflicts.flatMap(({ subject, version, id }) => [
     ...state.withId(id, contextOf(subject)),
     ...[state.version(subject, version) ?? []].flat(),

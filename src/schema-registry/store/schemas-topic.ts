@@ -312,7 +312,7 @@ export class SchemasTopic {
 
   // The timeout is short, because an unresponsive leader will soon be replaced.
   #connectTo(brokerId: number, client: KafkaClient): Promise<Connection> {
-    return client.assign(brokerId, client.environment.clock.nowMs() + CONNECT_TIMEOUT_MS, 'schema registry');
+    return client.assignNode(brokerId, client.environment.clock.nowMs() + CONNECT_TIMEOUT_MS, 'schema registry');
   }
 
   /** Runs `attempt` against the leader, and retries while the leader is unavailable or has changed. */

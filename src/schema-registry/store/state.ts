@@ -38,7 +38,7 @@ class Context {
 }
 
 /** A record that is ignored, because an earlier one has its id for another schema. */
-export type Conflict = Pick<StoredSchema, 'subject' | 'version' | 'id' | 'text'>;
+export type SchemaIdConflict = Pick<StoredSchema, 'subject' | 'version' | 'id' | 'text'>;
 
 /** The scope of the records without a subject: the default context. */
 const NO_SUBJECT = '';
@@ -57,7 +57,7 @@ export class SchemaState {
   /** The size of all schema texts, in characters. */
   textLength = 0;
   /** The ignored records that compaction would keep, by `subject version`. */
-  readonly #conflicts = new Map<string, Conflict>();
+  readonly #conflicts = new Map<string, SchemaIdConflict>();
   /** The number of records that retention or a request has deleted from the topic. Each of them may have had an id. */
   readonly lostRecordCount: number;
 
@@ -219,7 +219,7 @@ export class SchemaState {
       : undefined;
   }
 
-  get conflicts(): readonly Conflict[] {
+  get conflicts(): readonly SchemaIdConflict[] {
     return [...this.#conflicts.values()];
   }
 

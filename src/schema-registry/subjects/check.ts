@@ -66,8 +66,8 @@ async function compareLocally(client: SubjectsClient, { subject, unit }: Planned
     if (stored.type !== unit.type) return ['Incompatible because of different schema type'];
     const earlier = await parseWithReferences(client, stored, unit.type);
     const problems = [
-      ...(level.startsWith('BACKWARD') ? [] : earlier.readIncompatibilities(schema, 'old', options)),
-      ...(level.startsWith('FORWARD') ? [] : schema.readIncompatibilities(earlier, 'new', options)),
+      ...(level.startsWith('BACKWARD') ? [] : earlier.findReadIncompatibilities(schema, 'old', options)),
+      ...(level.startsWith('FORWARD') ? [] : schema.findReadIncompatibilities(earlier, 'new', options)),
     ];
     if (problems.length > 0) return [...problems, `{oldSchemaVersion: ${version}}`, `{compatibility: '${level}'}`];
     if (!isTransitive) break;

@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { unescape as percentDecoded } from 'node:querystring';
 import { attempt } from '../../common/base/errors.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
-import { AS_WRITTEN, type Json, printJson } from '../../common/base/text/json-values.ts';
+import { AS_WRITTEN, type LosslessJson, printJson } from '../../common/base/text/json-values.ts';
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import {
   cycleError,
@@ -24,7 +24,7 @@ const MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'definitions', 
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
 /** The URIs under a keyword in a schema and its subschemas, without fragments. */
-function urisIn(json: Json, keyword: string): string[] {
+function urisIn(json: LosslessJson, keyword: string): string[] {
   if (Array.isArray(json)) return json.flatMap((item) => urisIn(item, keyword));
   if (!(json instanceof Map)) return [];
   return [...json].flatMap(([name, value]) => {
@@ -34,7 +34,7 @@ function urisIn(json: Json, keyword: string): string[] {
   });
 }
 
-function idOf(json: Json | undefined): string | undefined {
+function idOf(json: LosslessJson | undefined): string | undefined {
   const id = json instanceof Map ? (json.get('$id') ?? json.get('id')) : undefined;
   return typeof id === 'string' ? id.split('#', 1)[0] : undefined;
 }

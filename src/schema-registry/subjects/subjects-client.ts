@@ -114,7 +114,7 @@ export class SubjectsClient {
   }
 
   /** The first page of subjects, which is enough for suggestions. */
-  async firstSubjects(): Promise<string[]> {
+  async firstSubjectsPage(): Promise<string[]> {
     return (await this.#page('/subjects')).filter((name) => typeof name === 'string').sort();
   }
 

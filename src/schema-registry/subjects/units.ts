@@ -1,6 +1,6 @@
 /** Reads a schema file of any format, with its imports, for registration. */
 import { attempt } from '../../common/base/errors.ts';
-import type { Json } from '../../common/base/text/json-values.ts';
+import type { LosslessJson } from '../../common/base/text/json-values.ts';
 import { AvroParser } from '../formats/avro/parser.ts';
 import { readAvroUnit } from '../sources/avro-files.ts';
 import { readProtoUnit } from '../sources/proto-files.ts';
@@ -23,7 +23,7 @@ const JSON_KEYWORD = /^(?:\$(?:schema|id|ref|defs)|definitions|properties|(?:one
 const SHARED_TYPES = ['string', 'boolean', 'null', 'array'];
 
 /** Undefined for JSON that has no sign of a schema. Any object is a valid JSON Schema, so a guess would register a record. */
-function typeOfJson(json: Json, isJsonFile: boolean): SchemaType | undefined {
+function typeOfJson(json: LosslessJson, isJsonFile: boolean): SchemaType | undefined {
   if (typeof json === 'string' || Array.isArray(json)) return 'AVRO';
   if (!(json instanceof Map)) return undefined;
   const type = json.get('type');

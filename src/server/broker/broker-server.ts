@@ -25,11 +25,11 @@ import { controlledShutdown } from './kraft/controlled-shutdown.ts';
 import { type InitialController, newQuorum } from './kraft/open-metadata-log.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { buildComponents, type NodeComponents } from './node-components.ts';
-import { NodeState } from './node-state.ts';
+import { NodeLifecycleState } from './node-state.ts';
 import { type BrokerOperations, brokerOperations } from './operations.ts';
 import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
-import { type NodeSecurity, openSecurity } from './security/node-security.ts';
+import { type NodeSecurityContext, openSecurity } from './security/node-security.ts';
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
@@ -89,7 +89,7 @@ export class BrokerServer {
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
   readonly #components: NodeComponents;
-  readonly #state: NodeState;
+  readonly #state: NodeLifecycleState;
   readonly #faults: FaultInjector;
   /** The changes of users that the metadata does not have yet. */
   #userChanges: UserChanges | undefined;
@@ -171,7 +171,7 @@ export class BrokerServer {
     options: BrokerServerOptions,
     environment: Omit<NodeContext, 'nodeId' | 'clusterId' | 'incarnationId' | 'image'>,
     listeners: Listeners,
-    security: NodeSecurity,
+    security: NodeSecurityContext,
   ) {
     const { node, fileSystem, clock, random, logger, loader } = environment;
     const { nodeId } = node;
@@ -189,7 +189,7 @@ export class BrokerServer {
     });
     this.#options = options;
     this.#userChanges = options.userChanges;
-    this.#state = new NodeState({
+    this.#state = new NodeLifecycleState({
       logger,
       stopServing: () => void listeners.close(0),
       onFatal: options.onFatal,
@@ -349,7 +349,7 @@ export class BrokerServer {
   async #waitForDisks(): Promise<void> {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + MAX_DISK_WAIT_MS;
-    while (this.#components.logManager.disks.isBusy && clock.monotonicMs() < deadlineMs) {
+    while (this.#components.logManager.dataDirectories.isBusy && clock.monotonicMs() < deadlineMs) {
       await new Promise<void>((done) => void clock.schedule(DISK_CHECK_MS, done));
     }
   }

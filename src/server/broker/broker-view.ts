@@ -6,9 +6,9 @@ import type { Uuid } from '../../common/base/uuid.ts';
 import type { Permissions } from '../../common/security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../common/security/principal.ts';
 import type { Quota, QuotaWithStats } from '../../common/security/quotas/quota-table.ts';
-import type { GroupEvent } from '../group-coordinator/group-events.ts';
+import type { GroupCoordinatorEvent } from '../group-coordinator/group-events.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { MetadataChanges } from '../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../metadata/metadata-changes.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../metadata/partition-registration.ts';
 import type { QuorumStatus } from '../raft/raft-node.ts';
@@ -62,7 +62,7 @@ export interface BrokerView {
   readonly metadata: MetadataReader;
   /** The offset of the last record that {@link metadata} includes. */
   metadataOffset(): number;
-  onMetadataChange(listener: (changes: MetadataChanges) => void): void;
+  onMetadataChange(listener: (changes: MetadataDelta) => void): void;
   quorum(): QuorumStatus;
   /** The id of the controller that leads the cluster, as far as this node knows; undefined while there is none. */
   activeController(): number | undefined;
@@ -113,7 +113,7 @@ export interface BrokerView {
   committedOffsets(): CommittedOffsets[];
   commitTimeMs(groupId: string, topic: string, partition: number): number | undefined;
   /** The retained events of a group with a sequence number above `after`, oldest first. */
-  groupEvents(groupId: string, after?: number): GroupEvent[];
+  groupEvents(groupId: string, after?: number): GroupCoordinatorEvent[];
   /** The reason why the topology of a streams group does not fit the topics. */
   topologyProblem(groupId: string): string | undefined;
   /** The records that a share group has in flight, in the partitions that this broker leads. */

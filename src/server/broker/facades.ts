@@ -40,7 +40,7 @@ export function brokerView(context: NodeContext, components: NodeComponents): Br
     replicas: () => replicaManager.partitions(),
     replica: (topic, partition) => replicaManager.get(topic, partition),
     isAutoCreated: (topic) => components.autoTopics.hasCreated(topic),
-    lostReplicas: () => replicaManager.replication.lost.list(),
+    lostReplicas: () => replicaManager.replication.lostReplicas.list(),
     dataLosses: () => replicaManager.replication.dataLoss.list(),
     storageDamage: () =>
       storageDamage(

@@ -7,10 +7,10 @@ import type { Callback } from '../../common/base/callback.ts';
 import type { Logger } from '../../common/base/logger.ts';
 import type { NodeRoute } from '../../common/network/node-network.ts';
 import type { KafkaPrincipal } from '../../common/security/principal.ts';
-import type { Credentials } from '../../common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../../common/security/sasl/mechanism.ts';
 import type { DeniedPermission } from './listeners/client-problems.ts';
 import type { PeerLink, ResponseSink } from './listeners/connection-info.ts';
-import type { HttpAcceptor } from './listeners/http-stream.ts';
+import type { HttpAcceptorFunction } from './listeners/http-stream.ts';
 import type { AcceptedStream } from './listeners/tcp-server.ts';
 
 /** Handles the requests of one client, each as a frame without its size. */
@@ -18,13 +18,13 @@ export type InProcessHandler = (frame: Buffer, sink: ResponseSink, link: PeerLin
 
 export interface HttpGateway {
   /** Hands the HTTP clients of the broker listeners to `acceptor`. Without one they are disconnected. */
-  serveHttp(acceptor: HttpAcceptor): void;
+  serveHttp(acceptor: HttpAcceptorFunction): void;
   /**
    * Applies the TLS and the limits of a listener to a paused socket from another port, then passes it to the acceptor.
    */
   adoptSocket(listenerName: string, socket: AcceptedStream): void;
   /** Checks a password or a token with the mechanisms of a listener. Error: SASL_AUTHENTICATION_FAILED. */
-  checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void;
+  checkCredentials(listenerName: string, credentials: HttpCredentials, done: Callback<KafkaPrincipal>): void;
   /**
    * Logs missing or wrong credentials and records them for `ottla doctor`. `description` is appended to the client's
    * name.

@@ -1,14 +1,14 @@
 import type { Lazy } from '../../common/base/lazy.ts';
 import type { Logger } from '../../common/base/logger.ts';
 import type { LogManager } from '../log/log-manager.ts';
-import type { MetadataChanges } from '../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
 import type { Groups } from './groups/groups.ts';
 import type { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
 import type { ReplicaManager } from './partitions/replica-manager.ts';
 import type { ShareState } from './share/share-state.ts';
 
-export interface MetadataPublisherOptions {
+export interface BrokerMetadataPublisherOptions {
   readonly nodeId: number;
   readonly logger: Logger;
   readonly logManager: LogManager;
@@ -22,15 +22,15 @@ export interface MetadataPublisherOptions {
  * Applies committed metadata to the broker: first the log configs, then topics and leadership, then the components that
  * depend on them. Before {@link start} it applies only configs; the logs follow when all metadata is known.
  */
-export class MetadataPublisher {
-  readonly #options: MetadataPublisherOptions;
+export class BrokerMetadataPublisher {
+  readonly #options: BrokerMetadataPublisherOptions;
   #isStarted = false;
 
-  constructor(options: MetadataPublisherOptions) {
+  constructor(options: BrokerMetadataPublisherOptions) {
     this.#options = options;
   }
 
-  readonly publish = (image: MetadataImage, changes: MetadataChanges): void => {
+  readonly publish = (image: MetadataImage, changes: MetadataDelta): void => {
     this.#publishConfigs(changes);
     if (this.#isStarted) {
       this.#logTopics(image, changes);
@@ -42,7 +42,7 @@ export class MetadataPublisher {
     }
   };
 
-  #logTopics(image: MetadataImage, { createdTopics, deletedTopics }: MetadataChanges): void {
+  #logTopics(image: MetadataImage, { createdTopics, deletedTopics }: MetadataDelta): void {
     const { logger } = this.#options;
     for (const id of createdTopics) {
       const topic = image.topicById(id);
@@ -51,7 +51,7 @@ export class MetadataPublisher {
     for (const { name } of deletedTopics.values()) logger.info(`topic ${name} is deleted`);
   }
 
-  #publishConfigs(changes: MetadataChanges): void {
+  #publishConfigs(changes: MetadataDelta): void {
     const { nodeId, logManager } = this.#options;
     const brokers = changes.configs.get(RESOURCE_BROKER);
     const isForThisBroker = brokers !== undefined && (brokers.has('') || brokers.has(String(nodeId)));

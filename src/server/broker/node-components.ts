@@ -13,7 +13,7 @@ import { Groups } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
 import { addressesOf } from './kraft/open-metadata-log.ts';
 import type { Listeners } from './listeners/listeners.ts';
-import { MetadataPublisher } from './metadata-publisher.ts';
+import { BrokerMetadataPublisher } from './metadata-publisher.ts';
 import { AutoTopics } from './partitions/auto-topics.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
 import { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
@@ -22,16 +22,16 @@ import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';
 import { BrokerChannels } from './peers/broker-channel.ts';
-import { endOffsetsThrough } from './peers/end-offsets.ts';
-import { producerIdsFrom } from './peers/producer-ids.ts';
+import { createEndOffsetsFetcher } from './peers/end-offsets.ts';
+import { createProducerIds } from './peers/producer-ids.ts';
 import { LeniencyTracker } from './requests/leniency-tracker.ts';
 import { MissedSubscriptions } from './requests/missed-subscriptions.ts';
 import { RejectedWrites } from './requests/rejections/rejected-writes.ts';
 import { RejectionTracker } from './requests/rejections/rejection-tracker.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
-import type { NodeSecurity } from './security/node-security.ts';
-import { followQuotas } from './security/quotas.ts';
+import type { NodeSecurityContext } from './security/node-security.ts';
+import { addQuotaPublisher } from './security/quotas.ts';
 import { ShareDelivery } from './share/share-delivery.ts';
 import { ShareState } from './share/share-state.ts';
 import { openLogs } from './storage/open-logs.ts';
@@ -40,7 +40,7 @@ import { Transactions } from './transactions/transactions.ts';
 
 export interface NodeComponentsOptions extends Pick<KraftOptions, 'dataDirs' | 'onUnfenced' | 'onFatal'> {
   readonly listeners: Listeners;
-  readonly security: NodeSecurity;
+  readonly security: NodeSecurityContext;
 }
 
 export type NodeComponents = ReturnType<typeof buildComponents>;
@@ -73,7 +73,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
   );
   const { raft, lifecycle } = kraft;
   const authorizer = node.authorizer && nodeAuthorizer(node.authorizer, loader, () => raft.hasCaughtUp);
-  followQuotas(listeners.clientQuotas, context);
+  addQuotaPublisher(listeners.clientQuotas, context);
   const telemetry = new ClientTelemetry({ clock, random, logger, config, image });
   loader.addPublisher((_, { configs }) => {
     if (configs.has(RESOURCE_CLIENT_METRICS)) telemetry.subscriptionsChanged();
@@ -92,7 +92,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
   });
   const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
-  const publisher = new MetadataPublisher({
+  const publisher = new BrokerMetadataPublisher({
     nodeId,
     logger: loggers.of('topics'),
     logManager,
@@ -176,7 +176,7 @@ function buildFeatures(
   });
   const coordinatorPartitions = new CoordinatorPartitions({ image, logger });
   const coordinators = new CoordinatorHost({ clock, logger, replicaManager, coordinatorPartitions, damage });
-  const producerIds = producerIdsFrom(
+  const producerIds = createProducerIds(
     channel,
     nodeId,
     () => lifecycle.brokerEpoch,
@@ -197,10 +197,10 @@ function buildFeatures(
   const stateChannel = brokers.open('share-state');
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
   const persister = persisterOf(shareState);
-  const endOffsets = endOffsetsThrough(brokers.open('share-lag'));
+  const endOffsets = createEndOffsetsFetcher(brokers.open('share-lag'));
   const groups = new Groups(context, { coordinators, persister, endOffsets });
   const deliveryOptions = {
-    recent: replicaManager.recent,
+    recentTraffic: replicaManager.recentTraffic,
     buffers: listeners.memory.buffers,
     leaders: brokers.open('dead-letters'),
     includesPartialBatch: !context.leniencies.has('whole-batches'),

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Logger } from '../../common/base/logger.ts';
 
-export interface NodeStateOptions {
+export interface NodeLifecycleStateOptions {
   readonly logger: Logger;
   /** Closes all listeners at once. */
   stopServing(): void;
@@ -16,15 +16,15 @@ export interface NodeStateOptions {
  * A node whose metadata log has failed stops like a killed one: there is no controller to notify, and the disk may
  * reject all writes.
  */
-export class NodeState {
+export class NodeLifecycleState {
   readonly #started: Promise<void>;
-  readonly #options: NodeStateOptions;
+  readonly #options: NodeLifecycleStateOptions;
   #resolveStart: () => void = () => {};
   #rejectStart: (error: unknown) => void = () => {};
   #isReady = false;
   #hasFailed = false;
 
-  constructor(options: NodeStateOptions) {
+  constructor(options: NodeLifecycleStateOptions) {
     this.#options = options;
     this.#started = new Promise((done, failed) => {
       this.#resolveStart = done;

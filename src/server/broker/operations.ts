@@ -22,7 +22,7 @@ import type { NodeComponents } from './node-components.ts';
 import { type StateView, viewState } from './state-view.ts';
 
 export type * from './diagnostics/consumption-view.ts';
-export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
+export type { CleanedPartition, LogStartOffsetUpdate, PartitionView, TopicView } from './force/log-operations.ts';
 export type { SuspectMembers } from './force/stale-members.ts';
 export type * from './state-view.ts';
 

@@ -52,14 +52,14 @@ export function recentView(
   image: MetadataReader,
   { replicaManager, groups: { coordinator } }: NodeComponents,
 ): RecentView {
-  const { recent } = replicaManager;
+  const { recentTraffic } = replicaManager;
   const firstKnownStepOf = ({ firstKnownStep }: { readonly firstKnownStep: number }): number =>
-    Math.max(firstKnownStep, stepOf(recent.startMs));
+    Math.max(firstKnownStep, stepOf(recentTraffic.startMs));
   return {
-    startMs: recent.startMs,
+    startMs: recentTraffic.startMs,
     topic(topic, steps) {
-      const topicTotals = recent.totalsOf(topic);
-      const [histories = []] = recent.totals.read(...steps, (sums) => sums === topicTotals).values();
+      const topicTotals = recentTraffic.totalsOf(topic);
+      const [histories = []] = recentTraffic.totals.read(...steps, (sums) => sums === topicTotals).values();
       const currentValues = [
         topicTotals?.recordsIn,
         topicTotals?.bytesIn,
@@ -67,11 +67,11 @@ export function recentView(
         topicTotals?.bytesOut,
       ];
       const sums = currentValues.map((current = 0, column) => ({ past: histories[column] ?? [], present: current }));
-      return { firstKnownStep: firstKnownStepOf(recent.totals), sums };
+      return { firstKnownStep: firstKnownStepOf(recentTraffic.totals), sums };
     },
     logs(topic, steps) {
-      const topicTotals = recent.totalsOf(topic);
-      const histories = recent.offsets.read(...steps, ({ totals }) => totals === topicTotals);
+      const topicTotals = recentTraffic.totalsOf(topic);
+      const histories = recentTraffic.offsets.read(...steps, ({ totals }) => totals === topicTotals);
       const replicas = (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
         const replica = replicaManager.get(topic, partition);
         if (replica === undefined) return [];
@@ -83,7 +83,7 @@ export function recentView(
           end: { past: ends, present: highWatermark },
         };
       });
-      return { firstKnownStep: firstKnownStepOf(recent.offsets), replicas };
+      return { firstKnownStep: firstKnownStepOf(recentTraffic.offsets), replicas };
     },
     commits(groupId, steps) {
       const partitionsBySlot = new Map<OffsetSlot, { readonly topic: string; readonly partition: number }>();
@@ -99,16 +99,16 @@ export function recentView(
       return { firstKnownStep: values.firstKnownStep, changes };
     },
     shareProgress(groupId, steps) {
-      const histories = recent.shares.read(...steps, (progress) => progress.groupId === groupId);
+      const histories = recentTraffic.shares.read(...steps, (progress) => progress.groupId === groupId);
       const changes = [...histories].flatMap(([{ topicId, partition }, [history = []]]) => {
         const topic = image.topicById(topicId)?.name;
         return topic === undefined ? [] : { topic, partition, past: history };
       });
-      return { firstKnownStep: firstKnownStepOf(recent.shares), changes };
+      return { firstKnownStep: firstKnownStepOf(recentTraffic.shares), changes };
     },
     leaderChanges(topic) {
       const id = image.topic(topic)?.id;
-      return recent.leaderChanges.filter(({ topicId }) => topicId === id);
+      return recentTraffic.leaderChanges.filter(({ topicId }) => topicId === id);
     },
   };
 }

@@ -16,14 +16,14 @@ import { type PartitionView, servedHighWatermark } from './force/log-operations.
 import type { StaleMembers } from './force/stale-members.ts';
 import type { NodeComponents } from './node-components.ts';
 
-export interface TopicLayout {
+export interface TopicStateView {
   readonly name: string;
   readonly id: string;
   /** During a reassignment, `replicas` are those after it. */
   readonly partitions: readonly PartitionView[];
 }
 
-export interface ConfigValue {
+export interface ResourceConfigValue {
   /** Kafka's number for the type of the resource. */
   readonly type: number;
   readonly resource: string;
@@ -72,7 +72,7 @@ export interface GroupView {
 }
 
 /** The offsets of a partition that has had records. */
-export interface LogRange {
+export interface PartitionLogRange {
   readonly topic: string;
   readonly partition: number;
   readonly start: number;
@@ -91,8 +91,8 @@ export interface MetadataView {
   readonly metadataOffset: number;
   /** The brokers that are not fenced. */
   readonly activeIds: readonly number[];
-  readonly topics: readonly TopicLayout[];
-  readonly configs: readonly ConfigValue[];
+  readonly topics: readonly TopicStateView[];
+  readonly configs: readonly ResourceConfigValue[];
   readonly acls: readonly Acl[];
   readonly quotas: readonly QuotaValue[];
   readonly credentials: readonly StoredCredential[];
@@ -105,7 +105,7 @@ export interface StateView extends MetadataView {
   /** False while a new leader or coordinator on this broker does not serve yet, or the offsets of a deleted topic are being removed. */
   readonly isReady: boolean;
   /** The partitions that this broker leads, without those of the coordinators. */
-  readonly logs: readonly LogRange[];
+  readonly logs: readonly PartitionLogRange[];
   /** The groups and the unfinished transactions that this broker coordinates. */
   readonly groups: readonly GroupView[];
   readonly transactionalIds: readonly string[];
@@ -195,7 +195,7 @@ function viewMetadata(image: MetadataImage, metadataOffset: number): MetadataVie
 }
 
 function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }: NodeComponents) {
-  const logs: LogRange[] = [];
+  const logs: PartitionLogRange[] = [];
   const replicaDirs: ReplicaDirectory[] = [];
   const hasMultipleDirs = logManager.directoryIds.size > 1;
   let isServed = true;
@@ -240,7 +240,7 @@ function viewGroup(
       clientId,
       yields: staleIds.includes(memberId),
     })),
-    polledIds: staleMembers.polledIn(groupId).filter((memberId) => group.members.has(memberId)),
+    polledIds: staleMembers.polledIdsOf(groupId).filter((memberId) => group.members.has(memberId)),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
     offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {

@@ -1,5 +1,5 @@
 import type { Logger } from '../../common/base/logger.ts';
-import type { Reply } from './types.ts';
+import type { CoordinatorReply } from './types.ts';
 
 /**
  * Defers responses until the current operation ends. Sending a response can start the connection's next request
@@ -16,7 +16,7 @@ export class ReplyQueue {
   }
 
   /** Wraps a reply so that it is sent after the running operation; only the first call counts. */
-  wrap<R>(reply: Reply<R>): Reply<R> {
+  wrap<R>(reply: CoordinatorReply<R>): CoordinatorReply<R> {
     let isDone = false;
     return (response) => {
       if (isDone) return;

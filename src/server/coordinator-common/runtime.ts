@@ -3,7 +3,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { errorCodeOf } from '../../common/protocol/error-codes.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { CoordinatorShard, type ShardOptions, type SkipListener } from './shard.ts';
-import type { CoordinatorState, Reply } from './types.ts';
+import type { CoordinatorReply, CoordinatorState } from './types.ts';
 
 /** Loads the state of one partition from its log, before the partition serves requests. */
 export interface PartitionLoader {
@@ -123,9 +123,9 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
    */
   runOnPartition<R>(
     partition: number,
-    reply: Reply<R>,
+    reply: CoordinatorReply<R>,
     fail: (errorCode: number, message: string | null) => NoInfer<R>,
-    operation: (state: S, respond: Reply<R>) => void,
+    operation: (state: S, respond: CoordinatorReply<R>) => void,
   ): void {
     const respond = this.#replies.wrap(reply);
     this.#replies.run(() => {
@@ -143,9 +143,9 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
   /** Runs an operation on the partition of the key; see {@link runOnPartition}. */
   runForKey<R>(
     key: string,
-    reply: Reply<R>,
+    reply: CoordinatorReply<R>,
     fail: (errorCode: number, message: string | null) => NoInfer<R>,
-    operation: (state: S, respond: Reply<R>) => void,
+    operation: (state: S, respond: CoordinatorReply<R>) => void,
   ): void {
     this.runOnPartition(this.partitionFor(key), reply, fail, operation);
   }

@@ -18,7 +18,7 @@ export interface VerifiedProducer extends TransactionProducer {
 }
 
 /** Sends the response to a request, now or later. Only the first call counts. */
-export type Reply<R> = (response: R) => void;
+export type CoordinatorReply<R> = (response: R) => void;
 
 /** Reports that records are committed, or the error if they are not. */
 export type CommitCallback = (error: KafkaError | undefined) => void;

@@ -18,7 +18,7 @@ const REASON = 'requested by a test';
 export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
 /** A member of a group of any type. */
-export interface Member {
+export interface GroupMemberIdentity {
   readonly memberId: string;
   readonly clientId: string;
   readonly groupInstanceId: string | null;
@@ -32,7 +32,7 @@ export function findGroup({ groups }: ShardContext, groupId: string): AnyGroup {
   throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
 }
 
-export function membersOf(group: AnyGroup): Member[] {
+export function membersOf(group: AnyGroup): GroupMemberIdentity[] {
   return [...group.members.values()].map((member) => {
     const { memberId, clientId } = member;
     if ('groupInstanceId' in member) return { memberId, clientId, groupInstanceId: member.groupInstanceId };

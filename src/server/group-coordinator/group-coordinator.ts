@@ -34,7 +34,7 @@ import type {
 import { minBatchBytes } from '../coordinator-common/batch.ts';
 import { commitErrorCode, coordinatorError, coordinatorErrorCode } from '../coordinator-common/errors.ts';
 import { CoordinatorRuntime } from '../coordinator-common/runtime.ts';
-import type { Reply } from '../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../coordinator-common/types.ts';
 import { describeClassicGroup } from './classic/describe.ts';
 import { type ConsumerGroupDescription, describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat, validateHeartbeat } from './consumer/heartbeat.ts';
@@ -48,9 +48,9 @@ import { existingTopicsToCommit, existingTopicsToDelete } from './offsets/commit
 import { deleteOffsets, groupsWithOffsets, tombstonesOfDeletedTopics } from './offsets/deletion.ts';
 import { fetchAllOffsets, fetchOffsets } from './offsets/fetch.ts';
 import {
+  buildOffsetFetchResponse,
   type FetchedGroup,
   failedGroup,
-  fetchResponse,
   type GroupToFetch,
   groupsToFetch,
   resolveTopics,
@@ -142,8 +142,12 @@ export class GroupCoordinator {
     }
   }
 
-  joinGroup(request: JoinGroupRequest, context: GroupRequestContext, reply: Reply<JoinGroupResponseInput>): void {
-    const send: Reply<JoinGroupResponseInput> = (response) =>
+  joinGroup(
+    request: JoinGroupRequest,
+    context: GroupRequestContext,
+    reply: CoordinatorReply<JoinGroupResponseInput>,
+  ): void {
+    const send: CoordinatorReply<JoinGroupResponseInput> = (response) =>
       reply(
         context.apiVersion >= FIRST_VERSION_WITH_NULL_PROTOCOL
           ? withNullableProtocolName(response)
@@ -160,7 +164,11 @@ export class GroupCoordinator {
     );
   }
 
-  syncGroup(request: SyncGroupRequest, context: GroupRequestContext, reply: Reply<SyncGroupResponseInput>): void {
+  syncGroup(
+    request: SyncGroupRequest,
+    context: GroupRequestContext,
+    reply: CoordinatorReply<SyncGroupResponseInput>,
+  ): void {
     const hasProtocol = request.protocolType !== null && request.protocolName !== null;
     if (context.apiVersion >= FIRST_VERSION_WITH_REQUIRED_PROTOCOL && !hasProtocol) {
       reply({ errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL });
@@ -175,7 +183,11 @@ export class GroupCoordinator {
       );
   }
 
-  heartbeat(request: HeartbeatRequest, _context: GroupRequestContext, reply: Reply<HeartbeatResponseInput>): void {
+  heartbeat(
+    request: HeartbeatRequest,
+    _context: GroupRequestContext,
+    reply: CoordinatorReply<HeartbeatResponseInput>,
+  ): void {
     const validationError = this.#validateGroupId(request.groupId);
     if (validationError !== undefined) {
       reply({ errorCode: validationError });
@@ -189,10 +201,14 @@ export class GroupCoordinator {
     );
   }
 
-  leaveGroup(request: LeaveGroupRequest, context: GroupRequestContext, reply: Reply<LeaveGroupResponseInput>): void {
+  leaveGroup(
+    request: LeaveGroupRequest,
+    context: GroupRequestContext,
+    reply: CoordinatorReply<LeaveGroupResponseInput>,
+  ): void {
     const isSingle = context.apiVersion < FIRST_VERSION_WITH_LEAVING_MEMBERS;
     const members = isSingle ? [{ memberId: request.memberId, groupInstanceId: null }] : request.members;
-    const send: Reply<LeaveGroupResponseInput> = (response) =>
+    const send: CoordinatorReply<LeaveGroupResponseInput> = (response) =>
       reply(isSingle ? { errorCode: response.errorCode || response.members?.[0]?.errorCode || 0 } : response);
     const validationError = this.#validateGroupId(request.groupId);
     if (validationError !== undefined) send({ errorCode: validationError });
@@ -207,7 +223,7 @@ export class GroupCoordinator {
   consumerGroupHeartbeat(
     request: ConsumerGroupHeartbeatRequest,
     context: GroupRequestContext,
-    reply: Reply<ConsumerGroupHeartbeatResponseInput>,
+    reply: CoordinatorReply<ConsumerGroupHeartbeatResponseInput>,
   ): void {
     this.runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       validateHeartbeat(request, context.apiVersion, shard.config.consumerAssignors);
@@ -223,7 +239,7 @@ export class GroupCoordinator {
   commitOffsets(
     request: OffsetCommitRequest,
     context: GroupRequestContext,
-    reply: Reply<OffsetCommitResponseInput>,
+    reply: CoordinatorReply<OffsetCommitResponseInput>,
     onSplit?: () => void,
   ): void {
     const { apiVersion } = context;
@@ -275,7 +291,7 @@ export class GroupCoordinator {
     request: TxnOffsetCommitRequest,
     { apiVersion, access, connection }: GroupRequestContext,
     verify: VerifyProducer,
-    reply: Reply<TxnOffsetCommitResponseInput>,
+    reply: CoordinatorReply<TxnOffsetCommitResponseInput>,
   ): void {
     const environment = { runtime: this.runtime, metadata: this.#options.metadata, access, verify, connection };
     commitInTransaction(environment, request, apiVersion, reply);
@@ -284,12 +300,14 @@ export class GroupCoordinator {
   fetchOffsets(
     request: OffsetFetchRequest,
     context: GroupRequestContext,
-    reply: Reply<OffsetFetchResponseInput>,
+    reply: CoordinatorReply<OffsetFetchResponseInput>,
   ): void {
     const { apiVersion, access } = context;
     const { requireStable } = request;
     const groups = groupsToFetch(request, apiVersion);
-    const collect = collector<FetchedGroup>(groups.length, (results) => reply(fetchResponse(results, apiVersion)));
+    const collect = collector<FetchedGroup>(groups.length, (results) =>
+      reply(buildOffsetFetchResponse(results, apiVersion)),
+    );
     const fetchAll = oncePerKey((groupId: string) => {
       const offsets = fetchAllOffsets(this.runtime.stateFor(groupId), groupId, requireStable);
       const visible = offsets.filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name));
@@ -307,7 +325,7 @@ export class GroupCoordinator {
     fetchAll: (groupId: string) => FetchedGroup['topics'],
     requireStable: boolean,
     { apiVersion, access }: GroupRequestContext,
-    reply: Reply<FetchedGroup>,
+    reply: CoordinatorReply<FetchedGroup>,
   ): void {
     const { groupId } = group;
     const fail = (errorCode: number): FetchedGroup => failedGroup(group, errorCode, apiVersion);
@@ -330,7 +348,7 @@ export class GroupCoordinator {
   deleteOffsets(
     request: OffsetDeleteRequest,
     { access }: GroupRequestContext,
-    reply: Reply<OffsetDeleteResponseInput>,
+    reply: CoordinatorReply<OffsetDeleteResponseInput>,
   ): void {
     const { groupId } = request;
     const validationError = this.#validateGroupId(groupId);
@@ -359,7 +377,11 @@ export class GroupCoordinator {
     return groupIds.map(describe);
   }
 
-  listGroups(request: ListGroupsRequest, _context: GroupRequestContext, reply: Reply<ListGroupsResponseInput>): void {
+  listGroups(
+    request: ListGroupsRequest,
+    _context: GroupRequestContext,
+    reply: CoordinatorReply<ListGroupsResponseInput>,
+  ): void {
     const filter: GroupFilter = {
       states: new Set(request.statesFilter.map((state) => state.toLowerCase().trim())),
       types: new Set(request.typesFilter.map((type) => type.toLowerCase())),
@@ -375,12 +397,12 @@ export class GroupCoordinator {
   deleteGroups(
     request: DeleteGroupsRequest,
     _context: GroupRequestContext,
-    reply: Reply<DeleteGroupsResponseInput>,
+    reply: CoordinatorReply<DeleteGroupsResponseInput>,
   ): void {
     this.deleteByIds([...new Set(request.groupsNames)], reply);
   }
 
-  deleteByIds(groupIds: readonly string[], reply: Reply<DeleteGroupsResponseInput>): void {
+  deleteByIds(groupIds: readonly string[], reply: CoordinatorReply<DeleteGroupsResponseInput>): void {
     const byPartition = groupBy(groupIds, (groupId) => this.runtime.partitionFor(groupId));
     type Results = { groupId: string; errorCode: number }[];
     const collect = collector<Results>(byPartition.size, (results) => reply({ results: results.flat() }));

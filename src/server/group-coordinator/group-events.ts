@@ -6,7 +6,7 @@ import { GroupHistories } from './group-history.ts';
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
 /** A membership or rebalance event of a group. */
-export interface GroupEvent {
+export interface GroupCoordinatorEvent {
   /** Grows by one with each event of this coordinator. */
   readonly number: number;
   readonly timeMs: number;
@@ -33,7 +33,7 @@ interface Member {
   readonly clientId: string;
 }
 
-type Details = Partial<Pick<GroupEvent, 'memberId' | 'clientId' | 'generation' | 'partitions'>> & {
+type Details = Partial<Pick<GroupCoordinatorEvent, 'memberId' | 'clientId' | 'generation' | 'partitions'>> & {
   /** The static member that a joining member replaces. */
   readonly replacedId?: string | null;
 };
@@ -54,7 +54,7 @@ export class GroupEvents {
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** A ring buffer: the event with number n is at n % MAX_EVENTS. */
-  readonly #events: GroupEvent[] = [];
+  readonly #events: GroupCoordinatorEvent[] = [];
   #count = 0;
 
   constructor(clock: Clock, logger: Logger) {
@@ -87,8 +87,8 @@ export class GroupEvents {
   }
 
   /** The retained events of a group with a number above `after`, oldest first. */
-  ofGroup(groupId: string, after = -1): GroupEvent[] {
-    const found: GroupEvent[] = [];
+  ofGroup(groupId: string, after = -1): GroupCoordinatorEvent[] {
+    const found: GroupCoordinatorEvent[] = [];
     for (let number = Math.max(after + 1, this.#count - MAX_EVENTS); number < this.#count; number++) {
       const event = this.#events[number % MAX_EVENTS];
       if (event?.groupId === groupId) found.push(event);

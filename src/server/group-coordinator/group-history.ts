@@ -3,7 +3,7 @@
  * commits. It is updated by group events and requests, and has no timers.
  */
 import type { Clock } from '../../common/base/clock.ts';
-import type { AssignedPartitions, GroupEvent } from './group-events.ts';
+import type { AssignedPartitions, GroupCoordinatorEvent } from './group-events.ts';
 import { CommitHistory, type CommitSeries } from './offsets/commit-series.ts';
 import type { OffsetSlot } from './offsets/offset-store.ts';
 
@@ -165,7 +165,11 @@ export class GroupHistories {
   }
 
   /** `partitions` is the event's assignment before truncation. */
-  recordEvent(event: GroupEvent, partitions: readonly AssignedPartitions[], replacedId: string | null): void {
+  recordEvent(
+    event: GroupCoordinatorEvent,
+    partitions: readonly AssignedPartitions[],
+    replacedId: string | null,
+  ): void {
     const { kind, memberId, timeMs, text } = event;
     if (kind === 'other') return;
     const group = this.#getOrCreate(event.groupId);

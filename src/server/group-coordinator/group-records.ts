@@ -41,7 +41,7 @@ export interface OffsetCommitFields {
 }
 
 /** A record in decoded form. */
-export type DecodedRecord =
+export type DecodedGroupRecord =
   | {
       readonly kind: 'offsetCommit';
       readonly groupId: string;
@@ -104,7 +104,7 @@ export function valueVersion(value: Buffer | null): number {
 }
 
 /** Decodes an offset or a classic group. Throws KafkaError INVALID_REQUEST when the bytes are not valid for their record type. */
-export function decodeRecord(key: Buffer, value: Buffer | null): DecodedRecord {
+export function decodeRecord(key: Buffer, value: Buffer | null): DecodedGroupRecord {
   const reader = new Reader(key);
   const recordType = reader.int16();
   const version = valueVersion(value);

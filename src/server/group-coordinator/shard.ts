@@ -16,7 +16,7 @@ import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
 import { replaceGroup, replayOf } from './group-kinds.ts';
-import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
+import { type DecodedGroupRecord, decodeRecord, valueVersion } from './group-records.ts';
 import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expiredRecords } from './offsets/expiry.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
@@ -30,7 +30,7 @@ interface GroupShardOptions extends GroupCoordinatorOptions {
   readonly recentCommits: RecentCommits;
 }
 
-type OffsetRecord = Extract<DecodedRecord, { kind: 'offsetCommit' }>;
+type OffsetRecord = Extract<DecodedGroupRecord, { kind: 'offsetCommit' }>;
 
 /**
  * The groups and offsets of one partition of `__consumer_offsets`. The state changes by replaying records, both newly

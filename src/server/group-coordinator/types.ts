@@ -46,7 +46,7 @@ export interface GroupMetadataView {
 }
 
 /** Looks up the high watermarks of partitions, on any broker. Omits a partition whose leader does not respond. */
-export type EndOffsets = (
+export type EndOffsetsFetcher = (
   topic: string,
   partitions: readonly number[],
   done: (offsets: ReadonlyMap<number, number | KafkaError>) => void,
@@ -62,5 +62,5 @@ export interface GroupCoordinatorOptions {
   /** The number of partitions of `__consumer_offsets` over which the groups are spread. */
   readonly partitionCount: () => number;
   readonly persister: Persister;
-  readonly endOffsets: EndOffsets;
+  readonly endOffsets: EndOffsetsFetcher;
 }

@@ -4,7 +4,7 @@ import { nameOfPartition } from '../../common/base/topic-partition.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
 import type { ValidationRules } from '../../common/records/batch-validator.ts';
-import type { PartitionMetadata } from './directories/partition-metadata.ts';
+import type { PartitionMetadataFile } from './directories/partition-metadata.ts';
 import type { EpochEntry, LeaderEpochCache } from './leader-epoch-cache.ts';
 import { LogFlusher } from './log-flusher.ts';
 import { SegmentReader } from './log-reader.ts';
@@ -32,7 +32,7 @@ export class LogCore {
   readonly topicPartition: string;
   readonly environment: LogEnvironment;
   readonly verifiesTransactions: () => boolean;
-  readonly metadata: PartitionMetadata;
+  readonly metadata: PartitionMetadataFile;
   /** Records the corrupt or missing offset ranges found in this broker's logs. */
   readonly damageRegistry: DamageRegistry;
   readonly segments: SegmentList;
@@ -69,7 +69,7 @@ export class LogCore {
   reportsNextChange = true;
   onChanged: (() => void) | undefined;
 
-  constructor(options: OpenLogOptions, loaded: LoadedLog, directory: DirectoryState, metadata: PartitionMetadata) {
+  constructor(options: OpenLogOptions, loaded: LoadedLog, directory: DirectoryState, metadata: PartitionMetadataFile) {
     const { environment } = options;
     this.topic = options.topic;
     this.partition = options.partition;

@@ -302,7 +302,7 @@ export class LogManager {
   }
 
   /** The state and the limits of the data directories. */
-  get disks(): Pick<DataDirectories, 'caseInsensitivePath' | 'directoryProblem' | 'isBusy' | 'renames'> {
+  get dataDirectories(): Pick<DataDirectories, 'caseInsensitivePath' | 'directoryProblem' | 'isBusy' | 'renames'> {
     return this.#directories;
   }
 

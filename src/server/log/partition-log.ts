@@ -281,7 +281,7 @@ export class PartitionLog {
 
   /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset). */
   abortedTransactions(fetchOffset: number, upperBoundOffset: number): AbortedTransaction[] {
-    this.#repairer.outcomes.check(fetchOffset, 0);
+    this.#repairer.outcomeChecker.check(fetchOffset, 0);
     const first = this.#core.segments.floorIndex(fetchOffset);
     return this.#core.withStorageErrors('reading the transaction index', () =>
       collectAbortedTransactions(this.#core.segments.all, first, fetchOffset, upperBoundOffset),

@@ -17,7 +17,7 @@ export type ChangedPart =
  * The changes that a set of records made to the image. The image already has the new state; this object has the names
  * of what changed and the state before.
  */
-export class MetadataChanges {
+export class MetadataDelta {
   /** Ids of topics that were created. */
   readonly createdTopics = new Set<Uuid>();
   /** Deleted topics in their last state. A topic that was created and deleted by the same records is in neither set. */
@@ -87,8 +87,8 @@ export class MetadataChanges {
 }
 
 /** The differences between two images, for a node whose state was replaced by a snapshot. */
-export function changesBetween(before: MetadataImage, after: MetadataImage): MetadataChanges {
-  const changes = new MetadataChanges();
+export function changesBetween(before: MetadataImage, after: MetadataImage): MetadataDelta {
+  const changes = new MetadataDelta();
   for (const topic of before.topics()) if (after.topicById(topic.id) === undefined) changes.topicDeleted(topic);
   for (const topic of after.topics()) {
     const previous = before.topicById(topic.id);

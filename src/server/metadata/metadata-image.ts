@@ -2,7 +2,7 @@ import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { METADATA_VERSION, MIN_METADATA_VERSION } from '../../common/configs/features.ts';
-import { MetadataChanges } from './metadata-changes.ts';
+import { MetadataDelta } from './metadata-changes.ts';
 import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from './metadata-record.ts';
 import {
   changedPartition,
@@ -204,7 +204,7 @@ export class MetadataImage {
    * buffers the records of a transaction until it ends. Throws KafkaError UNKNOWN_SERVER_ERROR when the record
    * contradicts the state, which never happens with a correct log.
    */
-  apply(record: MetadataRecord, changes: MetadataChanges = new MetadataChanges()): void {
+  apply(record: MetadataRecord, changes: MetadataDelta = new MetadataDelta()): void {
     switch (record.type) {
       case 'TopicRecord':
         this.#applyTopic(record.body, changes);
@@ -257,7 +257,7 @@ export class MetadataImage {
     }
   }
 
-  #applyTopic(record: MetadataRecordBody<'TopicRecord'>, changes: MetadataChanges): void {
+  #applyTopic(record: MetadataRecordBody<'TopicRecord'>, changes: MetadataDelta): void {
     if (this.#topicsByName.has(record.name)) throw inconsistent(`topic ${record.name} is created a second time`);
     const topic: MutableTopic = { name: record.name, id: record.topicId, partitions: [] };
     this.#topicsByName.set(topic.name, topic);
@@ -272,7 +272,7 @@ export class MetadataImage {
     return topic;
   }
 
-  #applyPartition(record: MetadataRecordBody<'PartitionRecord'>, changes: MetadataChanges): void {
+  #applyPartition(record: MetadataRecordBody<'PartitionRecord'>, changes: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     const previous = topic.partitions[record.partitionId];
     if (record.partitionId < 0) throw inconsistent(`a partition of ${topic.name} has number ${record.partitionId}`);
@@ -281,7 +281,7 @@ export class MetadataImage {
     changes.partitionChanged(topic.id, record.partitionId, previous);
   }
 
-  #applyPartitionChange(record: MetadataRecordBody<'PartitionChangeRecord'>, changes: MetadataChanges): void {
+  #applyPartitionChange(record: MetadataRecordBody<'PartitionChangeRecord'>, changes: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     const previous = topic.partitions[record.partitionId];
     if (previous === undefined) throw inconsistent(`${topic.name} has no partition ${record.partitionId} to change`);
@@ -300,7 +300,7 @@ export class MetadataImage {
     else this.#imbalancedCounts.set(topic.id, count);
   }
 
-  #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, changes: MetadataChanges): void {
+  #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, changes: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     this.#topicsById.delete(topic.id);
     this.#topicsByName.delete(topic.name);
@@ -311,7 +311,7 @@ export class MetadataImage {
     changes.topicDeleted(topic);
   }
 
-  #applyClearElr(record: MetadataRecordBody<'ClearElrRecord'>, changes: MetadataChanges): void {
+  #applyClearElr(record: MetadataRecordBody<'ClearElrRecord'>, changes: MetadataDelta): void {
     const topics =
       record.topicName === '' ? [...this.#topicsById.values()] : [this.#topicsByName.get(record.topicName)];
     for (const topic of topics) {
@@ -326,7 +326,7 @@ export class MetadataImage {
     }
   }
 
-  #applyConfig(record: MetadataRecordBody<'ConfigRecord'>, changes: MetadataChanges): void {
+  #applyConfig(record: MetadataRecordBody<'ConfigRecord'>, changes: MetadataDelta): void {
     const resources = getOrInsert(this.#configs, record.resourceType, () => new Map());
     const configs = getOrInsert(resources, record.resourceName, () => new Map());
     if (record.value === null) configs.delete(record.name);
@@ -335,13 +335,13 @@ export class MetadataImage {
     changes.configChanged(record.resourceType, record.resourceName);
   }
 
-  #applyFeatureLevel(record: MetadataRecordBody<'FeatureLevelRecord'>, changes: MetadataChanges): void {
+  #applyFeatureLevel(record: MetadataRecordBody<'FeatureLevelRecord'>, changes: MetadataDelta): void {
     if (record.featureLevel === 0) this.#features.delete(record.name);
     else this.#features.set(record.name, record.featureLevel);
     changes.partChanged('features');
   }
 
-  #applyBroker(record: Extract<MetadataRecord, { type: `${string}Broker${string}` }>, changes: MetadataChanges): void {
+  #applyBroker(record: Extract<MetadataRecord, { type: `${string}Broker${string}` }>, changes: MetadataDelta): void {
     if (record.type === 'RegisterBrokerRecord') {
       const broker = brokerFromRecord(record.body);
       this.#brokers.set(broker.id, broker);

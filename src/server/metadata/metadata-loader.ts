@@ -1,5 +1,5 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { changesBetween, MetadataChanges } from './metadata-changes.ts';
+import { changesBetween, MetadataDelta } from './metadata-changes.ts';
 import { MetadataImage } from './metadata-image.ts';
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from './metadata-record.ts';
 
@@ -13,7 +13,7 @@ export interface CommittedMetadataBatch {
 }
 
 /** Called after records were applied, with the resulting delta. */
-export type MetadataPublisher = (image: MetadataImage, changes: MetadataChanges) => void;
+export type MetadataPublisher = (image: MetadataImage, changes: MetadataDelta) => void;
 
 /**
  * Applies the committed metadata log to an image. Records between BeginTransactionRecord and EndTransactionRecord are
@@ -52,7 +52,7 @@ export class MetadataLoader {
    * then stop.
    */
   handleCommit(batches: readonly CommittedMetadataBatch[]): void {
-    const changes = new MetadataChanges();
+    const changes = new MetadataDelta();
     for (const batch of batches) {
       for (const value of batch.values) this.#handleRecord(decodeMetadataRecord(value), changes);
       this.#lastAppliedOffset = batch.baseOffset + batch.values.length - 1;
@@ -87,7 +87,7 @@ export class MetadataLoader {
     return this.image.toRecords().map(encodeMetadataRecord);
   }
 
-  #handleRecord(record: MetadataRecord, changes: MetadataChanges): void {
+  #handleRecord(record: MetadataRecord, changes: MetadataDelta): void {
     switch (record.type) {
       case 'BeginTransactionRecord':
         if (this.#transactionRecords !== undefined) throw unexpectedRecordError(record);
@@ -108,7 +108,7 @@ export class MetadataLoader {
     }
   }
 
-  #publish(changes: MetadataChanges): void {
+  #publish(changes: MetadataDelta): void {
     for (const publisher of this.#publishers) publisher(this.image, changes);
   }
 }

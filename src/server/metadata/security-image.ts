@@ -22,9 +22,9 @@ export interface ClientQuota {
   readonly quotas: ReadonlyMap<string, number>;
 }
 
-export type ScramCredential = MetadataRecordBody<'UserScramCredentialRecord'>;
+export type ScramCredentialData = MetadataRecordBody<'UserScramCredentialRecord'>;
 export type AccessControlEntry = MetadataRecordBody<'AccessControlEntryRecord'>;
-export type DelegationToken = MetadataRecordBody<'DelegationTokenRecord'>;
+export type DelegationTokenData = MetadataRecordBody<'DelegationTokenRecord'>;
 
 /** The record types that SecurityImage handles. */
 export type SecurityRecord = Extract<
@@ -44,10 +44,10 @@ export type SecurityRecord = Extract<
 /** Client quotas, SCRAM credentials, ACLs and delegation tokens, stored as they are in the records. */
 export class SecurityImage {
   #quotas = new Map<string, { entity: readonly QuotaEntityPart[]; quotas: Map<string, number> }>();
-  #scramCredentials = new Map<string, ScramCredential>();
+  #scramCredentials = new Map<string, ScramCredentialData>();
   #acls = new Map<Uuid, AccessControlEntry>();
   #aclIndex: AclIndex<AccessControlEntry> | undefined;
-  #delegationTokens = new Map<string, DelegationToken>();
+  #delegationTokens = new Map<string, DelegationTokenData>();
 
   clientQuotas(): IterableIterator<ClientQuota> {
     return this.#quotas.values();
@@ -58,12 +58,12 @@ export class SecurityImage {
     return this.#quotas.get(entityKey(entity));
   }
 
-  scramCredentials(): IterableIterator<ScramCredential> {
+  scramCredentials(): IterableIterator<ScramCredentialData> {
     return this.#scramCredentials.values();
   }
 
   /** @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512 */
-  scramCredential(user: string, mechanism: number): ScramCredential | undefined {
+  scramCredential(user: string, mechanism: number): ScramCredentialData | undefined {
     return this.#scramCredentials.get(scramKey(user, mechanism));
   }
 
@@ -79,7 +79,7 @@ export class SecurityImage {
   }
 
   /** Delegation tokens by token id. */
-  get delegationTokens(): ReadonlyMap<string, DelegationToken> {
+  get delegationTokens(): ReadonlyMap<string, DelegationTokenData> {
     return this.#delegationTokens;
   }
 
@@ -166,7 +166,7 @@ function scramKey(user: string, mechanism: number): string {
 }
 
 // Decoded bytes are views into the received frame. The copies let the frame be freed while the credential is kept.
-function copyBuffers(credential: ScramCredential): ScramCredential {
+function copyBuffers(credential: ScramCredentialData): ScramCredentialData {
   return {
     ...credential,
     salt: Buffer.from(credential.salt),

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import type { RaftCore } from './raft-core.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { RaftDestination, RaftEndpoint, RaftRequestContext } from './raft-types.ts';
-import type { ControlState } from './voters/control-state.ts';
+import type { KRaftControlState } from './voters/control-state.ts';
 
 /** The information about the quorum in every raft response. */
 export interface ResponseLeader {
@@ -22,7 +22,7 @@ const FIRST_BOOTSTRAP_ID = -2;
  * The nodes to query for the leader: the bootstrap servers and the other voters in the log. Kafka queries only the
  * bootstrap servers, so its nodes cannot find the voters when the bootstrap servers are no longer voters.
  */
-export function leaderSources(options: RaftNodeOptions, control: ControlState): () => RaftDestination[] {
+export function leaderDiscoveryNodes(options: RaftNodeOptions, control: KRaftControlState): () => RaftDestination[] {
   const { nodeId, listenerName, staticVoters } = options;
   const servers = options.bootstrapServers.map(({ host, port }, i) => ({
     id: FIRST_BOOTSTRAP_ID - i,
@@ -43,7 +43,7 @@ export function leaderSources(options: RaftNodeOptions, control: ControlState): 
 export const MAX_EPOCH = 0x7ffffffe;
 
 /** The result of handling a response. True: done, send the next request. False: back off. Undefined: not handled yet. */
-export type Handled = boolean | undefined;
+export type ResponseHandling = boolean | undefined;
 
 /** The leader's endpoint on the request's listener; empty when it is unknown or `apiVersion` is below `sinceVersion`. */
 export function leaderNodeEndpoints(
@@ -116,7 +116,7 @@ export function maybeTransition(
 }
 
 /** Handles the errors about epochs and leaders that every response can have. */
-export function handleCommonResponse(core: RaftCore, response: ResponseLeader): Handled {
+export function handleCommonResponse(core: RaftCore, response: ResponseLeader): ResponseHandling {
   const { errorCode, leaderEpoch } = response;
   const leaderId = response.leaderId < 0 ? undefined : response.leaderId;
   const endpoints = responseEndpoints(core, response);

@@ -15,7 +15,7 @@ import {
   newElection,
   resignedState,
 } from './election/state-factories.ts';
-import { leaderSources } from './leader-discovery.ts';
+import { leaderDiscoveryNodes } from './leader-discovery.ts';
 import { RaftListeners } from './raft-listeners.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { LeaderAndEpoch, RaftDestination, RaftEndpoint, ReplicaKey } from './raft-types.ts';
@@ -26,8 +26,8 @@ import { RequestManager } from './request-manager.ts';
 import { LogSyncer } from './storage/log-syncer.ts';
 import type { MetadataLog } from './storage/metadata-log.ts';
 import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './storage/snapshot-format.ts';
-import { checkIdentity, checkMetadataLoss, openLog } from './storage/start-checks.ts';
-import { ControlState } from './voters/control-state.ts';
+import { checkMetadataLoss, checkVoterIdentity, openMetadataLog } from './storage/start-checks.ts';
+import { KRaftControlState } from './voters/control-state.ts';
 import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
 /** The maximum number of consecutive polls without waiting. No valid chain of transitions is longer. */
@@ -41,7 +41,7 @@ export class RaftCore {
   readonly options: RaftNodeOptions;
   readonly localKey: ReplicaKey;
   readonly log: MetadataLog;
-  readonly controlState: ControlState;
+  readonly controlState: KRaftControlState;
   readonly requests: RequestManager;
   readonly syncer: LogSyncer;
   readonly listeners: RaftListeners;
@@ -72,14 +72,14 @@ export class RaftCore {
       logger: options.logger,
       filePool: new FilePool(options.fileSystem),
     };
-    this.log = openLog(options, environment);
-    this.controlState = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
+    this.log = openMetadataLog(options, environment);
+    this.controlState = new KRaftControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
     checkMetadataLoss(this.log, this.controlState.voters, this.localKey, options);
     if (this.log.truncation !== undefined) options.onDamage?.(this.log.truncation);
-    checkIdentity(this.log, this.controlState.voters, this.localKey, options);
+    checkVoterIdentity(this.log, this.controlState.voters, this.localKey, options);
     const { transport, config, random, clock } = options;
-    const sources = leaderSources(options, this.controlState);
+    const sources = leaderDiscoveryNodes(options, this.controlState);
     this.requests = new RequestManager(transport, sources, config, random, clock, () => this.advance());
     this.syncer = new LogSyncer(
       this.log,
@@ -98,16 +98,17 @@ export class RaftCore {
 
   #loadControlState(): void {
     const snapshot = this.log.loadLatestSnapshot();
-    if (snapshot !== undefined) this.controlState.observe(snapshot.bytes, snapshot.content.snapshotId.offset - 1);
-    this.observeFrom(Math.max(snapshot?.content.snapshotId.offset ?? 0, this.log.startOffset));
+    if (snapshot !== undefined)
+      this.controlState.applyControlRecords(snapshot.bytes, snapshot.content.snapshotId.offset - 1);
+    this.applyControlRecordsFrom(Math.max(snapshot?.content.snapshotId.offset ?? 0, this.log.startOffset));
   }
 
   /** Applies the voters and kraft.version records in the log from `fromOffset` on. */
-  observeFrom(fromOffset: number): void {
+  applyControlRecordsFrom(fromOffset: number): void {
     let offset = fromOffset;
     while (offset < this.log.endOffset) {
       const { chunks, nextOffset } = this.log.read(offset, MAX_BATCH_SIZE_BYTES, this.log.endOffset);
-      for (const chunk of chunks) this.controlState.observe(chunk);
+      for (const chunk of chunks) this.controlState.applyControlRecords(chunk);
       if (nextOffset <= offset) throw new KafkaError('KAFKA_STORAGE_ERROR', `the metadata log ends at ${offset}`);
       offset = nextOffset;
     }
@@ -328,7 +329,7 @@ export class RaftCore {
 
   #append(batch: Buffer): number {
     this.log.append(batch, this.epoch);
-    this.controlState.observe(batch);
+    this.controlState.applyControlRecords(batch);
     this.syncer.sync();
     this.updateLeader();
     this.#mustRunAgain = true;

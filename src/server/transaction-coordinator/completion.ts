@@ -1,7 +1,7 @@
-import { PartitionSet, type TopicPartitions } from '../../common/base/partition-set.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../common/base/partition-set.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import { type CoordinatorTimer, TimerSlot } from '../coordinator-common/timer-slot.ts';
-import type { Marker, MarkerCallback, TransactionCoordinatorOptions } from './types.ts';
+import type { MarkerCallback, PendingTransactionMarker, TransactionCoordinatorOptions } from './types.ts';
 
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 1000;
@@ -13,12 +13,12 @@ const MAX_BACKOFF_MS = 1000;
 export class TransactionCompletion {
   readonly #options: TransactionCoordinatorOptions;
   readonly #timers: CoordinatorTimer;
-  readonly #marker: Marker;
+  readonly #marker: PendingTransactionMarker;
   readonly #writeCompleteRecord: () => void;
   readonly #retryTimer = new TimerSlot();
   readonly #awaitingMarker: PartitionSet;
   /** The partitions that need a marker and have none in flight. */
-  #unsent: TopicPartitions[];
+  #unsent: NamedTopicPartitions[];
   #backoffMs = FIRST_BACKOFF_MS;
   #isStopped = false;
 
@@ -26,8 +26,8 @@ export class TransactionCompletion {
   constructor(
     options: TransactionCoordinatorOptions,
     timers: CoordinatorTimer,
-    marker: Marker,
-    topics: readonly TopicPartitions[],
+    marker: PendingTransactionMarker,
+    topics: readonly NamedTopicPartitions[],
     writeCompleteRecord: () => void,
   ) {
     this.#options = options;
@@ -38,7 +38,7 @@ export class TransactionCompletion {
     this.#unsent = [...topics];
   }
 
-  get topicsAwaitingMarker(): TopicPartitions[] {
+  get topicsAwaitingMarker(): NamedTopicPartitions[] {
     return this.#awaitingMarker.toTopics();
   }
 

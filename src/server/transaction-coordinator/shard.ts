@@ -5,7 +5,12 @@ import { NO_PRODUCER_EPOCH } from '../../common/records/record-batch.ts';
 import { coordinatorErrorCode } from '../coordinator-common/errors.ts';
 import type { ShardServices } from '../coordinator-common/shard.ts';
 import { TimerSlot } from '../coordinator-common/timer-slot.ts';
-import type { CommitCallback, CoordinatorRecord, CoordinatorState, Reply } from '../coordinator-common/types.ts';
+import type {
+  CommitCallback,
+  CoordinatorRecord,
+  CoordinatorReply,
+  CoordinatorState,
+} from '../coordinator-common/types.ts';
 import { TransactionCompletion } from './completion.ts';
 import { decodeTransaction, isPrepared, type Transaction, transactionKey, transactionValue } from './transaction.ts';
 import { abortAndFence, completeTransaction, type Transition, type TransitionContext } from './transitions.ts';
@@ -70,7 +75,7 @@ export class TransactionShard implements CoordinatorState {
   transitionAfterMarkers(
     transactionalId: string,
     computeTransition: TransitionFunction,
-    reply: Reply<TransactionResult>,
+    reply: CoordinatorReply<TransactionResult>,
   ): void {
     const { clock, config } = this.#options;
     const entry = this.#entries.get(transactionalId);
@@ -89,7 +94,7 @@ export class TransactionShard implements CoordinatorState {
   transition(
     transactionalId: string,
     computeTransition: TransitionFunction,
-    reply: Reply<TransactionResult>,
+    reply: CoordinatorReply<TransactionResult>,
     newProducerId?: number,
   ): void {
     if (!this.#isActive) {
@@ -224,7 +229,7 @@ export class TransactionShard implements CoordinatorState {
   }
 
   /** Aborts an open transaction as its timeout does. Throws KafkaError when there is none. */
-  expire(transactionalId: string, reply: Reply<TransactionResult>): void {
+  expire(transactionalId: string, reply: CoordinatorReply<TransactionResult>): void {
     const open = this.#entries.get(transactionalId)?.latest;
     if (open === undefined)
       throw new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${safeLine(transactionalId)}`);

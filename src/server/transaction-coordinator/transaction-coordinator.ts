@@ -1,10 +1,10 @@
 import { TRANSACTIONS_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { PartitionSet, type TopicPartitions } from '../../common/base/partition-set.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../common/base/partition-set.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../common/records/record-batch.ts';
 import { CoordinatorRuntime } from '../coordinator-common/runtime.ts';
-import type { Reply, TransactionProducer } from '../coordinator-common/types.ts';
+import type { CoordinatorReply, TransactionProducer } from '../coordinator-common/types.ts';
 import { type TransactionResult, TransactionShard, type TransitionFunction } from './shard.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP, type Transaction } from './transaction.ts';
 import {
@@ -15,7 +15,7 @@ import {
   initProducer,
   nextProducer,
 } from './transitions.ts';
-import type { PartitionErrors, TransactionCoordinatorOptions } from './types.ts';
+import type { PartitionErrorLookup, TransactionCoordinatorOptions } from './types.ts';
 
 /** The producer identity in a request. */
 export interface TransactionalProducer extends TransactionProducer {
@@ -26,7 +26,7 @@ export interface TransactionalProducer extends TransactionProducer {
 export interface PartitionsToAdd extends TransactionalProducer {
   /** True when the partitions must be in the transaction already. */
   readonly verifyOnly: boolean;
-  readonly topics: readonly TopicPartitions[];
+  readonly topics: readonly NamedTopicPartitions[];
 }
 
 /** The id and epoch with which a producer continues; both are -1 after an error. */
@@ -48,7 +48,7 @@ export class TransactionCoordinator {
     });
   }
 
-  initProducer(sender: TransactionalProducer, timeoutMs: number, reply: Reply<ProducerIdResult>): void {
+  initProducer(sender: TransactionalProducer, timeoutMs: number, reply: CoordinatorReply<ProducerIdResult>): void {
     if (timeoutMs <= 0 || timeoutMs > this.#options.config.maxTimeoutMs) {
       reply(producerIdResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
     } else this.#transition(sender, (context) => initProducer(context, sender, timeoutMs), reply);
@@ -57,15 +57,19 @@ export class TransactionCoordinator {
   /** Adds partitions that need not exist yet. */
   addPartitions(
     sender: TransactionalProducer,
-    topics: readonly TopicPartitions[],
+    topics: readonly NamedTopicPartitions[],
     transactionVersion: number,
-    reply: Reply<ProducerIdResult>,
+    reply: CoordinatorReply<ProducerIdResult>,
   ): void {
     this.#transition(sender, (context) => addPartitions(context, sender, topics, transactionVersion), reply);
   }
 
   /** Adds partitions, or verifies that they were added. Does nothing when one of them does not exist. */
-  addOrVerify(request: PartitionsToAdd, transactionVersion: number, reply: Reply<PartitionErrors>): void {
+  addOrVerify(
+    request: PartitionsToAdd,
+    transactionVersion: number,
+    reply: CoordinatorReply<PartitionErrorLookup>,
+  ): void {
     const { partitionExists } = this.#options;
     const { topics, verifyOnly } = request;
     if (!topics.every(({ name, partitions }) => partitions.every((partition) => partitionExists(name, partition)))) {
@@ -76,7 +80,7 @@ export class TransactionCoordinator {
     else this.addPartitions(request, topics, transactionVersion, ({ errorCode }) => reply(() => errorCode));
   }
 
-  #verify(sender: TransactionalProducer, reply: Reply<PartitionErrors>): void {
+  #verify(sender: TransactionalProducer, reply: CoordinatorReply<PartitionErrorLookup>): void {
     this.#onShard(
       sender,
       (outcome) => reply(verificationErrors(outcome)),
@@ -90,7 +94,7 @@ export class TransactionCoordinator {
     sender: TransactionalProducer,
     isCommit: boolean,
     transactionVersion: number,
-    reply: Reply<ProducerIdResult>,
+    reply: CoordinatorReply<ProducerIdResult>,
   ): void {
     const end = transactionVersion >= FIRST_LEVEL_WITH_EPOCH_BUMP ? endWithEpochBump : endInSameEpoch;
     this.#transition(sender, (context) => end(context, sender, isCommit), reply);
@@ -99,7 +103,7 @@ export class TransactionCoordinator {
   #transition(
     sender: TransactionalProducer,
     computeTransition: TransitionFunction,
-    reply: Reply<ProducerIdResult>,
+    reply: CoordinatorReply<ProducerIdResult>,
   ): void {
     this.#onShard(
       sender,
@@ -110,8 +114,8 @@ export class TransactionCoordinator {
 
   #onShard(
     { transactionalId }: TransactionalProducer,
-    reply: Reply<TransactionResult>,
-    operation: (shard: TransactionShard, respond: Reply<TransactionResult>) => void,
+    reply: CoordinatorReply<TransactionResult>,
+    operation: (shard: TransactionShard, respond: CoordinatorReply<TransactionResult>) => void,
   ): void {
     if (transactionalId === '') reply(ErrorCode.INVALID_REQUEST);
     else this.runtime.runForKey(transactionalId, reply, (errorCode) => errorCode, operation);
@@ -143,7 +147,7 @@ function producerIdResult(outcome: TransactionResult): ProducerIdResult {
   return { errorCode: ErrorCode.NONE, producerId, producerEpoch };
 }
 
-function verificationErrors(outcome: TransactionResult): PartitionErrors {
+function verificationErrors(outcome: TransactionResult): PartitionErrorLookup {
   if (typeof outcome === 'number') return () => outcome;
   const added = new PartitionSet(outcome.topics);
   return (topic, partition) => (added.has(topic, partition) ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE);

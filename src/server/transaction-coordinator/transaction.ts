@@ -1,6 +1,6 @@
 /** The state of a transactional id, and its record in `__transaction_state`. */
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import type { TopicPartitions } from '../../common/base/partition-set.ts';
+import type { NamedTopicPartitions } from '../../common/base/partition-set.ts';
 import { Reader } from '../../common/protocol/reader.ts';
 import { decodeValue, encodeKey, encodeValue } from '../coordinator-common/record-codec.ts';
 import type { CoordinatorRecord } from '../coordinator-common/types.ts';
@@ -24,7 +24,7 @@ export interface Transaction {
   readonly nextProducerId: number;
   readonly timeoutMs: number;
   readonly state: TransactionState;
-  readonly topics: readonly TopicPartitions[];
+  readonly topics: readonly NamedTopicPartitions[];
   /** The time at which the first partition was added; -1 in the state Empty. */
   readonly startTimeMs: number;
   readonly updateTimeMs: number;

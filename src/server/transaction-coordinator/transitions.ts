@@ -8,7 +8,7 @@
  * Write `{ added, ...old }`: in Node 20, `{ ...old, added }` makes a new hidden class each time, and the full collections delay
  * commits.
  */
-import { PartitionSet, type TopicPartitions } from '../../common/base/partition-set.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../common/base/partition-set.ts';
 import type { ErrorName } from '../../common/protocol/error-codes.ts';
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../common/records/record-batch.ts';
 import type { TransactionProducer } from '../coordinator-common/types.ts';
@@ -102,7 +102,7 @@ export function checkProducer({ current }: TransitionContext, sender: Transactio
 export function addPartitions(
   context: TransitionContext,
   sender: TransactionProducer,
-  addedTopics: readonly TopicPartitions[],
+  addedTopics: readonly NamedTopicPartitions[],
   transactionVersion: number,
 ): Transition {
   const { current, nowMs } = context;
@@ -117,7 +117,7 @@ export function addPartitions(
   return { next: withChanges(current, nowMs, { state: 'Ongoing', topics, startTimeMs, transactionVersion }) };
 }
 
-function countPartitions(topics: readonly TopicPartitions[]): number {
+function countPartitions(topics: readonly NamedTopicPartitions[]): number {
   return topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
 }
 

@@ -1,7 +1,7 @@
 import type { Callback } from '../../common/base/callback.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/base/logger.ts';
-import type { TopicPartitions } from '../../common/base/partition-set.ts';
+import type { NamedTopicPartitions } from '../../common/base/partition-set.ts';
 import type { EndTransactionMarker } from '../../common/records/control-record.ts';
 import type { AppendRecords } from '../coordinator-common/types.ts';
 
@@ -18,7 +18,7 @@ export interface TransactionConfig {
   readonly maxMarkerWaitMs: number;
 }
 
-export interface Marker extends EndTransactionMarker {
+export interface PendingTransactionMarker extends EndTransactionMarker {
   readonly transactionVersion: number;
 }
 
@@ -26,7 +26,7 @@ export interface Marker extends EndTransactionMarker {
 export type MarkerCallback = (topic: string, partition: number, errorCode: number) => void;
 
 /** The error code for each partition of a request. */
-export type PartitionErrors = (topic: string, partition: number) => number;
+export type PartitionErrorLookup = (topic: string, partition: number) => number;
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock;
@@ -43,7 +43,7 @@ export interface TransactionCoordinatorOptions {
   partitionExists(topic: string, partition: number): boolean;
   nextProducerId(reply: Callback<number>): void;
   /** Tries once to write a marker to each partition. Calls `report` once for each of them, now or later. */
-  sendMarkers(marker: Marker, topics: readonly TopicPartitions[], report: MarkerCallback): void;
+  sendMarkers(marker: PendingTransactionMarker, topics: readonly NamedTopicPartitions[], report: MarkerCallback): void;
   /** Called when a transaction was aborted because it timed out. */
   onTimeout?(transactionalId: string, timeoutMs: number): void;
 }

@@ -25,10 +25,10 @@ export function writeTraffic(exposition: Exposition, traffic: BrokerView['traffi
     for (const { labels, counts } of topics) family.add(counts[count], labels);
     family.add(total[count]);
   }
-  const broker = (name: string, help: string, value: number): void =>
+  const replicaManagerCounter = (name: string, help: string, value: number): void =>
     exposition.counter(`kafka_server_replicamanager_${name}_total`, help).add(value);
-  broker('isrshrinks', 'ISR shrinks of the partitions that this broker leads', total.isrShrinks);
-  broker('isrexpands', 'ISR expansions of the partitions that this broker leads', total.isrExpands);
+  replicaManagerCounter('isrshrinks', 'ISR shrinks of the partitions that this broker leads', total.isrShrinks);
+  replicaManagerCounter('isrexpands', 'ISR expansions of the partitions that this broker leads', total.isrExpands);
 }
 
 /** Returns the reason why a broker does not serve its clients as it should; undefined when it does. */

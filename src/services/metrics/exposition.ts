@@ -18,16 +18,16 @@ export class MetricFamily {
   /** Adds a series with up to six decimals. `labels` comes from {@link labelsOf}; the suffix is `_sum` or `_count` in a summary. */
   add(value: number, labels = '', suffix = ''): void {
     this.#text += `${this.#name}${suffix}${labels} ${Number.isInteger(value) ? value : Number(value.toFixed(6))}\n`;
-    if (this.#text.length > MAX_TEXT_LENGTH) this.#toBytes();
+    if (this.#text.length > MAX_TEXT_LENGTH) this.#flush();
   }
 
-  #toBytes(): void {
+  #flush(): void {
     this.#chunks.push(Buffer.from(this.#text));
     this.#text = '';
   }
 
   get chunks(): readonly Buffer[] {
-    this.#toBytes();
+    this.#flush();
     return this.#chunks;
   }
 }

@@ -28,7 +28,7 @@ const TEXT = 'text/plain; charset=utf-8';
 const ACCESS: AccessRule = {
   name: 'metrics',
   denialOf(_, user) {
-    const missing = user.lacks('CLUSTER', CLUSTER_NAME, 'DESCRIBE');
+    const missing = user.missingPermissions('CLUSTER', CLUSTER_NAME, 'DESCRIBE');
     if (missing.length === 0) return undefined;
     const text = `${user.name} may not read the metrics: that needs DESCRIBE on the cluster. ${user.aclHint('--operation', 'Describe', '--cluster')}`;
     return { text, request: '/metrics', missing };
@@ -36,12 +36,12 @@ const ACCESS: AccessRule = {
 };
 
 /** The metrics for Prometheus. */
-export function metrics(context: MetricsContext & { readonly broker: BrokerView | undefined }): Mount {
+export function metricsMount(context: MetricsContext & { readonly broker: BrokerView | undefined }): Mount {
   const { broker, clock } = context;
   let collect: (() => Promise<Buffer>) | undefined;
   const handle: Route['handle'] = async ({ permissions }) => {
     if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
-    collect ??= collector(context, broker);
+    collect ??= createCollector(context, broker);
     const all = await collect();
     const content = permissions === undefined ? all : await visibleMetrics(all, permissions, new TimeSlicer(clock));
     return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
@@ -51,7 +51,7 @@ export function metrics(context: MetricsContext & { readonly broker: BrokerView 
 }
 
 /** The state of the broker, for the health checks of containers. */
-export function health({ broker }: { readonly broker: BrokerView | undefined }): Mount {
+export function healthMount({ broker }: { readonly broker: BrokerView | undefined }): Mount {
   const paths = ['/healthz', '/readyz'];
   const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthResponse(broker) })));
   return { owns: ({ path }) => paths.includes(path), access: 'everybody', handler };
@@ -65,7 +65,7 @@ function healthResponse(broker: BrokerView | undefined): HttpResult {
 }
 
 /** Starts observing a broker. Returns a function that renders its metrics; concurrent scrapes share one result. */
-function collector(context: MetricsContext, broker: BrokerView): () => Promise<Buffer> {
+function createCollector(context: MetricsContext, broker: BrokerView): () => Promise<Buffer> {
   const { clock } = context;
   const requests = new RequestMetrics(broker, clock);
   const groups = new GroupMetrics(context, broker);

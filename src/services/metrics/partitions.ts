@@ -6,7 +6,6 @@ import { type Exposition, labelsOf } from './exposition.ts';
 /** The number of partitions between checks whether to yield to the event loop. */
 const PARTITIONS_PER_CHECK = 64;
 
-
 /** The partitions that have a replica on this broker, with the names of Kafka's own metrics. */
 export async function writeReplicas(
   exposition: Exposition,

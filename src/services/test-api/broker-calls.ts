@@ -9,8 +9,8 @@ import { packageVersion } from '../../common/base/package-version.ts';
 import { defineCall } from './call.ts';
 import { clear } from './clear.ts';
 import { clientOptionsOf } from './client-options.ts';
-import { emptyResult, flag, integerField, name, oneOf, timeoutMs } from './fields.ts';
-import { findings, listRejections } from './findings.ts';
+import { booleanField, emptyResult, enumField, integerField, nameField, timeoutMs } from './fields.ts';
+import { collectFindings, listRejections } from './findings.ts';
 import { toGroupWaitJson } from './groups/status.ts';
 import { waitForGroup } from './groups/wait.ts';
 
@@ -19,8 +19,8 @@ import { waitForGroup } from './groups/wait.ts';
  * concerns.
  */
 const finding = v.object({
-  rule: name('The name of the rule.'),
-  severity: oneOf('A note says that all is well.', ['problem', 'warning', 'note']),
+  rule: nameField('The name of the rule.'),
+  severity: enumField('A note says that all is well.', ['problem', 'warning', 'note']),
   about: v.partial(
     v.object({ topic: v.string(), partition: v.number(), group: v.string(), client: v.string(), node: v.number() }),
   ),
@@ -35,7 +35,7 @@ const skippedRecords = v.object({
   partition: v.number(),
   offset: integerField('The first skipped offset.', 0, Number.MAX_SAFE_INTEGER),
   count: integerField('The number of records.', 1, Number.MAX_SAFE_INTEGER),
-  cause: oneOf('The cause: auto.offset.reset, a reset of the offsets, a seek, or a seed.', SKIP_CAUSES),
+  cause: enumField('The cause: auto.offset.reset, a reset of the offsets, a seek, or a seed.', SKIP_CAUSES),
 });
 
 const settings = (description: string) => v.pipe(v.record(v.string(), v.string()), v.description(description));
@@ -68,8 +68,8 @@ export const BROKER_CALLS = {
       kafkajs: v.pipe(v.unknown(), v.description('The argument of new Kafka(…).')),
       librdkafka: settings('For confluent-kafka, node-rdkafka and kcat.'),
       properties: settings("For Java clients and Kafka's tools."),
-      ca: v.optional(name('The CA certificate, in PEM.')),
-      caFile: v.optional(name('The file with the CA certificate.')),
+      ca: v.optional(nameField('The CA certificate, in PEM.')),
+      caFile: v.optional(nameField('The file with the CA certificate.')),
     }),
     run: async ({ target }) => clientOptionsOf(target),
   }),
@@ -80,7 +80,7 @@ export const BROKER_CALLS = {
     path: '/groups/:group',
     isDisruptive: false,
     fields: {
-      group: name('The id of the group.'),
+      group: nameField('The id of the group.'),
       members: v.optional(
         integerField('The exact number of members. The default is one or more; any number with lag.'),
       ),
@@ -88,7 +88,7 @@ export const BROKER_CALLS = {
       timeoutMs,
     },
     output: v.object({
-      state: name("The state by Kafka's name."),
+      state: nameField("The state by Kafka's name."),
       members: integerField('The number of members.'),
       skipped: v.optional(
         v.pipe(
@@ -111,8 +111,8 @@ export const BROKER_CALLS = {
     path: '/clear',
     isDisruptive: true,
     fields: {
-      schemas: v.optional(flag('Also removes the schemas of the registry.'), false),
-      reseed: v.optional(flag('Writes the remembered seeds again afterwards.'), false),
+      schemas: v.optional(booleanField('Also removes the schemas of the registry.'), false),
+      reseed: v.optional(booleanField('Writes the remembered seeds again afterwards.'), false),
     },
     output: emptyResult,
     run: (session, options) => clear(session, options).then(() => ({})),
@@ -137,7 +137,7 @@ export const BROKER_CALLS = {
     fields: {},
     output: v.object({ findings: v.array(finding) }),
     run: async (session) => ({
-      findings: (await findings(session)).map((it) => ({ ...it, evidence: [...it.evidence] })),
+      findings: (await collectFindings(session)).map((it) => ({ ...it, evidence: [...it.evidence] })),
     }),
   }),
 };

@@ -6,14 +6,14 @@ import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { objectOf } from './fields.ts';
-import { formatInput, unknownOption } from './options.ts';
-import type { Session } from './session.ts';
+import { formatInput, unknownOptionMessage } from './options.ts';
+import type { TestApiSession } from './session.ts';
 
 /** The fields of a call, by name. */
-export type Fields = v.ObjectEntries;
-export type InputOf<F extends Fields> = v.InferOutput<v.StrictObjectSchema<F, undefined>>;
+export type CallFields = v.ObjectEntries;
+export type InputOf<F extends CallFields> = v.InferOutput<v.StrictObjectSchema<F, undefined>>;
 
-export interface Call<F extends Fields = Fields, Output = unknown> {
+export interface TestApiCall<F extends CallFields = CallFields, Output = unknown> {
   /** One sentence for openapi.json. */
   readonly summary: string;
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -38,11 +38,11 @@ export interface Call<F extends Fields = Fields, Output = unknown> {
   /** Widens the body in openapi.json by the forms that `exactFields` accepts. */
   readonly bodySchema?: (fieldsSchema: JsonSchema) => JsonSchema;
   /** Throws KafkaError. */
-  run(session: Session, input: InputOf<F>): Promise<Output>;
+  run(session: TestApiSession, input: InputOf<F>): Promise<Output>;
 }
 
 /** Gives the compiler the types of a call's input and output. */
-export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Call<F, Output> {
+export function defineCall<F extends CallFields, Output>(call: TestApiCall<F, Output>): TestApiCall<F, Output> {
   return call;
 }
 
@@ -50,7 +50,7 @@ export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Cal
  * Validates user input. Throws KafkaError INVALID_REQUEST, naming the first invalid field. A schema's message must
  * complete "FIELD must be"; `fields.ts` has such schemas.
  */
-export function checkFields<F extends Fields>(
+export function checkFields<F extends CallFields>(
   callName: string,
   fields: F,
   input: unknown,
@@ -66,7 +66,7 @@ export function checkFields<F extends Fields>(
 
 function issueText(
   callName: string,
-  fields: Fields,
+  fields: CallFields,
   { path, message, expected, input }: v.GenericIssue,
   formatValue: typeof formatInput,
 ): string {
@@ -78,29 +78,29 @@ function issueText(
     return `${nameOf(keys) || `the argument of ${callName}`} must be ${message}, received ${formatValue(input)}`;
   if (expected !== 'never') return `${owner} needs the field ${keys.at(-1)}`;
   const known = Object.keys(entriesAt({ entries: fields }, keys.slice(0, -1)));
-  return unknownOption(owner, { [String(keys.at(-1))]: true }, known) ?? '';
+  return unknownOptionMessage(owner, { [String(keys.at(-1))]: true }, known) ?? '';
 }
 
 /** The parts of valibot's schemas that lead to other schemas. */
 interface Container {
-  readonly entries?: Fields;
+  readonly entries?: CallFields;
   readonly wrapped?: unknown;
   readonly item?: unknown;
   readonly value?: unknown;
 }
 
 /** The fields of the object at a path. */
-function entriesAt({ entries, wrapped, item, value }: Container, keys: readonly unknown[]): Fields {
+function entriesAt({ entries, wrapped, item, value }: Container, keys: readonly unknown[]): CallFields {
   if (wrapped !== undefined) return entriesAt(wrapped as Container, keys);
   if (keys.length === 0) return entries ?? {};
   return entriesAt((entries?.[String(keys[0])] ?? item ?? value ?? {}) as Container, keys.slice(1));
 }
 
 /** Checks the input of a call, and runs it. */
-export async function invoke<F extends Fields, Output>(
+export async function invoke<F extends CallFields, Output>(
   name: string,
-  call: Call<F, Output>,
-  session: Session,
+  call: TestApiCall<F, Output>,
+  session: TestApiSession,
   input: unknown,
 ): Promise<Output> {
   const checked = checkFields(name, call.fields, input);

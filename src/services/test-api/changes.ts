@@ -20,13 +20,13 @@ import {
 import type { KafkaClient } from '../../client/index.ts';
 import { causesOf } from '../../common/base/errors.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import type { Session } from './session.ts';
+import type { TestApiSession } from './session.ts';
 
 /**
  * Runs a call that changes one topic, and adds an `outcome` to its error: whether the change was applied. By default it
  * is 'refused' (rejected), or 'unknown' once the session has ended.
  */
-export function withOutcome<T>(session: Session, action: (client: KafkaClient) => Promise<T>): Promise<T> {
+export function withOutcome<T>(session: TestApiSession, action: (client: KafkaClient) => Promise<T>): Promise<T> {
   return session.withClient(action).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
     const [outcome] = causesOf(error).flatMap((cause) =>

@@ -12,7 +12,7 @@ import { checkOptions, formatInput } from './options.ts';
 import { FullDiskError, findFullDisks, freeDiskSpace } from './records/full-disks.ts';
 import { removeOwnedRecords, removeRecords } from './records/removal.ts';
 import { removePendingMarker } from './seeds/store/pending.ts';
-import type { Session } from './session.ts';
+import type { TestApiSession } from './session.ts';
 
 /** A cluster needs up to 9 s to notice a killed broker, and then its partitions and groups move. */
 const FAILOVER_TIMEOUT = { timeoutMs: 30_000 };
@@ -44,7 +44,7 @@ export function checkClearOptions(options: ClearOptions): void {
  * because serializers cache their ids. On an external cluster (OTTLA_USE) it touches only resources that this test run
  * owns.
  */
-export async function clear(session: Session, options: ClearOptions): Promise<void> {
+export async function clear(session: TestApiSession, options: ClearOptions): Promise<void> {
   session.checkOpen();
   const { external } = session.target;
   if (external !== undefined && options.schemas) throw needsOttlaBrokerError(external, 'clearing the schemas');
@@ -59,13 +59,13 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
 }
 
 /** A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any. */
-async function clearFaultsAndDiagnostics({ target }: Session): Promise<void> {
+async function clearFaultsAndDiagnostics({ target }: TestApiSession): Promise<void> {
   await Promise.allSettled(target.brokers().map(({ operations }) => operations.resetTestState()));
 }
 
 /** {@link clear} without writing the seeds (test fixtures) again. */
 export async function clearWith(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   { schemas, keepsFaults = false }: ClearOptions & { readonly keepsFaults?: boolean },
 ): Promise<void> {

@@ -10,7 +10,7 @@ const MAX_NAME_LENGTH = 32_767;
 const MAX_INT32 = 0x7fffffff;
 
 /** A non-empty string that fits the Kafka protocol. */
-export function name(description: string): v.GenericSchema<string> {
+export function nameField(description: string): v.GenericSchema<string> {
   const message = `a string of 1 to ${MAX_NAME_LENGTH} characters`;
   return v.pipe(
     v.string('a string'),
@@ -26,18 +26,18 @@ export function integerField(description: string, min = 0, max = MAX_INT32): v.G
   return v.pipe(v.number(kind), v.integer(kind), v.minValue(min, kind), range, v.description(description));
 }
 
-export function flag(description: string): v.GenericSchema<boolean> {
+export function booleanField(description: string): v.GenericSchema<boolean> {
   return v.pipe(v.boolean('true or false'), v.description(description));
 }
 
-export function oneOf<const Choice extends string>(
+export function enumField<const Choice extends string>(
   description: string,
   choices: readonly Choice[],
 ): v.GenericSchema<Choice> {
   return v.pipe(v.picklist(choices, `one of ${choices.join(', ')}`), v.description(description));
 }
 
-export function listOf<Input, Output>(
+export function arrayField<Input, Output>(
   description: string,
   item: v.GenericSchema<Input, Output>,
 ): v.GenericSchema<Input[], Output[]> {
@@ -58,7 +58,7 @@ export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSc
 }
 
 /** An object with arbitrary keys. */
-export function mapOf<Value>(
+export function mapField<Value>(
   description: string,
   value: v.GenericSchema<Value>,
 ): v.GenericSchema<Record<string, Value>> {

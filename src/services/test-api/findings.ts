@@ -6,7 +6,7 @@
 import type { Finding } from '../../admin/doctor/types.ts';
 import { STATUS_RULE_NAMES } from '../../admin/inspect/status/kinds.ts';
 import type { ClientProblemKind } from '../../server/broker/broker-view.ts';
-import type { Session } from './session.ts';
+import type { TestApiSession } from './session.ts';
 
 const FINDINGS_TIMEOUT_MS = 10_000;
 /** TLS, SASL ("login") and authorization failures. The doctor's rules have the same names. */
@@ -30,7 +30,7 @@ export const DOCTOR_TIMEOUT_FINDING: Finding = {
 };
 
 /** The doctor findings of all running brokers, deduplicated. */
-export async function findings(session: Session, timeoutMs = FINDINGS_TIMEOUT_MS): Promise<Finding[]> {
+export async function collectFindings(session: TestApiSession, timeoutMs = FINDINGS_TIMEOUT_MS): Promise<Finding[]> {
   const { target, clock } = session;
   let abort = (): void => {};
   const timedOut = new Promise<readonly Finding[]>((resolve) => {
@@ -63,12 +63,12 @@ export function isRejectionFinding({ rule }: Finding): boolean {
  * One message per rejected client, newest last. A single broker reports those since `clear`; for a cluster they come
  * from the findings.
  */
-export async function rejectionMessages({ target }: Session, found: readonly Finding[]): Promise<string[]> {
+export async function rejectionMessages({ target }: TestApiSession, found: readonly Finding[]): Promise<string[]> {
   if (target.kind === 'cluster') return found.filter(isRejectionFinding).map(({ sentence }) => sentence);
   const problems = await Promise.all(target.brokers().map(({ operations }) => operations.clientProblems()));
   return problems.flat().flatMap(({ kind, sentence }) => (REJECTION_KINDS.has(kind) ? sentence : []));
 }
 
-export async function listRejections(session: Session): Promise<string[]> {
-  return rejectionMessages(session, session.target.kind === 'cluster' ? await findings(session) : []);
+export async function listRejections(session: TestApiSession): Promise<string[]> {
+  return rejectionMessages(session, session.target.kind === 'cluster' ? await collectFindings(session) : []);
 }

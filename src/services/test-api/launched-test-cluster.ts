@@ -3,7 +3,7 @@ import type { NodeRoute } from '../../common/network/node-network.ts';
 import { clientProperties } from '../../common/security/setup/client-settings.ts';
 import type { Cluster } from '../../local/cluster/cluster.ts';
 import type { ClusterNode, NodeControl } from '../../local/cluster/node-control.ts';
-import { userAccess } from '../../local/cluster/security/access.ts';
+import { clientSecurityOf } from '../../local/cluster/security/access.ts';
 import { readTestApiPermission } from '../../local/cluster/test-api-permission.ts';
 import { remoteBroker } from './remote.ts';
 import type { TestCluster } from './test-cluster.ts';
@@ -19,7 +19,7 @@ export function launchedTestCluster(cluster: Cluster, nodes: NodeControl): TestC
         .map(({ host, port }) => `${host}:${port}`)
         .join() || cluster.bootstrapServers,
     ],
-    ...Object.entries(clientProperties(userAccess(cluster), 'PLAIN')),
+    ...Object.entries(clientProperties(clientSecurityOf(cluster), 'PLAIN')),
   ];
   let route: Promise<NodeRoute> | undefined;
   const findRoute = async (): Promise<NodeRoute> => {
@@ -32,7 +32,7 @@ export function launchedTestCluster(cluster: Cluster, nodes: NodeControl): TestC
     nodes,
     networkPartitions: cluster.networkPartitions,
     idleSinceMs: cluster.idleSinceMs,
-    connectionInfo: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
+    connectionInfo: () => ({ bootstrapServers: cluster.bootstrapServers, access: clientSecurityOf(cluster) }),
     clientProperties: properties,
     directory: () => cluster.layout.directory,
     brokers() {

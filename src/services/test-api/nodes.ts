@@ -3,8 +3,8 @@ import * as v from 'valibot';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { NodeAction, NodeControl } from '../../local/cluster/node-control.ts';
 import { defineCall } from './call.ts';
-import { integerField, listOf, oneOf } from './fields.ts';
-import type { Session } from './session.ts';
+import { arrayField, enumField, integerField } from './fields.ts';
+import type { TestApiSession } from './session.ts';
 
 const nodeId = integerField('The id of a node.');
 
@@ -12,8 +12,8 @@ const output = v.object({
   nodes: v.array(
     v.object({
       id: nodeId,
-      roles: v.array(oneOf('A role of the node.', ['broker', 'controller'])),
-      state: oneOf('The state of its process.', ['running', 'paused', 'stopped']),
+      roles: v.array(enumField('A role of the node.', ['broker', 'controller'])),
+      state: enumField('The state of its process.', ['running', 'paused', 'stopped']),
       host: v.string(),
       port: v.optional(integerField('The port for clients; none on a node that is only a controller.')),
       controllerPort: v.optional(integerField('None on a node that is only a broker.')),
@@ -27,7 +27,7 @@ const output = v.object({
 
 /** Applies a change, and returns the resulting node states. */
 async function applyAndListNodes(
-  { target }: Session,
+  { target }: TestApiSession,
   change: (control: NodeControl) => unknown,
 ): Promise<v.InferOutput<typeof output>> {
   if (target.nodes === undefined) {
@@ -76,7 +76,7 @@ export const NODE_CALLS = {
     method: 'POST',
     path: '/nodes/partition',
     isDisruptive: true,
-    fields: { groups: listOf('Groups of nodes, such as [[1], [2, 3]].', listOf('A group.', nodeId)) },
+    fields: { groups: arrayField('Groups of nodes, such as [[1], [2, 3]].', arrayField('A group.', nodeId)) },
     output,
     run: (session, { groups }) => applyAndListNodes(session, (control) => control.partition(groups)),
   }),

@@ -1,6 +1,6 @@
 /** Error messages for unknown options and fields. */
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { closest, resolveAlias } from '../../common/base/text/closest.ts';
+import { closestNames, resolveAlias } from '../../common/base/text/closest.ts';
 
 const MAX_DISPLAY_LENGTH = 200;
 
@@ -16,11 +16,11 @@ export function formatInput(value: unknown): string {
 /** The known name that a user probably meant. */
 export function suggestName(input: string, known: readonly string[]): string | undefined {
   // Any two short names are within the edit distance.
-  return resolveAlias(input, known) ?? (input.length > 2 ? closest(input.slice(0, 100), known)[0] : undefined);
+  return resolveAlias(input, known) ?? (input.length > 2 ? closestNames(input.slice(0, 100), known)[0] : undefined);
 }
 
 /** An error message for each name in `options` that is not in `known`. */
-export function unknownOptions(owner: string, options: object, known: readonly string[]): string[] {
+export function unknownOptionMessages(owner: string, options: object, known: readonly string[]): string[] {
   return Object.keys(options)
     .filter((name) => !known.includes(name))
     .map((name) => {
@@ -31,15 +31,15 @@ export function unknownOptions(owner: string, options: object, known: readonly s
 }
 
 /** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
-export function unknownOption(owner: string, options: object, known: readonly string[]): string | undefined {
-  return unknownOptions(owner, options, known)[0];
+export function unknownOptionMessage(owner: string, options: object, known: readonly string[]): string | undefined {
+  return unknownOptionMessages(owner, options, known)[0];
 }
 
 /** Throws KafkaError INVALID_REQUEST for unknown options. */
 export function checkOptions(call: string, options: object, known: readonly string[]): void {
   const isObject = typeof options === 'object' && options !== null;
   const problem = isObject
-    ? unknownOption(call, options, known)
+    ? unknownOptionMessage(call, options, known)
     : `${call} takes its options as { ${known.join(', ')} }, received ${JSON.stringify(options)}`;
   if (problem !== undefined) throw new KafkaError('INVALID_REQUEST', problem);
 }

@@ -11,7 +11,7 @@ import { hasReason } from '../../common/network/errors.ts';
 import { getJson, type HttpTarget, sendRequest } from '../../http/client.ts';
 import type { BrokerOperations } from '../../server/broker/operations.ts';
 import type { AsyncOperations, BrokerHandle } from './test-cluster.ts';
-import { fromWire, type OperationName, toWire, wireNameOf } from './wire-names.ts';
+import { type BrokerOperationName, fromWire, toWire, wireNameOf } from './wire-names.ts';
 
 /** The path of broker operations: the internal RPCs through which the test API inspects and manipulates a broker. */
 export const OPERATIONS_PATH = '/_/steer/';
@@ -25,7 +25,7 @@ const DOCTOR_TIMEOUT_MS = 10_000;
 const DIAGNOSTICS_TIMEOUT_MS = 2000;
 
 /** The `guarded` operations disrupt clients or expose secrets, and need `--allow-control`. The `open` ones only read. */
-export const OPERATIONS: Readonly<Record<OperationName, 'open' | 'guarded'>> = {
+export const OPERATIONS: Readonly<Record<BrokerOperationName, 'open' | 'guarded'>> = {
   diagnostics: 'open',
   clientProblems: 'open',
   faults: 'open',
@@ -54,10 +54,12 @@ export const OPERATIONS: Readonly<Record<OperationName, 'open' | 'guarded'>> = {
   expireLocks: 'guarded',
 };
 
-export const OPERATION_NAMES = Object.keys(OPERATIONS) as OperationName[];
+export const OPERATION_NAMES = Object.keys(OPERATIONS) as BrokerOperationName[];
 
 /** Builds a proxy that passes each operation's name and input to `send`. */
-export function createOperationsProxy(send: (name: OperationName, input: never) => Promise<unknown>): AsyncOperations {
+export function createOperationsProxy(
+  send: (name: BrokerOperationName, input: never) => Promise<unknown>,
+): AsyncOperations {
   return Object.fromEntries(
     OPERATION_NAMES.map((name) => [name, (input: never) => send(name, input)]),
   ) as AsyncOperations;
@@ -114,7 +116,7 @@ export async function sendOperation(
 
 /** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
 export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
-  const send = async (operation: OperationName, input: unknown): Promise<unknown> => {
+  const send = async (operation: BrokerOperationName, input: unknown): Promise<unknown> => {
     const timeoutMs = operation === 'diagnostics' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
     const receiver = { name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs };
     const isReadOnly = OPERATIONS[operation] === 'open';

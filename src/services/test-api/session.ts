@@ -41,7 +41,7 @@ function withDownNodes(error: unknown, { nodes }: TestCluster): unknown {
 /**
  * Creates the Kafka clients of test API calls, and closes them all when the broker closes or the caller disconnects.
  */
-export class Session {
+export class TestApiSession {
   readonly target: TestCluster;
   readonly clock: Clock;
   readonly clientEnvironment: Partial<ClientEnvironment>;

@@ -6,7 +6,7 @@
 import type { Finding } from '../../admin/doctor/types.ts';
 import type { DiagnosticsSource } from '../../admin/inspect/diagnostics.ts';
 import type { ClientEnvironment, KafkaClient } from '../../client/index.ts';
-import type { ListenerSecurity } from '../../common/security/setup/client-settings.ts';
+import type { ClientSecurityInfo } from '../../common/security/setup/client-settings.ts';
 import type { NetworkPartitions } from '../../local/cluster/faults/network-partitions.ts';
 import type { NodeControl } from '../../local/cluster/node-control.ts';
 import type { BrokerOperations } from '../../server/broker/operations.ts';
@@ -42,7 +42,7 @@ export interface ExternalCluster {
 export interface TestCluster {
   readonly kind: 'broker' | 'cluster';
   /** The bootstrap servers and credentials for the user's clients. Includes brokers that are down. */
-  connectionInfo(): { readonly bootstrapServers: string; readonly access: ListenerSecurity };
+  connectionInfo(): { readonly bootstrapServers: string; readonly access: ClientSecurityInfo };
   /** The settings of the calls' Kafka clients, with `bootstrap.servers`. They are read for each call, because brokers come and go. */
   clientProperties(): Iterable<readonly [string, string]>;
   readonly clientEnvironment?: Partial<ClientEnvironment>;

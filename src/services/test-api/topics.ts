@@ -14,7 +14,7 @@ import { normalizeConfigs } from '../../common/configs/topic-spec.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { withOutcome } from './changes.ts';
 import { claimTopics, createOwnedTopics, deleteOwnedTopics, listOwnedTopics } from './external-cluster/ownership.ts';
-import { flag, integerField, mapOf, name, WARNINGS } from './fields.ts';
+import { booleanField, integerField, mapField, nameField, WARNINGS } from './fields.ts';
 import type { TestCluster } from './test-cluster.ts';
 import { expandTopicShorthand } from './topic-shorthand.ts';
 
@@ -28,12 +28,12 @@ const configValue = v.pipe(
 );
 
 export const TOPIC_FIELDS = {
-  name: name('The name of the topic.'),
+  name: nameField('The name of the topic.'),
   partitions: v.optional(integerField("The number of partitions; -1 or none for the broker's default.", -1)),
   replicationFactor: v.optional(
     integerField("The number of replicas; -1 or none for the broker's default.", -1, MAX_REPLICAS),
   ),
-  configs: v.optional(mapOf("Topic configs by Kafka's names.", configValue)),
+  configs: v.optional(mapField("Topic configs by Kafka's names.", configValue)),
 };
 
 type Topic = InputOf<typeof TOPIC_FIELDS> & { readonly configs: Readonly<Record<string, string>> };
@@ -101,9 +101,9 @@ export const TOPIC_CALLS = {
     isDisruptive: false,
     fields: {
       ...TOPIC_FIELDS,
-      name: name('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
+      name: nameField('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
     },
-    output: v.object({ created: flag('False when the topic existed.'), outcome: DONE, warnings: WARNINGS }),
+    output: v.object({ created: booleanField('False when the topic existed.'), outcome: DONE, warnings: WARNINGS }),
     async run(session, input) {
       const warnings: string[] = [];
       const topic = expandTopicShorthand(input);
@@ -131,7 +131,7 @@ export const TOPIC_CALLS = {
     path: '/topics/:topic',
     isDisruptive: true,
     fields: { topic: TOPIC_FIELDS.name },
-    output: v.object({ deleted: flag('False when the topic did not exist.'), outcome: DONE }),
+    output: v.object({ deleted: booleanField('False when the topic did not exist.'), outcome: DONE }),
     run: (session, { topic }) =>
       withOutcome(session, async (client) => ({
         deleted: await deleteTopic(client, session.target, topic),

@@ -12,14 +12,14 @@ import { similarName } from '../../common/base/text/closest.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import {
+  collectFindings,
   DOCTOR_TIMEOUT_FINDING,
-  findings,
   isAboutMissedRecords,
   isGroupStatusFinding,
   isRejectionFinding,
   rejectionMessages,
 } from './findings.ts';
-import type { Closable, Session } from './session.ts';
+import type { Closable, TestApiSession } from './session.ts';
 
 /** The timeout of a wait. */
 export interface WaitOptions {
@@ -34,7 +34,11 @@ const GRACE_MS = 250;
 const TEST_LIMIT_MS = 4700;
 const MIN_DOCTOR_MS = 400;
 const MAX_DOCTOR_MS = 3000;
-const OUTAGES: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION', 'BROKER_NOT_AVAILABLE']);
+const UNAVAILABLE_ERRORS: ReadonlySet<string> = new Set([
+  'REQUEST_TIMED_OUT',
+  'NETWORK_EXCEPTION',
+  'BROKER_NOT_AVAILABLE',
+]);
 const OUTAGE_PAUSE_MS = 50;
 const MAX_SHOWN_REJECTIONS = 10;
 const MAX_SHOWN_FINDINGS = 6;
@@ -48,7 +52,7 @@ export function timeoutOf({ timeoutMs = DEFAULT_TIMEOUT_MS }: { readonly timeout
   throw new KafkaError('INVALID_REQUEST', `timeoutMs must be a number of milliseconds, received ${timeoutMs}`);
 }
 
-export interface Wait<T> {
+export interface PollingWait<T> {
   /** The client of the attempts. It is closed when an attempt outlasts the timeout. */
   readonly client: Closable;
   readonly timeoutMs: number;
@@ -65,14 +69,14 @@ export interface Wait<T> {
 }
 
 /** Repeats the attempt until it has a result. Throws KafkaError REQUEST_TIMED_OUT. */
-export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> {
+export async function waitUntil<T>(session: TestApiSession, wait: PollingWait<T>): Promise<T> {
   const { clock } = session;
   const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
   const timer = clock.schedule(wait.timeoutMs + GRACE_MS, () => wait.client.close());
   const isLate = (): boolean => clock.monotonicMs() > deadlineMs;
   // Brokers that are down may come back before the timeout.
   const afterOutage = async (error: unknown): Promise<undefined> => {
-    if (!(error instanceof KafkaError) || !OUTAGES.has(error.errorName) || session.isEnded) throw error;
+    if (!(error instanceof KafkaError) || !UNAVAILABLE_ERRORS.has(error.errorName) || session.isEnded) throw error;
     await sleep(clock, OUTAGE_PAUSE_MS);
     return undefined;
   };
@@ -91,15 +95,15 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
 }
 
 async function explanation(
-  session: Session,
-  { timeoutMs, about, describeGroupStatus }: Wait<unknown>,
+  session: TestApiSession,
+  { timeoutMs, about, describeGroupStatus }: PollingWait<unknown>,
 ): Promise<string> {
   const remainingMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
   const doctorTimeoutMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, remainingMs));
   // An external cluster has no built-in doctor.
   const hasDoctor = session.target.external === undefined;
   const [all, groupStatus] = await Promise.all([
-    hasDoctor ? findings(session, doctorTimeoutMs) : [],
+    hasDoctor ? collectFindings(session, doctorTimeoutMs) : [],
     describeGroupStatus && withTimeout(session.clock, doctorTimeoutMs, describeGroupStatus()).catch(() => undefined),
   ]);
   const statusLines = groupStatus === undefined ? [] : [groupStatus];
@@ -145,7 +149,7 @@ function formatSection(heading: string, messages: readonly string[]): string {
 }
 
 /** Throws the error of a wait that has seen nothing in a topic, with the name that the test or its application may have misspelled. */
-export async function withSimilarTopic(session: Session, topic: string, error: unknown): Promise<never> {
+export async function withSimilarTopic(session: TestApiSession, topic: string, error: unknown): Promise<never> {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
   const topics = await session
     .withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_MS }).catch(() => []))

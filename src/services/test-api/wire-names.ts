@@ -4,7 +4,7 @@
  */
 import type { BrokerOperations } from '../../server/broker/operations.ts';
 
-export type OperationName = keyof BrokerOperations;
+export type BrokerOperationName = keyof BrokerOperations;
 
 /** For each field: its wire name, the names inside its value, or both. An array is described by its elements. */
 type FieldNames<T> = T extends readonly (infer Element)[]
@@ -12,7 +12,7 @@ type FieldNames<T> = T extends readonly (infer Element)[]
   : { readonly [Field in keyof T]?: string | FieldNames<T[Field]> | [string, FieldNames<T[Field]>] };
 
 type WireNames = {
-  readonly [Name in OperationName]?: {
+  readonly [Name in BrokerOperationName]?: {
     readonly name?: string;
     readonly input?: FieldNames<Parameters<BrokerOperations[Name]>[0]>;
     readonly output?: FieldNames<Awaited<ReturnType<BrokerOperations[Name]>>>;
@@ -62,14 +62,14 @@ function renameFields(value: unknown, names: unknown, isToWire: boolean): unknow
   );
 }
 
-export function wireNameOf(operation: OperationName): string {
+export function wireNameOf(operation: BrokerOperationName): string {
   return WIRE_NAMES[operation]?.name ?? operation;
 }
 
-export function toWire(operation: OperationName, part: 'input' | 'output', value: unknown): unknown {
+export function toWire(operation: BrokerOperationName, part: 'input' | 'output', value: unknown): unknown {
   return renameFields(value, WIRE_NAMES[operation]?.[part], true);
 }
 
-export function fromWire(operation: OperationName, part: 'input' | 'output', value: unknown): unknown {
+export function fromWire(operation: BrokerOperationName, part: 'input' | 'output', value: unknown): unknown {
   return renameFields(value, WIRE_NAMES[operation]?.[part], false);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { ExplainedDeliveries, Finding } from '../../admin/doctor/types.ts';
-import type { RecordCounts } from '../../admin/inspect/consumption/types.ts';
+import type { ConsumptionCounts } from '../../admin/inspect/consumption/types.ts';
 import type { GroupStatus } from '../../admin/inspect/status/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
@@ -80,7 +80,7 @@ export interface GroupSummary {
   readonly topics: readonly string[];
   /** The lag in records; null when the group's position is unknown in all partitions. */
   readonly lag: number | null;
-  readonly records: RecordCounts;
+  readonly records: ConsumptionCounts;
   /** True when `lag` is only a lower bound. */
   readonly isLagPartial: boolean;
   /** Set when `lag` may include offsets without a record, because they were not read. */
@@ -96,7 +96,7 @@ export interface GroupsEvent {
   readonly groups: readonly GroupSummary[];
 }
 
-export interface GroupMember {
+export interface GroupMemberSummary {
   readonly memberId: string;
   readonly clientId: string;
   readonly instanceId: string | null;
@@ -126,7 +126,7 @@ export interface GroupDetail extends GroupSummary {
   readonly isRateKnown: boolean;
   /** null for a classic group. */
   readonly epoch: number | null;
-  readonly members: readonly GroupMember[];
+  readonly members: readonly GroupMemberSummary[];
   readonly partitions: readonly GroupPartition[];
   /**
    * The data for the partition bars of its first `topics`, from the same snapshot as the rest, so that all panels
@@ -153,7 +153,7 @@ export interface GroupDetail extends GroupSummary {
 }
 
 /** An event in a group's timeline, with the reason that the client or the coordinator gave. */
-export interface GroupEvent {
+export interface GroupTimelineEntry {
   readonly number: number;
   readonly timeMs: number;
   readonly kind: 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
@@ -171,14 +171,14 @@ export interface GroupEvent {
 /** Event `timeline` of GET /_/groups/GROUP/live: at first all known events, later the new ones. */
 export interface TimelineEvent {
   readonly isFirst: boolean;
-  readonly events: readonly GroupEvent[];
+  readonly events: readonly GroupTimelineEntry[];
 }
 
 /**
  * POST /_/groups/GROUP/offsets/preview is the dry run of POST /_/groups/GROUP/offsets. Both return
  * {@link OffsetChange}s.
  */
-export interface OffsetReset {
+export interface OffsetResetRequest {
   /** null = all topics with committed offsets. */
   readonly topic: string | null;
   /** null = all partitions. */
@@ -251,7 +251,7 @@ export interface ClientsEvent {
 }
 
 /** A JSON value. */
-export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+export type WireJson = null | boolean | number | string | readonly WireJson[] | { readonly [name: string]: WireJson };
 
 /**
  * A decoded request with its response. Records are replaced by their size, and long lists and strings are truncated.
@@ -267,9 +267,9 @@ export interface WireRequest {
   readonly tookMs: number;
   /** The errors in the response by Kafka's names, with their topics or groups. */
   readonly errors: readonly string[];
-  readonly request: Json;
+  readonly request: WireJson;
   /** null when the client asked for no response. */
-  readonly response: Json;
+  readonly response: WireJson;
 }
 
 /**
@@ -316,7 +316,7 @@ export interface TopicsEvent {
   readonly hasController: boolean;
 }
 
-export interface TopicConfig {
+export interface TopicConfigDetail {
   readonly name: string;
   readonly value: string | null;
   readonly defaultValue: string | null;
@@ -348,7 +348,7 @@ export interface TopicDetail extends TopicSummary {
   readonly isRateKnown: boolean;
   readonly partitions: readonly TopicPartitionDetail[];
   /** Empty when the user may not read them. */
-  readonly configs: readonly TopicConfig[];
+  readonly configs: readonly TopicConfigDetail[];
   /** Messages that say when retention and compaction run next. */
   readonly cleanup: readonly string[];
   /** The permissions that the user of `ottla ui` lacks on the topic. */
@@ -356,7 +356,7 @@ export interface TopicDetail extends TopicSummary {
 }
 
 /** POST /_/topics */
-export interface NewTopic {
+export interface NewTopicRequest {
   readonly name: string;
   /** null = the broker's default. */
   readonly partitionCount: number | null;
@@ -371,7 +371,7 @@ export interface NewTopic {
 
 // ---- Cluster ----
 
-export interface ClusterNode {
+export interface NodeSummary {
   readonly id: number;
   readonly address: string;
   readonly rack: string | null;
@@ -394,13 +394,13 @@ export interface ClusterNode {
  * Event `cluster` of GET /_/cluster/live; also the response to GET /_/cluster/at?offset=N (the metadata at an earlier
  * offset).
  */
-export interface ClusterView {
+export interface ClusterOverview {
   /** The offset of the last metadata record that is included; null when the web UI is not embedded in a broker. */
   readonly offset: number | null;
   readonly timeMs: number | null;
   readonly activeController: number;
   readonly controllerEpoch: number | null;
-  readonly nodes: readonly ClusterNode[];
+  readonly nodes: readonly NodeSummary[];
   readonly topicCount: number;
   readonly partitionCount: number;
   readonly underReplicated: number;

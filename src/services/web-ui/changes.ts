@@ -1,6 +1,6 @@
 /** Runs admin operations for the web UI's mutating routes, and maps their errors to HTTP responses. */
 
-import { causeOf } from '../../admin/inspect/cause.ts';
+import { explainFailure } from '../../admin/inspect/cause.ts';
 import { subcommandLine } from '../../admin/inspect/format.ts';
 import { readInitialMetadata } from '../../admin/inspect/unresponsive-brokers.ts';
 import {
@@ -35,7 +35,9 @@ async function errorResponseOf(client: KafkaClient, error: KafkaError): Promise<
   // `mistake` is the reason code of the validation error.
   const hint = error instanceof PlanError ? HINTS[error.mistake] : undefined;
   const text =
-    error.errorName === 'REQUEST_TIMED_OUT' ? `nothing was changed: ${await causeOf(client, error)}` : error.message;
+    error.errorName === 'REQUEST_TIMED_OUT'
+      ? `nothing was changed: ${await explainFailure(client, error)}`
+      : error.message;
   return { error: hint === undefined ? text : `${text}; ${hint}`, outcome: 'refused' };
 }
 

@@ -5,7 +5,7 @@ import { GroupObserver, type Observation } from '../../admin/inspect/status/obse
 import { diagnosticsSourceOf, remoteBroker } from '../test-api/remote.ts';
 import type { WebUiContext } from './context.ts';
 import { recordCounterOf } from './record-counts.ts';
-import { logsOf, readTopicStates, type TopicState } from './topics/topic-state.ts';
+import { logOffsetsOf, readTopicStates, type TopicState } from './topics/topic-state.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
 
@@ -35,7 +35,7 @@ export function groupObserverOf(context: WebUiContext): GroupObserver {
 /** The options for a live screen, which must not wait long for an unresponsive broker. */
 export function liveOptions(states: readonly TopicState[]): ConsumptionOptions {
   const topics = new Map(states.map(({ name, topicId: id, partitions }) => [name, { name, id, partitions }]));
-  return { timeoutMs: REQUEST_TIMEOUT_MS, topics, logs: logsOf(states), isCounted: true };
+  return { timeoutMs: REQUEST_TIMEOUT_MS, topics, logs: logOffsetsOf(states), isCounted: true };
 }
 
 /** All partitions of a group's topics, with their lag. */

@@ -7,9 +7,9 @@ import { systemClock } from '../../common/base/clock.ts';
 import { systemRandom } from '../../common/base/random.ts';
 import { workingDirectory } from '../../common/base/system/processes/working-directory.ts';
 import {
+  type ClientSecurityInfo,
   clientProperties,
   clientVariables,
-  type ListenerSecurity,
 } from '../../common/security/setup/client-settings.ts';
 import type { ContainerAddresses } from '../../local/cluster/container-addresses.ts';
 import { type ClearOptions, checkClearOptions } from '../../services/test-api/clear.ts';
@@ -17,7 +17,7 @@ import { externalClusterSettings, externalTestCluster } from '../../services/tes
 import { needsOttlaBrokerError } from '../../services/test-api/external-cluster/unsupported.ts';
 import { formatInput } from '../../services/test-api/options.ts';
 import { createOperationsProxy, sendOperation } from '../../services/test-api/remote.ts';
-import { Session } from '../../services/test-api/session.ts';
+import { TestApiSession } from '../../services/test-api/session.ts';
 import { RESTORE_TIMEOUT_MS } from '../../services/test-api/snapshots/types.ts';
 import type { AsyncOperations, BrokerHandle, TestCluster } from '../../services/test-api/test-cluster.ts';
 import { type FaultOptions, warnProcess } from '../options.ts';
@@ -203,7 +203,7 @@ export async function prepareFile(project = process.env[PROJECT] ?? ''): Promise
   const each = (names: string[], value: string | undefined) => Object.fromEntries(names.map((name) => [name, value]));
   replaceVariables({
     ...each([SERVERS, ...APPLICATION_VARIABLES], bootstrapServers),
-    ...(mark === undefined ? clientVariables(accessOfRun(), dataDir) : { [MARKER]: mark }),
+    ...(mark === undefined ? clientVariables(listenerSecurityOfRun(), dataDir) : { [MARKER]: mark }),
     ...each([SUITE_URL, URL_VARIABLE, 'OTTLA_URL'], url),
   });
 }
@@ -214,7 +214,7 @@ function requireEnv(name: string): string {
   throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
 }
 
-function accessOfRun(): ListenerSecurity {
+function listenerSecurityOfRun(): ClientSecurityInfo {
   const { users, tls } = optionsFromEnv();
   return {
     users: Object.entries(users ?? {}).map(([name, password]) => ({ name, password })),
@@ -230,9 +230,9 @@ const handle: BrokerHandle = {
 };
 const hostedBroker: TestCluster = {
   kind: 'broker',
-  connectionInfo: () => ({ bootstrapServers: requireEnv(SERVERS), access: accessOfRun() }),
+  connectionInfo: () => ({ bootstrapServers: requireEnv(SERVERS), access: listenerSecurityOfRun() }),
   clientProperties: () =>
-    Object.entries({ 'bootstrap.servers': requireEnv(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
+    Object.entries({ 'bootstrap.servers': requireEnv(SERVERS), ...clientProperties(listenerSecurityOfRun(), 'PLAIN') }),
   brokers: () => [handle],
   directory: () => requireEnv(DATA_DIR),
 };
@@ -253,7 +253,7 @@ const lazyExternalCluster: TestCluster = {
   brokers: () => externalCluster().brokers(),
   directory: () => requireEnv(DATA_DIR),
 };
-const session = new Session(process.env['OTTLA_USE'] ? lazyExternalCluster : hostedBroker);
+const session = new TestApiSession(process.env['OTTLA_USE'] ? lazyExternalCluster : hostedBroker);
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {

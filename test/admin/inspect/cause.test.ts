@@ -1,8 +1,8 @@
 /** Goal: each state of a cluster that stops some work is named, and a state that does not concern the work is not. */
 import { expect, test } from 'vitest';
 import type { ClusterProbe } from '../../../src/admin/inspect/problems/probe.ts';
-import { reasonFor } from '../../../src/admin/inspect/problems/reasons.ts';
-import { Wait, type WaitSubject } from '../../../src/client/waits.ts';
+import { findBlockingCause } from '../../../src/admin/inspect/problems/reasons.ts';
+import { OperationWait, type WaitSubject } from '../../../src/client/waits.ts';
 import { unresponsivePeerError } from '../../../src/common/network/connection.ts';
 import { namedError } from '../../../src/common/network/errors.ts';
 import type { ErrorName } from '../../../src/common/protocol/error-codes.ts';
@@ -60,7 +60,7 @@ function surveyOf(scene: Scene): ClusterProbe {
       nodes: new Map(IDS.map((id) => [id, { id, address: `kafka:${9000 + id}`, isFenced: fenced.includes(id) }])),
     }),
     ...(scene.hasNoController
-      ? { holdsDescribeQuorum: true }
+      ? { isDescribeQuorumPending: true }
       : {
           quorum: {
             leaderId: answering[0] ?? -1,
@@ -139,20 +139,24 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
     'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
 ])('%j after %s in %j', (subject, refusal, scene, text) => {
-  const wait = new Wait(subject, 0).recordError(refusal && namedError(refusal));
-  expect(reasonFor(wait, surveyOf(scene), undefined)?.text).toBe(text);
+  const wait = new OperationWait(subject, 0).recordError(refusal && namedError(refusal));
+  expect(findBlockingCause(wait, surveyOf(scene), undefined)?.text).toBe(text);
 });
 
 test('the silence of a last short attempt does not hide the answer before it', () => {
-  const wait = new Wait(READ, 0)
+  const wait = new OperationWait(READ, 0)
     .recordError(namedError('OFFSET_NOT_AVAILABLE', 'Not yet.'))
     .recordError(unresponsivePeerError(nodeOf(1)));
   expect(wait.statusText).toBe('the broker answers OFFSET_NOT_AVAILABLE for orders-0: Not yet');
 });
 
 test('a broker that keeps one request is not called silent', () => {
-  const wait = new Wait(WRITE, 0).recordError(unresponsivePeerError(nodeOf(1)));
-  expect(reasonFor(wait, surveyOf({}), undefined)?.text).toContain('broker 1 answers other requests, but not this one');
-  expect(reasonFor(wait, surveyOf({}), undefined)?.text).not.toContain('ottla fault');
-  expect(reasonFor(wait, { ...surveyOf({}), mayHaveFaults: true }, undefined)?.text).toContain('ottla fault list');
+  const wait = new OperationWait(WRITE, 0).recordError(unresponsivePeerError(nodeOf(1)));
+  expect(findBlockingCause(wait, surveyOf({}), undefined)?.text).toContain(
+    'broker 1 answers other requests, but not this one',
+  );
+  expect(findBlockingCause(wait, surveyOf({}), undefined)?.text).not.toContain('ottla fault');
+  expect(findBlockingCause(wait, { ...surveyOf({}), mayHaveFaults: true }, undefined)?.text).toContain(
+    'ottla fault list',
+  );
 });

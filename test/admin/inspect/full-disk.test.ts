@@ -7,7 +7,7 @@ import { executeStep } from '../../../src/admin/operations/step.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { namedError } from '../../../src/common/network/errors.ts';
 import { TopicReader } from '../../../src/services/test-api/records/topic-reader.ts';
-import type { Session } from '../../../src/services/test-api/session.ts';
+import type { TestApiSession } from '../../../src/services/test-api/session.ts';
 import { clusters, settle } from '../../server/broker/cluster-harness.ts';
 import { failingDisk } from '../../support/failing-disk.ts';
 import { ottla } from '../../support/ottla.ts';
@@ -49,7 +49,7 @@ test('a broker that has fenced itself', async () => {
   await until('it is fenced', () => nodes.get(1)?.view.metadata.topic('one')?.partitions[0]?.leader === -1);
 
   const { doctor } = await call(address);
-  const session = { clientProperties: impatient(address), clientEnvironment: {} } as unknown as Session;
+  const session = { clientProperties: impatient(address), clientEnvironment: {} } as unknown as TestApiSession;
   const reader = await TopicReader.open(session, 'one');
   onTestFinished(() => reader.close());
   const [error, emptied, { findings }] = await Promise.all([

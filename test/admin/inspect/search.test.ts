@@ -201,9 +201,9 @@ test.each([
 
 test('a query names the paths that have led to no value', async () => {
   const query = await parseQuery('value.totl > 1 or value.items = x or value.items[0] = x or value.total = 1', NOW_MS);
-  expect(query.missedPaths()).toEqual([]);
+  expect(query.unmatchedPathWarnings()).toEqual([]);
   query.matches(order);
-  expect(query.missedPaths()).toEqual([
+  expect(query.unmatchedPathWarnings()).toEqual([
     'no record that was searched has value.totl (character 1)',
     'value.items (character 19) is an array; value.items[*] means any of its elements',
     'value.items[0] (character 38) is an object; name one of its fields',

@@ -12,7 +12,7 @@ import { planReset, type ResetSpec, readGroup } from '../../../src/admin/operati
 import { KafkaClient } from '../../../src/client/index.ts';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import { runCall } from '../../../src/services/test-api/calls.ts';
-import { Session } from '../../../src/services/test-api/session.ts';
+import { TestApiSession } from '../../../src/services/test-api/session.ts';
 import { loadTolerantClock } from '../../support/load-tolerant-clock.ts';
 import { ottla } from '../../support/ottla.ts';
 import { type Alter, type Change, isOfGroups, type Position, type Reset } from './cases.ts';
@@ -168,7 +168,7 @@ const webUi: Interface = {
   },
 };
 
-class SessionUnderTest extends Session {
+class SessionUnderTest extends TestApiSession {
   override get clientProperties(): Map<string, string> {
     return super.clientProperties.set('client.id', CLIENT_ID);
   }

@@ -6,12 +6,12 @@ import { isSameTopicConfig } from '../../../src/common/configs/topic-configs.ts'
 import { parseErrorResponse } from '../../../src/services/test-api/remote.ts';
 import { ottla } from '../../support/ottla.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([], true);
+  bench = await ToolFixture.start([], true);
 });
 afterAll(() => bench.close());
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vit
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 const local = vi.hoisted(() => ({ address: 'localhost:9092', isThere: false }));
@@ -17,9 +17,9 @@ vi.mock('../../../src/cli/targeting/local-broker.ts', async (original) => ({
   hasLocalBroker: async () => local.isThere,
 }));
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 1 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 1 }]);
   local.address = bench.broker.bootstrapServers;
 });
 afterAll(() => bench.close());

@@ -10,13 +10,13 @@ import { startBroker } from '../../../src/index.ts';
 import { sendRawRequest } from '../../support/side-by-side.ts';
 import { DESCRIPTION, StreamThread, taskNames, topologyOf } from '../../support/streams.ts';
 import { RemoteGroup, startStreamsFixtures } from '../../support/streams-fixtures.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { until } from '../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let stopGroups: () => void;
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolFixture.start([]);
   stopGroups = await startStreamsFixtures(bench.broker.bootstrapServers);
 });
 afterAll(async () => {

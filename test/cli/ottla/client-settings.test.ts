@@ -4,12 +4,12 @@ import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../src/cli/ottla/produce/command.ts';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { withClient } from '../../support/sasl-clients.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders' }, { name: 'written' }, { name: 'atomic' }]);
+  bench = await ToolFixture.start([{ name: 'orders' }, { name: 'written' }, { name: 'atomic' }]);
   await bench.produce('orders', 0, 2);
 });
 afterAll(() => bench.close());

@@ -1,10 +1,10 @@
 /** Goal: each of ottla's lines in the manual's table of daily jobs does its job. test/e2e/interop/clients runs the lines of the other tools. */
 import { expect, test } from 'vitest';
-import { inThisProcess, JOBS, linesOf, tryJob } from '../../support/daily-jobs.ts';
+import { commandLinesOf, inThisProcess, JOBS, runAndCheckJob } from '../../support/daily-jobs.ts';
 
 test('the table has a line of ottla for each of 25 jobs', () => {
-  expect(linesOf('ottla').map(([job]) => job)).toEqual(JOBS);
+  expect(commandLinesOf('ottla').map(([job]) => job)).toEqual(JOBS);
   expect(JOBS).toHaveLength(25);
 });
 
-test.each(linesOf('ottla'))('%s: %s', (job, line) => tryJob(job, line, inThisProcess));
+test.each(commandLinesOf('ottla'))('%s: %s', (job, line) => runAndCheckJob(job, line, inThisProcess));

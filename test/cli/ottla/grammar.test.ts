@@ -9,7 +9,7 @@ import { normalizeConfigs } from '../../../src/common/configs/topic-spec.ts';
 import { parseSeed } from '../../../src/services/test-api/seeds/parse/parse.ts';
 import { loadTool, ottlaCommandParsers } from '../../support/commands.ts';
 import { seedOf } from '../../support/seeds.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { runTool, TestIo } from '../../support/tool-io.ts';
 
 const NOW_MS = Date.UTC(2026, 11, 18, 12);
@@ -157,7 +157,7 @@ test('times', async () => {
 });
 
 test('answers repeat what was understood, and the library warns', async () => {
-  const bench = await ToolBench.start([{ name: 'a', configs: { 'segment.bytes': '1GiB' }, records: ['one'] }]);
+  const bench = await ToolFixture.start([{ name: 'a', configs: { 'segment.bytes': '1GiB' }, records: ['one'] }]);
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   try {
     const { stdout, stderr } = await bench.run(consume, ['a', '-e', '--since', '6M']);

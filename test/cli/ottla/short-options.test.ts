@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../src/cli/ottla/produce/command.ts';
 import { ottlaCommandParsers } from '../../support/commands.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 const MEANINGS: Record<string, RegExp> = {
@@ -54,7 +54,7 @@ test('each letter has one meaning, except where it is that of docker compose or 
 });
 
 test('a record goes in and out with the letters of kcat', async () => {
-  const bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+  const bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
   try {
     const to = ['-b', bench.broker.bootstrapServers, '-t', 'orders', '-p', '2'];
     const sent = [

@@ -21,12 +21,12 @@ import { ClusterError } from '../../../src/local/cluster/layout.ts';
 import { NodeProcess } from '../../../src/local/cluster/processes/node-process.ts';
 import {
   flagOf,
-  type OptionName,
   optionsAcceptedBy,
   START_OPTIONS,
   type StartCommand,
   type StartEntryPoint,
   type StartOption,
+  type StartOptionName,
   type ValueType,
 } from '../../../src/node/options/table.ts';
 import { startNode } from '../../../src/node/start-node.ts';
@@ -74,7 +74,7 @@ const SAMPLES: Record<ValueType, readonly [unknown, string?]> = {
 };
 const DATA_DIR = join(folder, 'sample');
 const CONFIG_FILE = file('server.properties', 'num.partitions=7');
-const OWN_SAMPLES: Partial<Record<OptionName, readonly [unknown, string]>> = {
+const OWN_SAMPLES: Partial<Record<StartOptionName, readonly [unknown, string]>> = {
   dataDir: [DATA_DIR, DATA_DIR],
   configFile: [CONFIG_FILE, CONFIG_FILE],
 };
@@ -86,7 +86,7 @@ interface Given {
 }
 const NOTHING: Given = { object: {}, words: [] };
 
-function sampleOf(name: OptionName, option: StartOption): Given {
+function sampleOf(name: StartOptionName, option: StartOption): Given {
   const [value, text] = OWN_SAMPLES[name] ?? SAMPLES[option.type];
   return { object: { [name]: value }, words: [flagOf(option), ...(text === undefined ? [] : [text])] };
 }
@@ -150,7 +150,7 @@ async function firstNodeOf(
 }
 
 /** These options act after the first node has started. `test-api/seeds/interfaces.test.ts` and the tests of each command run them. */
-const LATER: Partial<Record<StartEntryPoint, OptionName[]>> = {
+const LATER: Partial<Record<StartEntryPoint, StartOptionName[]>> = {
   serve: ['seed', 'untilStdinEnds'],
   cluster: ['seed'],
   exec: ['topics', 'seed', 'untilStdinEnds'],
@@ -158,13 +158,13 @@ const LATER: Partial<Record<StartEntryPoint, OptionName[]>> = {
   startCluster: ['topics', 'seed'],
 };
 /** These options undo a setting that a cluster has stored. They have a test below. */
-const UNDOING: Partial<Record<StartEntryPoint, OptionName[]>> = {
+const UNDOING: Partial<Record<StartEntryPoint, StartOptionName[]>> = {
   cluster: ['noUsers', 'page'],
   startCluster: ['noUsers'],
 };
 
 /** Options that mean something only beside another one. */
-const BESIDE: Partial<Record<OptionName, Given>> = {
+const BESIDE: Partial<Record<StartOptionName, Given>> = {
   acls: { object: { users: { alice: 'secret' } }, words: ['--user', 'alice:secret'] },
   registryHost: { object: {}, words: ['--schema-registry'] },
   ephemeral: { object: { dataDir: join(folder, 'kept') }, words: [] },

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { JsonLineWriter } from '../../../src/cli/records/json-line.ts';
 import { OutputBuffer } from '../../../src/cli/records/output-buffer.ts';
 import { ByteSearch } from '../../../src/client/consumer/fetched-record.ts';
-import { type ReadRecord, recordToJson } from '../../../src/client/record-json.ts';
+import { type ConsumerRecordView, recordToJson } from '../../../src/client/record-json.ts';
 import { type Random, seededRandom } from '../../../src/common/base/random.ts';
 import { safeText } from '../../../src/common/base/text/escape.ts';
 import { seedOf } from '../../support/seeds.ts';
@@ -26,7 +26,7 @@ function contentOf(random: Random): Buffer | null {
 
 test('lines of JSON', () => {
   const random = seededRandom(seedOf(1));
-  const records = Array.from({ length: 5000 }, (): ReadRecord => {
+  const records = Array.from({ length: 5000 }, (): ConsumerRecordView => {
     const number = (): number => Math.floor(2 ** (random.float() * 53)) - 1;
     return {
       topic: `t${random.int(2)}`,
@@ -69,7 +69,7 @@ test('a search in parts of buffers', () => {
       for (let start = 0, step = 0; step < 30; step++) {
         start = random.int(8) === 0 ? random.int(61) : Math.min(60, start + random.int(6));
         const end = Math.min(60, start + random.int(12));
-        expect(search.isBetween(buffer, start, end)).toBe(buffer.subarray(start, end).includes(wanted));
+        expect(search.occursBetween(buffer, start, end)).toBe(buffer.subarray(start, end).includes(wanted));
       }
     }
   }

@@ -12,17 +12,17 @@ import { tool as quorum } from '../../../src/cli/kafka/metadata-quorum/command.t
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { tool as transactions } from '../../../src/cli/kafka/transactions/command.ts';
 import { command as overview } from '../../../src/cli/ottla/topics/command.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { type Runnable, runCaptured } from '../../support/tool-io.ts';
 
 const CHANGELOG = 'word-count-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog';
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
 
-let bench: ToolBench;
-let empty: ToolBench;
+let bench: ToolFixture;
+let empty: ToolFixture;
 beforeAll(async () => {
-  empty = await ToolBench.start([]);
-  bench = await ToolBench.start([
+  empty = await ToolFixture.start([]);
+  bench = await ToolFixture.start([
     { name: 'orders', partitions: 12 },
     { name: CHANGELOG, partitions: 1 },
   ]);

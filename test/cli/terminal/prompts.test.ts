@@ -10,7 +10,7 @@ import { tool as getOffsets } from '../../../src/cli/kafka/get-offsets/command.t
 import { tool as leaderElection } from '../../../src/cli/kafka/leader-election/command.ts';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo } from '../../support/tool-io.ts';
 
 interface Asked {
@@ -54,9 +54,9 @@ const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCod
 /** With a terminal as its stderr, a tool would take the default address instead of asking. */
 const withPipedStderr = () => Object.assign(new TestIo(), { terminal: { stdin: true, stdout: true, stderr: false } });
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([
+  bench = await ToolFixture.start([
     { name: 'orders', partitions: 1 },
     { name: 'pay', partitions: 1 },
   ]);

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { tool as features } from '../../../src/cli/kafka/features/command.ts';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 import { until } from '../../support/wait.ts';
 
 describe.each([0, 2])('transaction.version %d', (level) => {
-  let bench: ToolBench;
+  let bench: ToolFixture;
   beforeAll(async () => {
-    bench = await ToolBench.start([]);
+    bench = await ToolFixture.start([]);
     if (level < 2) await bench.run(features, ['downgrade', '--feature', `transaction.version=${level}`]);
   });
   afterAll(() => bench.close());

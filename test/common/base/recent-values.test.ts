@@ -1,6 +1,6 @@
 /** Goal: the memory of the last 15 minutes gives back what happened, takes nothing for objects at rest, and has a limit. */
 import { expect, test } from 'vitest';
-import { RecentValues, STEP_COUNT, STEP_MS } from '../../../src/common/base/recent-values.ts';
+import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../src/common/base/recent-values.ts';
 
 interface Counter {
   sampledStep: number;
@@ -10,7 +10,7 @@ interface Counter {
 const FIRST = 1_000_000;
 
 function counters(maxNotes?: number) {
-  const values = new RecentValues<Counter>(({ sum }) => [sum], maxNotes);
+  const values = new MetricHistory<Counter>(({ sum }) => [sum], maxNotes);
   return {
     values,
     add(counter: Counter, step: number, amount: number): void {

@@ -10,7 +10,7 @@ import {
   type PeerConnectionOptions,
   type PeerResult,
 } from '../../../src/common/network/peer-connection.ts';
-import type { Settings } from '../../../src/common/network/settings.ts';
+import type { SettingsReader } from '../../../src/common/network/settings.ts';
 import { TlsConnector } from '../../../src/common/network/tls/connector.ts';
 import { tlsOptions } from '../../../src/common/network/tls/handshake.ts';
 import {
@@ -85,7 +85,7 @@ function heartbeat(
   });
 }
 
-const tlsConnector = (given: Settings) =>
+const tlsConnector = (given: SettingsReader) =>
   new TlsConnector(
     () => tlsOptions(given),
     () => {},

@@ -1,6 +1,6 @@
 /** Holds statuses against the truth of a scene. Each function returns its complaints in words. */
 
-import { statusOf } from '../../../src/admin/inspect/status/group-status.ts';
+import { groupStatusOf } from '../../../src/admin/inspect/status/group-status.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Moment } from './recording.ts';
 import { GROUP, type Scene, TOPIC, type Trouble } from './scenario.ts';
@@ -12,7 +12,7 @@ const LAST_MOMENTS = 5;
 
 const TERMINAL = { command: 'ottla', bootstrapServers: 'localhost:9092' };
 
-export const statusAt = ({ evidence }: Moment): GroupStatus => statusOf(evidence, TERMINAL);
+export const statusAt = ({ evidence }: Moment): GroupStatus => groupStatusOf(evidence, TERMINAL);
 
 const isQuiet = ({ severity, kind }: GroupStatus): boolean => severity === 'note' && !ACCUSING_KINDS.includes(kind);
 

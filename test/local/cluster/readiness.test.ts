@@ -7,11 +7,11 @@ import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
 import { Cluster } from '../../../src/local/cluster/cluster.ts';
 import type { NodeSpec } from '../../../src/local/cluster/layout.ts';
 import { unreadyNodes } from '../../../src/local/cluster/readiness.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-bench.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolFixture.start([]);
 });
 afterAll(() => bench.close());
 

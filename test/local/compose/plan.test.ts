@@ -212,7 +212,7 @@ services:
     undefined,
     { 'schema-registry': registryPort, karapace: second },
   ]);
-  expect(planned.notRun).toEqual(['rest']);
+  expect(planned.skippedServices).toEqual(['rest']);
   expect(planned.notices).toContain(
     'schema-registry: the schemas are in the topic _schemas; SCHEMA_REGISTRY_KAFKASTORE_TOPIC=own has no effect',
   );

@@ -84,9 +84,9 @@ test('a disk with short names gets only partitions whose folders can also be del
   };
   const manager = start();
   const topic = 'x'.repeat(101);
-  expect(manager.disks.directoryProblem(topic, 9)).toBeUndefined();
+  expect(manager.dataDirectories.directoryProblem(topic, 9)).toBeUndefined();
   const problem = 'the directory of partition 10 needs a name of up to 144 characters, and the disk of /b allows 143';
-  expect(manager.disks.directoryProblem(topic, 10)).toBe(problem);
+  expect(manager.dataDirectories.directoryProblem(topic, 10)).toBe(problem);
   expect(() => manager.getOrCreate(topic, 10, TOPIC_ID, '/b')).toThrowError(problem);
   const logs = [10, 11].map((partition) => manager.getOrCreate(topic, partition, TOPIC_ID));
   expect(logs.map(({ directory }) => directory.slice(0, 2))).toEqual(['/a', '/a']);
@@ -94,9 +94,11 @@ test('a disk with short names gets only partitions whose folders can also be del
 });
 
 test('the longest valid name leaves room for 100000 partitions', () => {
-  const { disks } = machine().start();
-  expect(disks.directoryProblem('x'.repeat(249), 99_999)).toBeUndefined();
-  expect(disks.directoryProblem('x'.repeat(249), 100_000)).toMatch(/256 characters, and the disk of \/a allows 255/);
+  const { dataDirectories } = machine().start();
+  expect(dataDirectories.directoryProblem('x'.repeat(249), 99_999)).toBeUndefined();
+  expect(dataDirectories.directoryProblem('x'.repeat(249), 100_000)).toMatch(
+    /256 characters, and the disk of \/a allows 255/,
+  );
 });
 
 test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a new log waits for that', (kind) => {
@@ -106,10 +108,10 @@ test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a 
   log.flushInBackground();
   if (kind === 'delete') manager.delete('t', 0);
   else manager.markStray(log);
-  expect([manager.get('t', 0), folders(), manager.disks.isBusy]).toEqual([undefined, ['t-0'], true]);
+  expect([manager.get('t', 0), folders(), manager.dataDirectories.isBusy]).toEqual([undefined, ['t-0'], true]);
   expect(() => manager.getOrCreate('t', 0, OTHER_ID)).toThrowError('the former directory of t-0 is still in use');
   clock.advance(20);
-  expect([folders(), manager.disks.isBusy]).toEqual([[`t-0-${kind}`], false]);
+  expect([folders(), manager.dataDirectories.isBusy]).toEqual([[`t-0-${kind}`], false]);
   expect(manager.getOrCreate('t', 0, OTHER_ID).logEndOffset).toBe(0);
 });
 
@@ -163,7 +165,7 @@ test.each([
   clock.advance(heldMs);
   disk.rename = rename;
   clock.advance(1000);
-  expect([folders(), warnings, manager.disks.isBusy]).toEqual([left, warned, false]);
+  expect([folders(), warnings, manager.dataDirectories.isBusy]).toEqual([left, warned, false]);
 });
 
 test('a stop ends a waiting rename, and does not count as clean', () => {

@@ -309,7 +309,7 @@ describe('creating and deleting', () => {
     manager.cleaner.cleanNow(log);
     log.advanceLogStartOffset(7);
     manager.checkpoint();
-    await untilTrue(() => !manager.disks.isBusy, 30_000);
+    await untilTrue(() => !manager.dataDirectories.isBusy, 30_000);
     manager.delete('topic', 0);
     clock.advance(1);
     const successor = manager.getOrCreate('topic', 0, OTHER_ID);

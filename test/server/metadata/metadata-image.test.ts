@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MetadataChanges } from '../../../src/server/metadata/metadata-changes.ts';
+import { MetadataDelta } from '../../../src/server/metadata/metadata-changes.ts';
 import { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import { MetadataLoader } from '../../../src/server/metadata/metadata-loader.ts';
 import {
@@ -163,7 +163,7 @@ test('changes to a copy do not change the original', () => {
 
 test('changes list what was changed, with the state before', () => {
   const image = imageOf(ALL);
-  const changes = new MetadataChanges();
+  const changes = new MetadataDelta();
   const before = image.partition(TOPIC_ID, 0);
   const other = uuid(2);
   const records: MetadataRecord[] = [
@@ -224,7 +224,7 @@ test('records of a transaction are applied together at its end, or not at all', 
 test('a loaded snapshot replaces the image, and publishers get the difference', () => {
   const loader = new MetadataLoader();
   commit(loader, 0, ALL);
-  const published: MetadataChanges[] = [];
+  const published: MetadataDelta[] = [];
   loader.addPublisher((_, changes) => published.push(changes));
   const image = loader.image;
   const later = imageOf(ALL);

@@ -9,7 +9,7 @@ import {
   parseSnapshotFileName,
   snapshotFileName,
 } from '../../../src/server/raft/storage/snapshot-format.ts';
-import { ControlState } from '../../../src/server/raft/voters/control-state.ts';
+import { KRaftControlState } from '../../../src/server/raft/voters/control-state.ts';
 import { VoterSet } from '../../../src/server/raft/voters/voter-set.ts';
 import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
@@ -59,8 +59,8 @@ describe('the bootstrap checkpoint', () => {
     const content = parseSnapshot(BOOTSTRAP, KAFKA_CHECKPOINT);
     expect(content.lastContainedLogTimestamp).toBe(1795553574084);
     expect(content.values).toHaveLength(6);
-    const control = new ControlState(new VoterSet([]));
-    control.observe(KAFKA_CHECKPOINT, -1);
+    const control = new KRaftControlState(new VoterSet([]));
+    control.applyControlRecords(KAFKA_CHECKPOINT, -1);
     expect(control.kraftVersion).toBe(1);
     expect(control.votersOffset).toBe(-1);
     expect(
@@ -106,7 +106,7 @@ describe('the bootstrap checkpoint', () => {
   });
 
   test('names no voters without initial controllers, and no kraft.version in a static quorum', () => {
-    const read = (kraftVersion: 0 | 1): ControlState => {
+    const read = (kraftVersion: 0 | 1): KRaftControlState => {
       const fileSystem = disk();
       writeBootstrapCheckpoint(fileSystem, {
         directory: '/d',
@@ -115,8 +115,8 @@ describe('the bootstrap checkpoint', () => {
         values: [],
         timestampMs: 5,
       });
-      const control = new ControlState(new VoterSet([]));
-      control.observe(fileSystem.readFile(`/d/${snapshotFileName(BOOTSTRAP)}`), -1);
+      const control = new KRaftControlState(new VoterSet([]));
+      control.applyControlRecords(fileSystem.readFile(`/d/${snapshotFileName(BOOTSTRAP)}`), -1);
       return control;
     };
     expect([read(1).kraftVersion, read(1).votersOffset]).toEqual([1, undefined]);

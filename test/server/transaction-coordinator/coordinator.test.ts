@@ -15,7 +15,7 @@ import {
   type ProducerIdResult,
   TransactionCoordinator,
 } from '../../../src/server/transaction-coordinator/transaction-coordinator.ts';
-import type { Marker } from '../../../src/server/transaction-coordinator/types.ts';
+import type { PendingTransactionMarker } from '../../../src/server/transaction-coordinator/types.ts';
 import { ManualClock } from '../../support/clock.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -26,7 +26,7 @@ const LAST_EPOCH = 32_766;
 class Harness {
   readonly clock = new ManualClock();
   readonly log: CoordinatorRecord[] = [];
-  readonly markers: (Marker & { partition: number; report(errorCode: number): void })[] = [];
+  readonly markers: (PendingTransactionMarker & { partition: number; report(errorCode: number): void })[] = [];
   /** Holds the commits of new records back while it is set. */
   unreplicated: (() => void)[] | undefined;
   refusesRecords = false;

@@ -11,7 +11,7 @@ import {
   externalTestCluster,
 } from '../../../src/services/test-api/external-cluster/external-run.ts';
 import { removeOwnedRecords } from '../../../src/services/test-api/records/removal.ts';
-import { Session } from '../../../src/services/test-api/session.ts';
+import { TestApiSession } from '../../../src/services/test-api/session.ts';
 import { createTopicAndGroup, RawProducer } from '../../support/raw-transactions.ts';
 import { call } from './harness.ts';
 import { valuesOf, withAdmin } from './seeds/harness.ts';
@@ -49,7 +49,7 @@ test('two processes of a run with OTTLA_USE leave the policy, too', async () => 
     directory: guest.dataDir,
     warn: expect.fail,
   });
-  await expectPolicyKept(broker, () => removeOwnedRecords(new Session(target)));
+  await expectPolicyKept(broker, () => removeOwnedRecords(new TestApiSession(target)));
 });
 
 test('a producer with the ids of its topics does not write to a topic that has taken the name', async () => {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
-import type { Call } from '../../../src/services/test-api/call.ts';
+import type { TestApiCall } from '../../../src/services/test-api/call.ts';
 import { CALLS } from '../../../src/services/test-api/calls.ts';
 import { loadTool } from '../../support/commands.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
@@ -171,7 +171,7 @@ test('the library names a count that is none, and a BigInt in JSON', async () =>
   await expect(broker.produce('t', [{ value: { id: 1n } }])).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
 });
 
-const DISTURBING = Object.values<Call>(CALLS)
+const DISTURBING = Object.values<TestApiCall>(CALLS)
   .filter(({ isDisruptive }) => isDisruptive)
   .map(({ method, path }) => `${method} ${path.replaceAll(/:\w+/g, '1')}`);
 

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { expect } from 'vitest';
 import { waitUntilTopicsKnown } from '../../../src/client/admin/topics/known-topics.ts';
 import type { Broker, Fault, RunningCluster } from '../../../src/index.ts';
-import type { Call } from '../../../src/services/test-api/call.ts';
+import type { TestApiCall } from '../../../src/services/test-api/call.ts';
 import { CALLS, type CallName } from '../../../src/services/test-api/calls.ts';
 import { ottla } from '../../support/ottla.ts';
 import { clientOf } from '../../support/secured-http.ts';
@@ -102,7 +102,7 @@ export function http({ url }: Steered): Front {
     const { status, json } = await call(url, `${route}?${query}`, requestBody && body);
     if (status !== 200) throw Object.assign(new Error(json.message), { errorName: json.errorName });
     // The answer has all members of its schema, and no others.
-    expect(v.parse((CALLS[name as CallName] as Call).output, json)).toEqual(json);
+    expect(v.parse((CALLS[name as CallName] as TestApiCall).output, json)).toEqual(json);
     return json;
   };
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { command as waitTool } from '../../../src/cli/ottla/wait/command.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../../src/index.ts';
-import { RecordCounter } from '../../../src/services/test-api/records/counter.ts';
+import { TopicRecordCounter } from '../../../src/services/test-api/records/counter.ts';
 import { TopicReader } from '../../../src/services/test-api/records/topic-reader.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
@@ -24,7 +24,7 @@ const send = (request: RawRequest) => sendUntilSuccess(broker.bootstrapServers, 
 
 /** Makes a change when the next wait has read the topic and found too little. The wait stands still meanwhile. */
 function afterFirstLook(change: () => Promise<unknown>): void {
-  vi.spyOn(RecordCounter.prototype, 'waitForMore').mockImplementationOnce(async () => void (await change()));
+  vi.spyOn(TopicRecordCounter.prototype, 'waitForMore').mockImplementationOnce(async () => void (await change()));
 }
 
 async function createAgain(name: string, records: string[]): Promise<void> {
@@ -94,7 +94,7 @@ test('records that compaction has removed do not count', async () => {
 
 test('a wait does not create a deleted topic again', async () => {
   await createWithTwoRecords('deleted');
-  const looks = vi.spyOn(RecordCounter.prototype, 'waitForMore');
+  const looks = vi.spyOn(TopicRecordCounter.prototype, 'waitForMore');
   const waiting = broker.waitForRecords('deleted', 3, LONG_TIMEOUT);
   await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(0);
   await broker.deleteTopic('deleted');

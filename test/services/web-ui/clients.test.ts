@@ -23,7 +23,7 @@ import type {
   RequestsEvent,
   WireRequest,
 } from '../../../src/services/web-ui/api.ts';
-import { Exchange } from '../../../src/services/web-ui/clients/exchange.ts';
+import { TappedExchange } from '../../../src/services/web-ui/clients/exchange.ts';
 import { RequestTap } from '../../../src/services/web-ui/clients/request-tap.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { createKafka } from '../../support/kafkajs.ts';
@@ -229,7 +229,7 @@ describe('an exchange', () => {
     ];
     const answer = encodeResponse(saslAuthenticateResponse, 2, 1, { errorMessage: null, authBytes: secret });
     for (const frame of frames) {
-      const { request, response } = new Exchange(frame, noNames).complete(answer, undefined);
+      const { request, response } = new TappedExchange(frame, noNames).complete(answer, undefined);
       const text = JSON.stringify([request, frame === frames[0] ? response : null]);
       expect(text).not.toContain('swordfish');
       expect(text).not.toContain('cannot be decoded');
@@ -253,7 +253,7 @@ describe('an exchange', () => {
     const failed = { partitionIndex: 4, errorCode: 6, highWatermark: -1, records: null };
     const body = { responses: [{ topicId, partitions: [...partitions, failed] }] };
     const response = encodeResponse(fetchResponse, 17, 1, body);
-    const exchange = new Exchange(frameOf(fetchRequest, {}), () => 'orders');
+    const exchange = new TappedExchange(frameOf(fetchRequest, {}), () => 'orders');
     const answer = exchange.complete(response, undefined);
     expect(answer.errors).toEqual(['NOT_LEADER_OR_FOLLOWER (orders-4)']);
     expect(answer.response).toMatchObject({
@@ -274,13 +274,16 @@ describe('an exchange', () => {
 
   test('stays short whatever a client sends', () => {
     const topics = Array.from({ length: 5000 }, (_, i) => ({ name: `${i}${'x'.repeat(2000)}` }));
-    const { request } = new Exchange(frameOf(metadataRequest, { topics: topics.slice(0, 100) }), noNames).complete(
+    const { request } = new TappedExchange(
+      frameOf(metadataRequest, { topics: topics.slice(0, 100) }),
+      noNames,
+    ).complete([], undefined);
+    expect(JSON.stringify(request).length).toBeLessThan(20_000);
+    expect(JSON.stringify(request)).toContain('… 80 more');
+    const { request: large } = new TappedExchange(frameOf(metadataRequest, { topics }), noNames).complete(
       [],
       undefined,
     );
-    expect(JSON.stringify(request).length).toBeLessThan(20_000);
-    expect(JSON.stringify(request)).toContain('… 80 more');
-    const { request: large } = new Exchange(frameOf(metadataRequest, { topics }), noNames).complete([], undefined);
     expect(large).toBe('too large to show');
   });
 });

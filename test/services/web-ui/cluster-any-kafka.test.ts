@@ -1,6 +1,6 @@
 /** Goal: Topics and Cluster also show a Kafka that is not in this process, by its protocol alone, as `ottla ui` does. */
 import { expect, test } from 'vitest';
-import type { ClusterView, TopicDetail, TopicsEvent } from '../../../src/services/web-ui/api.ts';
+import type { ClusterOverview, TopicDetail, TopicsEvent } from '../../../src/services/web-ui/api.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './web-ui-server.ts';
@@ -26,7 +26,7 @@ test('offsets, sizes, leaders and the controller come from requests', async () =
     [1, [1]],
     [1, [1]],
   ]);
-  expect(await first<ClusterView>(`${url}/cluster/live`, 'cluster')).toMatchObject({
+  expect(await first<ClusterOverview>(`${url}/cluster/live`, 'cluster')).toMatchObject({
     offset: null,
     activeController: 1,
     topicCount: 1,
@@ -39,7 +39,7 @@ test('offsets, sizes, leaders and the controller come from requests', async () =
 test('a large topic does not hide the partitions of the others', async () => {
   const kafka = await start({ topics: [{ name: 'clicks', partitions: 210 }, 'orders'] });
   const url = `${await servePage(kafka.bootstrapServers)}/_/cluster/live`;
-  const { partitions } = await first<ClusterView>(url, 'cluster');
+  const { partitions } = await first<ClusterOverview>(url, 'cluster');
   expect(partitions).toHaveLength(200);
   expect(partitions.filter(({ topic }) => topic === 'orders')).toHaveLength(1);
 });

@@ -1,11 +1,11 @@
 /** Goal: a button that takes away the majority of the controllers warns first, and only then. */
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../../src/services/web-ui/api.ts';
+import type { NodeSummary } from '../../../src/services/web-ui/api.ts';
 import { disabledReason, majorityWarning } from '../../../src/services/web-ui/app/screens/cluster/majority.ts';
 
 type State = 'running' | 'paused' | 'stopped';
 
-function nodesWith(states: readonly State[], cutOff?: number): ClusterNode[] {
+function nodesWith(states: readonly State[], cutOff?: number): NodeSummary[] {
   const ids = states.map((_, i) => i + 1);
   return states.map((state, i) => ({
     id: i + 1,

@@ -5,7 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
 import * as batch from '../../../src/common/records/record-batch.ts';
 import type { Broker } from '../../../src/index.ts';
-import type { ClusterHistory, ClusterView } from '../../../src/services/web-ui/api.ts';
+import type { ClusterHistory, ClusterOverview } from '../../../src/services/web-ui/api.ts';
 import { MetadataHistory } from '../../../src/services/web-ui/cluster/history.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
@@ -25,16 +25,16 @@ function send(broker: Broker, method: string, path: string, body: unknown = {}):
   return fetch(`${broker.url}/_/${path}`, { method, body: JSON.stringify(body) });
 }
 
-async function at(broker: Broker, offset: number): Promise<ClusterView> {
+async function at(broker: Broker, offset: number): Promise<ClusterOverview> {
   const response = await fetch(`${broker.url}/_/cluster/at?offset=${offset}`);
   expect(response.status).toBe(200);
-  return (await response.json()) as ClusterView;
+  return (await response.json()) as ClusterOverview;
 }
 
 test('a browser gets the past first and then each new change; each leads to the state after it', async () => {
   const broker = await start({ page: true, topics: [{ name: 'orders', partitions: 2 }] });
   const stream = await open(broker);
-  const view = await stream.next<ClusterView>('cluster');
+  const view = await stream.next<ClusterOverview>('cluster');
   expect(view).toMatchObject({ activeController: 1, topicCount: 1, partitionCount: 2, underReplicated: 0, offline: 0 });
   expect(view.nodes).toMatchObject([{ id: 1, state: 'running', isActiveController: true, partitionsLed: 2 }]);
   const past = await stream.next<ClusterHistory>('history');
@@ -96,7 +96,7 @@ function copyWithoutBeginning(dataDir: string, to: string): number {
 
 test('when the beginning of the log is deleted, the past begins with the oldest snapshot', async () => {
   const broker = await withSnapshots();
-  const lastOffset = (await (await open(broker)).next<ClusterView>('cluster')).offset ?? 0;
+  const lastOffset = (await (await open(broker)).next<ClusterOverview>('cluster')).offset ?? 0;
   const directory = createTempDir();
   const logStartOffset = copyWithoutBeginning(broker.dataDir, directory);
   expect(logStartOffset).toBeGreaterThan(0);

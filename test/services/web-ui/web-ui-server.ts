@@ -27,7 +27,7 @@ export function pageServers(
       logger: silentLogger,
       clientProperties: new Map([...Object.entries(settings), ['bootstrap.servers', bootstrapServers]]),
       allowedHosts: [],
-      terminal: { command: 'ottla', bootstrapServers, options: [] },
+      commandPrefix: { command: 'ottla', bootstrapServers, options: [] },
     });
     const server = createServer((socket) => page.accept(socket));
     started.push({ page, server });

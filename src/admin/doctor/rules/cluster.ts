@@ -53,8 +53,8 @@ export function isDown({ nodes, unresponsive }: ClusterHealth, id: number): bool
   return nodes.get(id)?.isFenced !== false || unresponsive.has(id);
 }
 
-function suggestRecovery(inside: BrokerInternals | undefined, ids: readonly number[]): OptionalSuggestion {
-  const command = ids.length === 0 ? null : inside?.processes()?.recoveryCommand(ids);
+function suggestRecovery(brokerView: BrokerInternals | undefined, ids: readonly number[]): OptionalSuggestion {
+  const command = ids.length === 0 ? null : brokerView?.processes()?.recoveryCommand(ids);
   return suggest(`To bring the ${plural(ids.length, 'broker')} back`, command);
 }
 

@@ -1,11 +1,11 @@
-import type { GroupMember } from '../../../client/admin/groups/describe-groups.ts';
+import type { MemberDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { isNamedLikeStreamsTopic } from '../../../common/base/internal-topics.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { REBALANCING } from '../../inspect/status/healthy.ts';
-import { addPartitionsCommand, describeCommand } from '../../inspect/status/messages.ts';
+import { addPartitionsCommand, describeGroupCommand } from '../../inspect/status/messages.ts';
 import { NO_SUGGESTION, suggest } from '../../inspect/suggestion.ts';
 import type { RuleContext } from '../context.ts';
 import { type Rule, rule } from '../rule.ts';
@@ -17,7 +17,7 @@ function subscriptions({ members }: GroupInfo): string[] {
   return [...new Set(members.flatMap(({ subscribedTopics }) => subscribedTopics))];
 }
 
-function memberText({ clientId, host }: GroupMember): string {
+function memberText({ clientId, host }: MemberDescription): string {
   return `${nameText(clientId)} at ${host.replace(/^\//, '')}`;
 }
 
@@ -41,7 +41,7 @@ function suspectedTypos(
 }
 
 /** One member for each different subscription. */
-function distinctSubscribers({ members }: GroupInfo): GroupMember[] {
+function distinctSubscribers({ members }: GroupInfo): MemberDescription[] {
   const subscribers = members.filter(({ subscribedTopics }) => subscribedTopics.length > 0);
   return [...new Map(subscribers.map((member) => [member.subscribedTopics.toSorted().join(), member])).values()];
 }
@@ -117,7 +117,7 @@ export const GROUP_RULES: readonly Rule[] = [
           about: { topic },
           sentence: `Group ${nameText(group.groupId)} consumes ${topic}, which has never had a record. Did you mean ${similar}, which has records?`,
           evidence: [subscribersText(group, topic), ...(autoCreated ? [`${autoCreated} was auto-created`] : [])],
-          ...describeCommand(context.prefix, group),
+          ...describeGroupCommand(context.prefix, group),
         };
       }
     },

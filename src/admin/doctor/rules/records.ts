@@ -4,7 +4,7 @@ import { byTopic } from '../../../client/admin/by-topic.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/consumption/messages.ts';
-import { missedIn } from '../../inspect/consumption/totals.ts';
+import { missedRecordsOf } from '../../inspect/consumption/totals.ts';
 import type { MissedRecords } from '../../inspect/consumption/types.ts';
 import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
@@ -117,7 +117,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     checkName: 'no record was deleted before its group read it',
     *findInGroup({ groupId, groupType, partitions: all }, { nowMs }) {
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
-        const lost = missedIn(partitions).filter(({ cause }) => isLoss(cause));
+        const lost = missedRecordsOf(partitions).filter(({ cause }) => isLoss(cause));
         const isRecent = partitions.some(
           ({ consumption }) => consumption?.counts.deleted && nowMs - (consumption.lossMs ?? nowMs) < RECENT_LOSS_MS,
         );
@@ -164,7 +164,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     checkName: 'groups skip no records',
     *findInGroup({ groupId, groupType, partitions: all }, { prefix }) {
       for (const [topic, partitions] of byTopic(all)) {
-        const skipped = missedIn(partitions).filter(({ cause }) => isSkip(cause));
+        const skipped = missedRecordsOf(partitions).filter(({ cause }) => isSkip(cause));
         const [first] = skipped;
         if (first === undefined) continue;
         const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;

@@ -1,4 +1,4 @@
-import { type Subtopology, topicsReadBy } from '../../../client/admin/groups/streams-groups.ts';
+import { type SubtopologyDescription, topicsReadBy } from '../../../client/admin/groups/streams-groups.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
 import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
@@ -21,7 +21,10 @@ interface InternalTopic {
 }
 
 /** Follows `configureTopology` as far as a description allows. A description does not show which topics are joined. */
-function internalTopics(subtopologies: readonly Subtopology[], partitionCountOf: PartitionCountOf): InternalTopic[] {
+function internalTopics(
+  subtopologies: readonly SubtopologyDescription[],
+  partitionCountOf: PartitionCountOf,
+): InternalTopic[] {
   const largest = (topics: readonly string[]): number =>
     topics.some((topic) => partitionCountOf(topic) === 0)
       ? 0

@@ -10,13 +10,13 @@ import type { LogOffsets } from '../topics.ts';
 import {
   areConcurrent,
   type ConsumerSession,
-  chainsOf,
   type FetchChain,
-  fitsOnlyGroup,
-  jumpsOf,
-  offsetsIn,
+  fetchedOffsetsOf,
+  matchChains,
+  matchesOnlyGroup,
   resumes,
   sentToMembers,
+  skippedOffsetsOf,
 } from './fetch-chains.ts';
 import { intersect, type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 import type { SkipCause, TopicRecreation, UnknownCause } from './types.ts';
@@ -93,7 +93,7 @@ function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: 
   const standalone = chains.filter(
     ({ first, members }) => members.length === 0 && clientIds.has(first.clientId) && first.firstMs <= lastMs,
   );
-  return union(sentToMembers(groupId, lastMs, chains), offsetsIn(standalone));
+  return union(sentToMembers(groupId, lastMs, chains), fetchedOffsetsOf(standalone));
 }
 
 /** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */
@@ -149,12 +149,14 @@ function ambiguousOffsets(
 ): OffsetRanges {
   const { groupId, clientId } = session;
   const atEnd = matching.filter((chain) => chain.first.isFromEnd && chain.members.length > 0);
-  const shared = atEnd.filter((chain) => !fitsOnlyGroup(chain, groupId));
+  const shared = atEnd.filter((chain) => !matchesOnlyGroup(chain, groupId));
   const offsets = union(
-    ...shared.map((chain) => intersect(jumpsOf(chain, from, matching), offsetRange(0, chain.first.firstOffset))),
+    ...shared.map((chain) =>
+      intersect(skippedOffsetsOf(chain, from, matching), offsetRange(0, chain.first.firstOffset)),
+    ),
   );
   if (offsets.length > 0) classification.possibleSkip = { clientId, offsets };
-  return union(...matching.map((chain) => jumpsOf(chain, from, matching)));
+  return union(...matching.map((chain) => skippedOffsetsOf(chain, from, matching)));
 }
 
 /**
@@ -204,7 +206,7 @@ function unprovenOffsets(
 ): OffsetRanges {
   const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? 0));
   const proven = matching.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
-  return subtract(offsetRange(0, history.completeFromOffset), offsetsIn(proven));
+  return subtract(offsetRange(0, history.completeFromOffset), fetchedOffsetsOf(proven));
 }
 
 function classifySeries(
@@ -215,25 +217,28 @@ function classifySeries(
 ): void {
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
-  const { matching, exclusive, possible, startMs } = chainsOf(session, history.chains);
+  const { matching, exclusive, possible, startMs } = matchChains(session, history.chains);
   const from =
     series.beforeOffset ??
     logStartAt(Math.min(history.beganMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
   const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
   const ambiguous = intersect(
     committed,
-    offsetsIn(matching),
+    fetchedOffsetsOf(matching),
     ambiguousOffsets(classification, session, matching, from),
   );
-  const fetched = union(intersect(passed, offsetsIn(matching)), intersect(committed, offsetsIn(exclusive)));
+  const fetched = union(
+    intersect(passed, fetchedOffsetsOf(matching)),
+    intersect(committed, fetchedOffsetsOf(exclusive)),
+  );
   classification.mark('read', subtract(fetched, ambiguous, unprovenOffsets(matching, [...earlier, series], history)));
-  const received = union(offsetsIn(possible), sentToGroup(history, series));
+  const received = union(fetchedOffsetsOf(possible), sentToGroup(history, series));
   classification.markUnknown(intersect(passed, received), 'uncommitted');
   // Fetches with another client id make an earlier skip uncertain only where the commits have passed over it again.
   const sameClientId = possible.filter(({ first }) => first.clientId === series.clientId);
-  const replayed = union(offsetsIn(sameClientId), offsetRange(series.firstOffset, series.highestOffset));
+  const replayed = union(fetchedOffsetsOf(sameClientId), offsetRange(series.firstOffset, series.highestOffset));
   const uncertain = union(passed, intersect(union(...classification.skipped.values()), replayed));
-  classification.markUnknown(intersect(uncertain, committed, offsetsIn(possible)), 'ambiguous');
+  classification.markUnknown(intersect(uncertain, committed, fetchedOffsetsOf(possible)), 'ambiguous');
   classifyGaps(classification, subtract(passed, received), session, matching, history, log);
 }
 
@@ -241,7 +246,7 @@ function classifySeries(
  * True when the current chains prove the consumer's position. Only a member's first connection may start at any offset;
  * during a reconnect, another application with its client id matches too.
  */
-function showsPosition(
+function provesPosition(
   current: readonly FetchChain[],
   { memberId, connectedMs, beforeOffset }: ConsumerSession,
   matching: readonly FetchChain[],
@@ -262,7 +267,7 @@ function classifyUncommitted(
   const lastMs = Number.POSITIVE_INFINITY;
   const session =
     consumer && sessionOf({ ...consumer, beforeOffset: committed, firstMs: lastMs, lastMs }, series, groupId);
-  const { matching = [], exclusive = [], startMs = lastMs } = session === undefined ? {} : chainsOf(session, chains);
+  const { matching = [], exclusive = [], startMs = lastMs } = session === undefined ? {} : matchChains(session, chains);
   const from = committed ?? logStartAt(history.beganMs ?? startMs, history, log);
   const deletedRange = offsetRange(from, log.startOffset);
   const newest = matching
@@ -272,14 +277,14 @@ function classifyUncommitted(
   // A connection that was opened after the last commit of a client outside the group may belong to another application.
   const isOwn = (chain: FetchChain): boolean =>
     exclusive.includes(chain) &&
-    (consumer?.memberId === '' ? chain.first.connectedMs <= consumer.lastMs : fitsOnlyGroup(chain, groupId));
-  const received = union(offsetsIn(matching), sentToGroup(history, { lastMs }));
+    (consumer?.memberId === '' ? chain.first.connectedMs <= consumer.lastMs : matchesOnlyGroup(chain, groupId));
+  const received = union(fetchedOffsetsOf(matching), sentToGroup(history, { lastMs }));
   const missed = union(
     deletedRange,
     intersect(offsetRange(0, committed ?? 0), union(...classification.skipped.values())),
   );
   classification.mark('waiting', offsetRange(Math.max(from, log.startOffset), log.endOffset));
-  classification.mark('read', intersect(missed, offsetsIn(matching.filter(isOwn))));
+  classification.mark('read', intersect(missed, fetchedOffsetsOf(matching.filter(isOwn))));
   classification.markUnknown(intersect(missed, received), 'uncommitted');
   classification.mark('deleted', subtract(deletedRange, received));
   // A client outside the group counts only from its first commit on, whatever its client id.
@@ -295,7 +300,7 @@ function classifyUncommitted(
   );
   const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
   const certain = isLive
-    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), offsetsIn(matching))
+    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), fetchedOffsetsOf(matching))
     : [];
   const withoutHistory = subtract(
     classifyGaps(classification, subtract(certain, received), session, matching, history, log),
@@ -303,7 +308,7 @@ function classifyUncommitted(
   );
   const uncommitted = subtract(classification.markUnknown(intersect(certain, received), 'uncommitted'), deletedRange);
   if (committed !== null) {
-    const unproven = showsPosition(current, session, matching, history)
+    const unproven = provesPosition(current, session, matching, history)
       ? []
       : intersect(certain, union(...classification.skipped.values()));
     classification.mark('deleted', intersect(unproven, deletedRange));

@@ -19,7 +19,7 @@ import { classifyOffsets, classifyShareOffsets, type OffsetClassification } from
 import { PartitionHistories } from './histories.ts';
 import { inferredTopics } from './inferred-topics.ts';
 import { intersect, type OffsetRanges, offsetRange, sizeOf, subtract, union } from './offset-ranges.ts';
-import { droppedIn } from './totals.ts';
+import { mergeDroppedRecords } from './totals.ts';
 import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from './types.ts';
 
 type Topics = ReadonlyMap<string, TopicInfo>;
@@ -284,7 +284,7 @@ export async function computeConsumption<G extends GroupInfo>(
         share.at(-1),
         history !== undefined,
       );
-      return { entry, log, classification, dropped: droppedIn(share) };
+      return { entry, log, classification, dropped: mergeDroppedRecords(share) };
     });
   });
   const count = (rangesOf: typeof unreadRanges) =>

@@ -9,7 +9,7 @@ import type { DeliveryView, PartitionOwner } from '../../../server/broker/operat
 import { type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 
 /** A member of any group, with the time at which it first got the partition. */
-export type Member = Omit<PartitionOwner, 'partitions'>;
+export type AssignedMember = Omit<PartitionOwner, 'partitions'>;
 
 /** The fetches of one connection from one partition. */
 export interface FetchChain {
@@ -17,7 +17,7 @@ export interface FetchChain {
   readonly deliveries: readonly DeliveryView[];
   readonly first: DeliveryView;
   /** The members of any group that may have opened it. Empty for a consumer that no coordinator has seen joining. */
-  readonly members: readonly Member[];
+  readonly members: readonly AssignedMember[];
 }
 
 /** A member, or a client that commits without joining, while it consumes a partition. */
@@ -36,7 +36,7 @@ export interface ConsumerSession {
   readonly lastMs: number;
 }
 
-export function offsetsIn(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
+export function fetchedOffsetsOf(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
   return union(
     ...chains.flatMap(({ deliveries }) => deliveries.map((it) => offsetRange(it.firstOffset, it.endOffset))),
   );
@@ -62,7 +62,7 @@ function takesOver({ first }: FetchChain, earlier: FetchChain): boolean {
  * The chains of a partition, oldest first. A member matches a chain if it was assigned the partition by then, and had
  * no other connection for it.
  */
-export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Member[]): FetchChain[] {
+export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly AssignedMember[]): FetchChain[] {
   const chains: FetchChain[] = [];
   // A takeover may also be another application, so it does not count as a member's connection.
   const opened: FetchChain[] = [];
@@ -72,7 +72,7 @@ export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Mem
     if (first === undefined) continue;
     const chain = { deliveries, first, members: [] };
     const open = opened.filter((other) => other.first.clientId === first.clientId && areConcurrent(chain, other));
-    const isFree = (owner: Member): boolean => {
+    const isFree = (owner: AssignedMember): boolean => {
       const taken = open.filter(({ members }) => members.includes(owner));
       return taken.length === 0 || taken.length < new Set(taken.flatMap(({ members }) => members)).size;
     };
@@ -87,10 +87,10 @@ export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Mem
   return chains;
 }
 
-const fitsGroup = ({ members }: FetchChain, groupId: string): boolean =>
+const matchesGroup = ({ members }: FetchChain, groupId: string): boolean =>
   members.some((member) => member.groupId === groupId);
 
-export const fitsOnlyGroup = ({ members }: FetchChain, groupId: string): boolean =>
+export const matchesOnlyGroup = ({ members }: FetchChain, groupId: string): boolean =>
   members.length > 0 && members.every((member) => member.groupId === groupId);
 
 /** True when a chain begins where a consumer does: at the committed offset, or else where `auto.offset.reset` puts it. */
@@ -130,7 +130,7 @@ function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[])
  * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
  * one. For lack of a better match, it may also have received the records of `possible`.
  */
-export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
+export function matchChains(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
   const reconnected = new Set(reconnectedChains(session, all).map(({ first }) => first));
   const overlapping: FetchChain[] = all
@@ -145,14 +145,14 @@ export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   const joined = sameClientId.filter(({ members }) =>
     members.some((it) => it.groupId === groupId && it.connectedMs === connectedMs),
   );
-  const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || fitsGroup(chain, groupId));
+  const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || matchesGroup(chain, groupId));
   const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
   const starts = candidates.filter(begins);
   const matching = candidates.filter(
     (chain) =>
       starts.includes(chain) ||
       reconnected.has(chain.first) ||
-      (joined.includes(chain) && fitsOnlyGroup(chain, groupId)) ||
+      (joined.includes(chain) && matchesOnlyGroup(chain, groupId)) ||
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
   );
   // Some applications consume with one client, and commit with another.
@@ -170,19 +170,22 @@ export function resumes(chain: FetchChain, committed: number | null, matching: r
 }
 
 /** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */
-export function jumpsOf(chain: FetchChain, fromOffset: number, matching: readonly FetchChain[]): OffsetRanges {
+export function skippedOffsetsOf(chain: FetchChain, fromOffset: number, matching: readonly FetchChain[]): OffsetRanges {
   const { first, deliveries } = chain;
   const sequential = matching.filter((other) => !areConcurrent(chain, other));
   const later = sequential.filter((other) => lastActiveMs(other) >= first.firstMs);
   const furthestOffset = Math.max(...deliveries.map(({ firstOffset }) => firstOffset));
-  const atStart = subtract(offsetRange(fromOffset, first.firstOffset), offsetsIn(sequential));
-  const inside = subtract(offsetRange(Math.max(fromOffset, first.firstOffset), furthestOffset), offsetsIn(later));
-  return subtract(union(atStart, inside), offsetsIn([chain]));
+  const atStart = subtract(offsetRange(fromOffset, first.firstOffset), fetchedOffsetsOf(sequential));
+  const inside = subtract(
+    offsetRange(Math.max(fromOffset, first.firstOffset), furthestOffset),
+    fetchedOffsetsOf(later),
+  );
+  return subtract(union(atStart, inside), fetchedOffsetsOf([chain]));
 }
 
 /** The offsets that the members of a group may have received until some time, without committing them. */
 export function sentToMembers(groupId: string, untilMs: number, all: readonly FetchChain[]): OffsetRanges {
-  const chains = all.filter((chain) => fitsGroup(chain, groupId));
+  const chains = all.filter((chain) => matchesGroup(chain, groupId));
   const isLate = ({ members }: FetchChain, timeMs: number): boolean =>
     members.every((member) => member.groupId !== groupId || timeMs > (member.endMs ?? timeMs));
   const hasOutlived = (chain: FetchChain): boolean => isLate(chain, lastActiveMs(chain));
@@ -190,10 +193,10 @@ export function sentToMembers(groupId: string, untilMs: number, all: readonly Fe
   const isOfOtherGroup = (chain: FetchChain): boolean =>
     hasOutlived(chain) && chains.some((other) => areConcurrent(chain, other) && !hasOutlived(other));
   const received = chains.flatMap((chain) =>
-    (!fitsOnlyGroup(chain, groupId) && isOfOtherGroup(chain) ? [] : chain.deliveries)
+    (!matchesOnlyGroup(chain, groupId) && isOfOtherGroup(chain) ? [] : chain.deliveries)
       .filter(({ firstMs }) => firstMs <= untilMs)
       // The response to a client's last fetch may be sent after it has left.
       .map((it) => (isLate(chain, it.sentMs) ? { ...it, endOffset: it.responseOffset } : it)),
   );
-  return offsetsIn([{ deliveries: received }]);
+  return fetchedOffsetsOf([{ deliveries: received }]);
 }

@@ -13,7 +13,7 @@ import type {
 import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
 import type { TopicInfo } from '../topics.ts';
 import type { PartitionHistory } from './classification.ts';
-import { type FetchChain, fetchChainsOf, type Member } from './fetch-chains.ts';
+import { type AssignedMember, type FetchChain, fetchChainsOf } from './fetch-chains.ts';
 
 /** A coordinator truncates a member's recorded assignment at these sizes. */
 const ASSIGNMENT_LIMITS = { topics: 20, partitions: 50 };
@@ -33,7 +33,7 @@ export function mayHaveOwned(
 }
 
 /** Undefined for a member that has not had the partition, or that joined under an earlier coordinator. */
-function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): Member | undefined {
+function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): AssignedMember | undefined {
   if (owner.connectedMs === 0 || !mayHaveOwned(owner, topicPartition)) return undefined;
   const first = owner.partitions.findLast((assigned) => mayHaveOwned({ partitions: [assigned] }, topicPartition));
   return { ...owner, assignedMs: Math.max(owner.connectedMs, first?.sinceMs ?? 0) };

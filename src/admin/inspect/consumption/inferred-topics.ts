@@ -3,13 +3,13 @@ import type { BrokerDiagnostics, CoordinatedGroup, PartitionOwner } from '../../
 import type { GroupInfo } from '../groups.ts';
 
 /** A client may use a connection that it has opened a moment before the one to its coordinator. */
-export const CONNECTING_MS = 50;
+export const CONNECT_TOLERANCE_MS = 50;
 
 function isJoiningAt(
   timeMs: number,
   { connectedMs, assignedMs }: Pick<PartitionOwner, 'connectedMs' | 'assignedMs'>,
 ): boolean {
-  return connectedMs - CONNECTING_MS <= timeMs && timeMs <= assignedMs;
+  return connectedMs - CONNECT_TOLERANCE_MS <= timeMs && timeMs <= assignedMs;
 }
 
 /**

@@ -4,7 +4,7 @@ import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { formatList } from '../format.ts';
-import { droppedCountOf, missedIn } from './totals.ts';
+import { droppedCountOf, missedRecordsOf } from './totals.ts';
 import type { MissedRecords, PartitionConsumption, UnknownCause } from './types.ts';
 
 type Entry = TopicPartition & { readonly consumption?: PartitionConsumption | undefined };
@@ -46,7 +46,7 @@ export function missedRecordMessages(
       return SKIP_TEXTS[groupType === 'share' && cause === 'latest' ? 'share' : cause];
     return `topic ${topic} was deleted and recreated (topic id ${recreated.oldTopicId}, now ${recreated.newTopicId})`;
   };
-  const missed = missedIn(partitions).filter(({ cause }) => includesCause(cause));
+  const missed = missedRecordsOf(partitions).filter(({ cause }) => includesCause(cause));
   return Array.from(groupBy(missed, reasonOf), ([reason, entries]) => {
     const total = entries.reduce((sum, { count }) => sum + count, 0);
     return reason === 'deleted'

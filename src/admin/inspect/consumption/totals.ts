@@ -1,5 +1,5 @@
 /** Sums per-partition consumption, for a whole group or one of its topics. */
-import type { DroppedRecords, MissedRecords, PartitionConsumption, RecordCounts } from './types.ts';
+import type { ConsumptionCounts, DroppedRecords, MissedRecords, PartitionConsumption } from './types.ts';
 
 interface Entry {
   readonly committed: number | null;
@@ -15,12 +15,13 @@ export interface ConsumptionTotals {
   /** Set when `lag` includes offsets that may have no record. */
   readonly isLagEstimate?: true;
   /** The counts over all partitions whose leaders respond. */
-  readonly records: RecordCounts;
+  readonly records: ConsumptionCounts;
 }
 
-export function totalsOf(partitions: readonly Entry[]): ConsumptionTotals {
+export function consumptionTotalsOf(partitions: readonly Entry[]): ConsumptionTotals {
   const consumptions = partitions.flatMap(({ consumption }) => consumption ?? []);
-  const sum = (name: keyof RecordCounts): number => consumptions.reduce((total, { counts }) => total + counts[name], 0);
+  const sum = (name: keyof ConsumptionCounts): number =>
+    consumptions.reduce((total, { counts }) => total + counts[name], 0);
   const records = {
     read: sum('read'),
     waiting: sum('waiting'),
@@ -43,12 +44,12 @@ export function droppedCountOf(partitions: readonly Pick<Entry, 'consumption'>[]
   return partitions.reduce((sum, { consumption }) => sum + (consumption?.dropped?.count ?? 0), 0);
 }
 
-export function missedIn(partitions: readonly Pick<Entry, 'consumption'>[]): MissedRecords[] {
+export function missedRecordsOf(partitions: readonly Pick<Entry, 'consumption'>[]): MissedRecords[] {
   return partitions.flatMap(({ consumption }) => consumption?.missed ?? []);
 }
 
 /** Joins the drops that several leaders have seen of one group in one partition. Those before the group's last reset do not count. */
-export function droppedIn(
+export function mergeDroppedRecords(
   consumedRanges: readonly { readonly stateEpoch: number; readonly drops?: DroppedRecords | undefined }[],
 ): DroppedRecords | undefined {
   const lastEpoch = Math.max(...consumedRanges.map(({ stateEpoch }) => stateEpoch));

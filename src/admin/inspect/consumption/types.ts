@@ -1,7 +1,7 @@
 /** The types that describe a group's consumption. The web UI shares them, so this file imports nothing. */
 
 /** Each record is in exactly one of these counts. */
-export interface RecordCounts {
+export interface ConsumptionCounts {
   /** The broker has sent them to a consumer of the group, and that consumer has committed past them. */
   readonly read: number;
   /** The group has yet to commit them. This is its lag. */
@@ -51,7 +51,7 @@ export interface DroppedRecords {
 export type UnknownCause = 'no-history' | 'history-lost' | 'uncommitted' | 'ambiguous' | 'deleted';
 
 export interface PartitionConsumption {
-  readonly counts: RecordCounts;
+  readonly counts: ConsumptionCounts;
   readonly missed: readonly MissedRecords[];
   /** The time at which the group has last gone past deleted records; null when it has not, or has yet to. */
   readonly lossMs: number | null;

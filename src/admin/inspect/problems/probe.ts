@@ -49,7 +49,7 @@ export interface ClusterProbe {
   topics?: ReadonlyMap<string, TopicInfo>;
   quorum?: QuorumInfo;
   /** True when a responsive broker left DescribeQuorum pending, as it does while it knows no leader. */
-  holdsDescribeQuorum?: boolean;
+  isDescribeQuorumPending?: boolean;
   /** True when a broker is ottla's and serves HTTP, so that it can have fault rules. */
   mayHaveFaults?: boolean;
 }
@@ -114,7 +114,7 @@ class ClusterProber {
         [...unresponsive].filter(([node, error]) => error !== undefined || isLate(this.#sentMs.get(node))),
       ),
       clusterId: this.#client.metadata.clusterId,
-      holdsDescribeQuorum: [...this.#quorumSentMs.values()].some(isLate),
+      isDescribeQuorumPending: [...this.#quorumSentMs.values()].some(isLate),
     };
     this.#client.close();
     return result;

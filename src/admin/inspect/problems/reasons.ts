@@ -4,7 +4,7 @@
  */
 
 import type { ControllerCount } from '../../../client/environment.ts';
-import type { Wait, WaitSubject } from '../../../client/waits.ts';
+import type { OperationWait, WaitSubject } from '../../../client/waits.ts';
 import { internalLast, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
@@ -24,7 +24,7 @@ import {
 } from './cluster-health.ts';
 import type { ClusterProbe } from './probe.ts';
 
-export interface Reason {
+export interface BlockingCause {
   readonly text: string;
   readonly kind?: 'full disk' | 'no broker' | 'no leader';
 }
@@ -53,16 +53,16 @@ const VAGUE_ERRORS: ReadonlySet<string> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
 ]);
 
-export function mayBeExplained({ brokerError, connectionError }: Wait): boolean {
+export function mayBeExplained({ brokerError, connectionError }: OperationWait): boolean {
   return brokerError === undefined || connectionError !== undefined || VAGUE_ERRORS.has(brokerError.errorName);
 }
 
-function isAboutReplicas({ brokerError }: Wait): boolean {
+function isAboutReplicas({ brokerError }: OperationWait): boolean {
   return brokerError?.errorName.startsWith('NOT_ENOUGH_REPLICAS') === true;
 }
 
 /** The topics that the probe must describe for {@link findBlockingCause}. */
-export function topicsFor(wait: Wait): readonly string[] | 'all' {
+export function topicsToProbe(wait: OperationWait): readonly string[] | 'all' {
   const { topic, topics = [], coordinatorKey } = wait.subject;
   if (coordinatorKey !== undefined) return [COORDINATORS[coordinatorKey.kind].topic];
   if (topic !== undefined) return [topic];
@@ -73,7 +73,11 @@ export function topicsFor(wait: Wait): readonly string[] | 'all' {
  * @param wait the retry state of the blocked request
  * @param local the controller counts from the process states, when the cluster runs on this machine
  */
-export function reasonFor(wait: Wait, probe: ClusterProbe, local: ControllerCount | undefined): Reason | undefined {
+export function findBlockingCause(
+  wait: OperationWait,
+  probe: ClusterProbe,
+  local: ControllerCount | undefined,
+): BlockingCause | undefined {
   if (probe.responsive.size === 0) {
     if (probe.unresponsive.size === 0 || probe.nodes !== undefined) return undefined;
     const text = noBrokerText(probe);
@@ -105,9 +109,9 @@ export function reasonFor(wait: Wait, probe: ClusterProbe, local: ControllerCoun
 
 /** Explains a request that got no response from a broker that did respond to the probe. */
 function heldRequestReason(
-  { connectionError }: Wait,
+  { connectionError }: OperationWait,
   { nodes, responsive, mayHaveFaults }: ClusterProbe,
-): Reason | undefined {
+): BlockingCause | undefined {
   if (!(connectionError instanceof PeerError) || connectionError.kind !== 'silent') return undefined;
   const node = [...(nodes?.values() ?? [])].find(
     ({ id, address }) => address === connectionError.address && responsive.has(id),
@@ -157,7 +161,7 @@ function diskReason(
   probe: ClusterProbe,
   { topic = '', partition = -1, node }: WaitSubject,
   isRejected: boolean,
-): Reason | undefined {
+): BlockingCause | undefined {
   const brokerId = probe.topics?.get(topic)?.partitions[partition]?.leader ?? node ?? -1;
   // A broker that has rejected writes may have fenced itself since.
   const dirs = [...probe.logDirs, ...(isRejected ? [...(probe.fenced?.values() ?? [])].flat() : [])];
@@ -173,7 +177,7 @@ function diskReason(
 }
 
 /** The problem of the broker, partitions or coordinator that the request needs. */
-function subjectText(wait: Wait, probe: ClusterProbe): string | undefined {
+function subjectText(wait: OperationWait, probe: ClusterProbe): string | undefined {
   const { node, topic, partition, coordinatorKey, brokers } = wait.subject;
   if (brokers !== undefined) return unavailableText(probe, brokers);
   if (coordinatorKey !== undefined) return coordinatorText(wait, COORDINATORS[coordinatorKey.kind], probe);
@@ -222,7 +226,7 @@ function partitionText(name: string, info: PartitionInfo, minInsync: number | un
 }
 
 function coordinatorText(
-  wait: Wait,
+  wait: OperationWait,
   { topic, factorConfig }: { topic: string; factorConfig: string },
   probe: ClusterProbe,
 ) {
@@ -249,7 +253,7 @@ function lostQuorumText(probe: ClusterProbe, local: ControllerCount | undefined)
   const { all, present } = local ?? countControllers(probe);
   const isTooFew = present !== undefined && present < majorityOf(all);
   // A controller that has just lost the others still believes for some seconds that it leads.
-  if (!isTooFew && (probe.quorum !== undefined || probe.holdsDescribeQuorum !== true)) return undefined;
+  if (!isTooFew && (probe.quorum !== undefined || probe.isDescribeQuorumPending !== true)) return undefined;
   // A single broker that is its own controller, or that is late with its configs too, is only slow.
   const [only, ...others] = probe.responsive.values();
   const isAlone = others.length === 0 && probe.unresponsive.size === 0 && (probe.nodes?.size ?? 1) === 1;
@@ -259,7 +263,7 @@ function lostQuorumText(probe: ClusterProbe, local: ControllerCount | undefined)
 
 /** Clients cannot reach controllers, but in combined mode a responsive broker implies a running controller. */
 function countControllers(probe: ClusterProbe): { all: number; present?: number } {
-  const { quorum, responsive, nodes, holdsDescribeQuorum } = probe;
+  const { quorum, responsive, nodes, isDescribeQuorumPending } = probe;
   const unresponsive = unresponsiveIds(probe);
   if (quorum !== undefined) {
     const newestMs = Math.max(...quorum.voters.map((voter) => voter.lastCaughtUpTimestamp));
@@ -277,6 +281,6 @@ function countControllers(probe: ClusterProbe): { all: number; present?: number 
   const all = voterList?.split(',').length ?? 0;
   const present = [...responsive.values()].filter((it) => it.get('process.roles')?.includes('controller')).length;
   const missing = [...(nodes?.keys() ?? [])].filter((id) => isMissing(probe, id)).length;
-  const isCounted = holdsDescribeQuorum === true && present > 0 && present <= all && present + missing >= all;
+  const isCounted = isDescribeQuorumPending === true && present > 0 && present <= all && present + missing >= all;
   return isCounted ? { all, present } : { all };
 }

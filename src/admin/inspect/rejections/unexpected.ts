@@ -46,7 +46,7 @@ export function unexpectedRejections(all: readonly RejectionSummary[], nowMs: nu
       ? []
       : { ...summary, category, apis: [summary.api], topics: summary.topic === null ? [] : [summary.topic] };
   });
-  return [...groupBy(open, identityOf).values()].flatMap(merged).sort((a, b) => a.firstMs - b.firstMs);
+  return [...groupBy(open, identityOf).values()].flatMap(mergeRejections).sort((a, b) => a.firstMs - b.firstMs);
 }
 
 function isFencing({ error, transactionalId }: RejectionSummary): boolean {
@@ -97,7 +97,7 @@ function identityOf(rejection: UnexpectedRejection): string {
   return JSON.stringify([clientId, host, error, group ?? topic ?? transactionalId]);
 }
 
-function merged(rejections: readonly UnexpectedRejection[]): UnexpectedRejection | [] {
+function mergeRejections(rejections: readonly UnexpectedRejection[]): UnexpectedRejection | [] {
   const [first] = rejections.toSorted((a, b) => a.firstMs - b.firstMs || a.host.localeCompare(b.host));
   if (first === undefined) return [];
   return {

@@ -24,10 +24,10 @@ const ANY_MEMBER = Symbol('any member');
 type Step = string | number | typeof ANY_MEMBER;
 
 /** One step of a path: `.name`, `[0]`, `[-1]`, `[*]`, `[]`, `."any name"` or `["any name"]`. */
-export const STEP = String.raw`\.([\p{L}\p{M}\p{N}_$@-]+)|\[(-?\d{1,9}|\*?)\]|\.("(?:[^"\\]|\\.)*")|\[("(?:[^"\\]|\\.)*"|'[^']*')\]`;
+export const PATH_STEP = String.raw`\.([\p{L}\p{M}\p{N}_$@-]+)|\[(-?\d{1,9}|\*?)\]|\.("(?:[^"\\]|\\.)*")|\[("(?:[^"\\]|\\.)*"|'[^']*')\]`;
 
-export function stepsOf(path: string): Step[] {
-  return [...path.matchAll(new RegExp(STEP, 'gu'))].map(([, name, index, dotted, bracketed = '']) => {
+export function parsePathSteps(path: string): Step[] {
+  return [...path.matchAll(new RegExp(PATH_STEP, 'gu'))].map(([, name, index, dotted, bracketed = '']) => {
     if (index !== undefined) return index === '' || index === '*' ? ANY_MEMBER : Number(index);
     return name ?? withoutEscapes((dotted ?? bracketed).slice(1, -1));
   });

@@ -10,9 +10,9 @@ import {
   isOperator,
   keyOrValueOf,
   type Literal,
+  PATH_STEP,
+  parsePathSteps,
   patternTest,
-  STEP,
-  stepsOf,
   testPath,
   withoutEscapes,
   withProtobufNames,
@@ -28,7 +28,7 @@ export interface Query extends Condition {
   /** How its times were interpreted, and warnings about ambiguous times, sizes and terms. */
   readonly notes: readonly string[];
   /** Names the paths that led to no plain value in any record that `matches` has looked at. They may be misspelled. */
-  readonly missedPaths: () => string[];
+  readonly unmatchedPathWarnings: () => string[];
 }
 
 /** An error in a query, with the position of the character where it was found. */
@@ -47,7 +47,10 @@ const MAX_DEPTH = 50;
 /** The steps of a regular expression on one text that a broker can afford: the length of the text times the size of the pattern. */
 const MAX_REGEX_WORK = 2_000_000;
 const FIELDS = /(topic|partition|offset|header|after|before):/y;
-const KEY_OR_VALUE = new RegExp(String.raw`(?<part>key|value)(?<path>(?:${STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`, 'uy');
+const KEY_OR_VALUE = new RegExp(
+  String.raw`(?<part>key|value)(?<path>(?:${PATH_STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`,
+  'uy',
+);
 /** Logs are full of texts such as `topic=orders`, so these stay words. */
 const METADATA_FIELD = /(offset|size|(?:topic|partition)(?!=[^\s=]))(?=\s*(?:[<>=]|!=))/y;
 const OPERATOR = /\s*(<>|=[<>~]|[<>=!]=*)\s*/y;
@@ -121,7 +124,7 @@ class Parser {
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
       notes: this.#notes.filter((note) => note !== undefined),
-      missedPaths: () => this.#paths.flatMap(missText),
+      unmatchedPathWarnings: () => this.#paths.flatMap(missText),
     };
   }
 
@@ -286,7 +289,7 @@ class Parser {
           ? matchesRawOrUnescaped(text, (it) => test({ text: it, kind }))
           : test({ text, kind });
       });
-    const steps = stepsOf(path);
+    const steps = parsePathSteps(path);
     const protobufPaths = withProtobufNames(steps);
     const usage: PathUsage = { name: part + path, at, reached: 'no record' };
     this.#paths.push(usage);

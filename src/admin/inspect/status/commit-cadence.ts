@@ -29,13 +29,13 @@ export interface CommitCadence {
 }
 
 function advancesOf(consumer: Consumer, partition: PartitionEvidence, sinceMs: number, nowMs: number): OffsetAdvance[] {
-  const { commitHistory: commits, isHistoryTruncated: isTruncated, endOffsetHistory: endOffsets, log } = partition;
+  const { commitHistory, isHistoryTruncated, endOffsetHistory, log } = partition;
   const start = openFetchHistories(consumer, partition)[0]?.firstOffset ?? log?.startOffset;
-  return commits.flatMap(([timeMs, offset], i) => {
-    const before = commits[i - 1]?.[1] ?? (isTruncated ? undefined : start);
+  return commitHistory.flatMap(([timeMs, offset], i) => {
+    const before = commitHistory[i - 1]?.[1] ?? (isHistoryTruncated ? undefined : start);
     if (timeMs < sinceMs || before === undefined || offset <= before) return [];
     // A marker that lay at the old offset may be much older than the records.
-    const arrival = arrivalOf(endOffsets, Math.min(before + 1, offset - 1), nowMs);
+    const arrival = arrivalOf(endOffsetHistory, Math.min(before + 1, offset - 1), nowMs);
     return { partition, timeMs, offsetCount: offset - before, arrival };
   });
 }
@@ -46,8 +46,8 @@ export function cadenceOf(consumer: Consumer, sinceMs: number, nowMs: number): C
     .flatMap((partition) => advancesOf(consumer, partition, sinceMs, nowMs))
     .sort((a, b) => a.timeMs - b.timeMs);
   // Before this time some partition's commit history is truncated, so an apparent gap may not be real.
-  const historyStartMs = maxOf(partitions, ({ isHistoryTruncated: isTruncated, commitHistory: [first] }) =>
-    isTruncated ? (first?.[0] ?? 0) : 0,
+  const historyStartMs = maxOf(partitions, ({ isHistoryTruncated, commitHistory: [first] }) =>
+    isHistoryTruncated ? (first?.[0] ?? 0) : 0,
   );
   const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];
   for (const { timeMs, offsetCount, arrival } of advances.filter((advance) => advance.timeMs > historyStartMs)) {

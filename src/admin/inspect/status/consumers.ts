@@ -5,7 +5,7 @@
 
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import type { FetchHistoryView, MemberSession } from '../../../server/broker/operations.ts';
-import { CONNECTING_MS } from '../consumption/inferred-topics.ts';
+import { CONNECT_TOLERANCE_MS } from '../consumption/inferred-topics.ts';
 import { maxOf } from './offset-history.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
@@ -35,7 +35,7 @@ export function sessionsByMemberId(sessions: readonly MemberSession[] = []): Map
 
 /** False for the fetches of an older application, which may have the same client id as the member. */
 export function isOpenedBy(session: MemberSession | undefined, { firstMs }: FetchHistoryView): boolean {
-  return firstMs >= (session?.connectedMs ?? 0) - CONNECTING_MS;
+  return firstMs >= (session?.connectedMs ?? 0) - CONNECT_TOLERANCE_MS;
 }
 
 /** The fetch histories that may be a member's. */
@@ -78,9 +78,10 @@ function standaloneConsumer({ partitions, history, nowMs }: GroupEvidence): Cons
   if (history === null) return [];
   const emptyMs = maxOf(history.sessions, ({ end }) => end?.timeMs ?? 0);
   const committed = partitions.filter((partition) => partition.committed !== null);
-  const [fetchHistory] = committed.flatMap(({ fetchHistories, commitHistory: commits, next }) => {
-    const isMoving = commits.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - STANDALONE_COMMIT_MS)).length >= 2;
-    const lastMs = commits.at(-1)?.[0] ?? 0;
+  const [fetchHistory] = committed.flatMap(({ fetchHistories, commitHistory, next }) => {
+    const isMoving =
+      commitHistory.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - STANDALONE_COMMIT_MS)).length >= 2;
+    const lastMs = commitHistory.at(-1)?.[0] ?? 0;
     return fetchHistories.filter((fetchHistory) => {
       const isCommitter = history.committer !== null && isSameClient(fetchHistory, history.committer);
       const hasBegunThere = fetchHistory.firstOffset === next && fetchHistory.firstMs >= lastMs;

@@ -9,7 +9,7 @@ import type { CommandPrefix } from '../format.ts';
 import { isOpenedBy } from './consumers.ts';
 import * as messages from './messages.ts';
 import { firstArrival, type LaggingPartition, lastCommitMs, maxOf } from './offset-history.ts';
-import { consecutiveRuns, isOngoing, LOOP_PAUSE_MS, MIN_LOOP_RUNS, runsOf } from './runs.ts';
+import { consecutiveRuns, consumerRunsOf, isOngoing, LOOP_PAUSE_MS, MIN_LOOP_RUNS } from './runs.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
 /** An application that leaves on purpose commits at its end, and closes its connections within this time. */
@@ -36,8 +36,8 @@ function causeOf(
   if (end === null || closedMs !== null) return undefined;
   if (POLL_TIMEOUT.test(end.text)) return 'poll';
   if (end.kind === 'expired') return TIMED_OUT.test(end.text) ? 'session' : undefined;
-  const hasJustCommitted = partitions.some(({ commitHistory: commits }) =>
-    commits.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < CLOSING_MS),
+  const hasJustCommitted = partitions.some(({ commitHistory }) =>
+    commitHistory.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < CLOSING_MS),
   );
   return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted
     ? 'unspecified'
@@ -55,7 +55,7 @@ export function repeatedEvictions(
     (history?.sessions ?? []).some(
       (other) => other.clientId === session.clientId && other.connectedMs === session.connectedMs && other !== session,
     );
-  const runs = runsOf(evidence, []).flatMap((run) => {
+  const runs = consumerRunsOf(evidence, []).flatMap((run) => {
     const cause = run.session && causeOf(run.session, evidence);
     return run.session && cause && (cause !== 'unspecified' || hasRejoined(run.session)) ? { ...run, cause } : [];
   });

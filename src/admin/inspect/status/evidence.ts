@@ -38,8 +38,7 @@ export function evidenceOf(
     const clientIds = new Set([...sessions, ...group.members].map(({ clientId }) => clientId));
     const partitions = group.partitions.map((entry): PartitionEvidence => {
       const { topic, partition, committed, member, log, consumption } = entry;
-      const { commitHistory: commitSamples = [], isHistoryTruncated: isTruncated = false } =
-        commits.get(nameOfPartition(entry)) ?? {};
+      const { commitHistory = [], isHistoryTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
       const fetchHistories = (
         history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? [])
       )
@@ -56,8 +55,8 @@ export function evidenceOf(
         ...(entry.isLagEstimate && { isLagEstimate: true }),
         ...(consumption && { consumption }),
         nextRecordMs: null,
-        commitHistory: commitSamples,
-        isHistoryTruncated: isTruncated,
+        commitHistory,
+        isHistoryTruncated,
         endOffsetHistory: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
         fetchHistories,
         transaction: null,

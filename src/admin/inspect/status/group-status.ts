@@ -11,7 +11,7 @@ import {
   unconsumedRecordMessages,
   withCounts,
 } from '../consumption/messages.ts';
-import { droppedCountOf, missedIn, totalsOf } from '../consumption/totals.ts';
+import { consumptionTotalsOf, droppedCountOf, missedRecordsOf } from '../consumption/totals.ts';
 import { type CommandPrefix, formatList } from '../format.ts';
 import { blockedOffsets, blockedRecords, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
@@ -35,7 +35,7 @@ const SLACK_MS = 5000;
 const CONSOLE_GROUP = /^console-consumer-\d+$/;
 
 /** A pure function of its arguments. */
-export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): GroupStatus {
+export function groupStatusOf(evidence: GroupEvidence, prefix: CommandPrefix): GroupStatus {
   const uncommitted = evidence.partitions.filter(hasLag);
   const assessed = explainedByRejection(assess(evidence, uncommitted, prefix), evidence, prefix);
   // An application that consumes without committing has no time lag.
@@ -58,8 +58,8 @@ export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): GroupS
     place: position,
     lag: sumOf(uncommitted, ({ consumption, lag }) => consumption?.counts.waiting ?? lag),
     hasHistory: evidence.history !== null,
-    records: totalsOf(evidence.partitions).records,
-    missed: missedIn(evidence.partitions),
+    records: consumptionTotalsOf(evidence.partitions).records,
+    missed: missedRecordsOf(evidence.partitions),
     lagMs: lagging.length === 0 ? null : maxOf(lagging, (partition) => lagMsOf(partition, evidence.nowMs)),
   };
 }
@@ -204,7 +204,7 @@ function unassignedStatus(
     topics: messages.topicsOf(unassigned),
     sentence: `${messages.stalledText(evidence, position, sinceMs)}. ${cause()}`,
     evidence: [messages.lagText(unassigned, nowMs), messages.nextRecordText(unassigned)],
-    ...messages.describeCommand(prefix, evidence),
+    ...messages.describeGroupCommand(prefix, evidence),
   };
 }
 
@@ -231,7 +231,7 @@ function emptyGroupStatus(
       ? ` Its last member ${messages.clientText(last)} ${how} ${messages.agoText(nowMs - sinceMs)}.`
       : '';
   const [first] = lagging;
-  const { skipped, deleted } = totalsOf(partitions).records;
+  const { skipped, deleted } = consumptionTotalsOf(partitions).records;
   if (first === undefined)
     return {
       ...base,
@@ -266,8 +266,8 @@ function emptyGroupStatus(
     const message = `${group} is working: ${messages.clientText(last)} joins, consumes and leaves at intervals. ${lag}.`;
     return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence: message };
   }
-  const recentCommits = partitions.flatMap(({ commitHistory: commits }) =>
-    commits.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
+  const recentCommits = partitions.flatMap(({ commitHistory }) =>
+    commitHistory.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
   );
   if (recentCommits.length > 0)
     return unknownStatus(evidence, 'it has no members, but its offsets move. It uses assign(), or a tool sets them');

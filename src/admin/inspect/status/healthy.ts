@@ -3,7 +3,7 @@
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { withCounts } from '../consumption/messages.ts';
-import { droppedCountOf, totalsOf } from '../consumption/totals.ts';
+import { consumptionTotalsOf, droppedCountOf } from '../consumption/totals.ts';
 import { formatList, nameText } from '../format.ts';
 import type { Consumer } from './consumers.ts';
 import * as messages from './messages.ts';
@@ -77,7 +77,7 @@ export function healthyStatus(
     const reason = `it has no committed offset in ${formatList(unread, nameOfPartition)}`;
     return unknownStatus(evidence, reason, isKnown ? 'group-unclear' : 'nothing-committed');
   }
-  const { read: _, unknown: __, ...counts } = totalsOf(partitions).records;
+  const { read: _, unknown: __, ...counts } = consumptionTotalsOf(partitions).records;
   const label = withCounts('caught up', { ...counts, dropped: droppedCountOf(partitions) });
   return {
     ...base,

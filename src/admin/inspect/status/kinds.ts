@@ -1,5 +1,5 @@
 /** The types of a group status. The web UI shares them, so this file imports only types. */
-import type { MissedRecords, RecordCounts } from '../consumption/types.ts';
+import type { ConsumptionCounts, MissedRecords } from '../consumption/types.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 
 /** Part of the JSON output. `standing` means stalled, and `held` means blocked by a transaction. */
@@ -50,7 +50,7 @@ export interface StatusFields {
   /** The client id that the status is about. */
   readonly client: string | null;
   /** The partition and offset at which the group is stuck. */
-  readonly place: PartitionOffset | null;
+  readonly place: RecordPosition | null;
   /** The topics that the problem concerns; empty when it concerns the whole group. */
   readonly topics: readonly string[];
   /** The transaction that holds the group back. */
@@ -61,13 +61,13 @@ export interface StatusFields {
   /** False when no broker has reported the group's history. The status may then miss a problem. */
   readonly hasHistory: boolean;
   /** The group's record counts, and the positions of the records that it skipped or lost. */
-  readonly records: RecordCounts;
+  readonly records: ConsumptionCounts;
   readonly missed: readonly MissedRecords[];
   /** The time since which the stalled client has not fetched; null when it fetches, or when that is not known. */
   readonly notFetchingSinceMs: number | null;
 }
 
-export interface PartitionOffset {
+export interface RecordPosition {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;

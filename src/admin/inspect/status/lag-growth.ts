@@ -65,16 +65,14 @@ function growthOf(
       ? [first, last]
       : undefined;
   }
-  const historyStartMs = maxOf(
-    partitions,
-    ({ isHistoryTruncated: isTruncated, commitHistory: commits, endOffsetHistory: endOffsets }) =>
-      Math.max(isTruncated ? (commits[0]?.[0] ?? 0) : 0, endOffsets[0]?.[0] ?? 0),
+  const historyStartMs = maxOf(partitions, ({ isHistoryTruncated, commitHistory, endOffsetHistory }) =>
+    Math.max(isHistoryTruncated ? (commitHistory[0]?.[0] ?? 0) : 0, endOffsetHistory[0]?.[0] ?? 0),
   );
   const seconds = new Map(cadence.advances.map(({ timeMs }) => [Math.floor(timeMs / 1000), timeMs]));
   const times = [...seconds.values()].filter((timeMs) => timeMs >= historyStartMs);
   const recent = times.filter((timeMs, i) => nowMs - timeMs <= WINDOW_MS || i >= times.length - 3).map(pointAt);
   const isCaughtUp = ({ timeMs, committed }: Point): boolean =>
-    sumOf(partitions, ({ endOffsetHistory: endOffsets }) => offsetAt(endOffsets, timeMs) ?? 0) <= committed;
+    sumOf(partitions, ({ endOffsetHistory }) => offsetAt(endOffsetHistory, timeMs) ?? 0) <= committed;
   const points = recent.slice(Math.max(0, recent.findLastIndex(isCaughtUp)));
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < MIN_WINDOW_MS) return undefined;
@@ -139,6 +137,6 @@ export function fallingBehind(
     ],
     ...(needsPartitions
       ? messages.addPartitionsCommand(prefix, topic, 2 * partitionCount)
-      : messages.describeCommand(prefix, evidence)),
+      : messages.describeGroupCommand(prefix, evidence)),
   };
 }

@@ -13,11 +13,11 @@ import { firstArrival, hasLag, type LaggingPartition, lastCommitMs, maxOf } from
 import {
   type ConsumerRun,
   consecutiveRuns,
+  consumerRunsOf,
   type DeadMember,
   isOngoing,
   LOOP_PAUSE_MS,
   MIN_LOOP_RUNS,
-  runsOf,
   SAME_EXIT_MS,
 } from './runs.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
@@ -100,16 +100,16 @@ export function crashLoopStatus(
   prefix: CommandPrefix,
 ): Assessment | undefined {
   const { nowMs, partitions } = evidence;
-  const runs = runsOf(evidence, dead);
+  const runs = consumerRunsOf(evidence, dead);
   const lagging = partitions.filter(hasLag);
   const loops = lagging
-    .map((partition) => ({ partition, rounds: runsEndedAt(partition, runs, evidence) }))
-    .filter(({ partition, rounds: restarts }) => isCrashLoop(partition, restarts, nowMs))
+    .map((partition) => ({ partition, restarts: runsEndedAt(partition, runs, evidence) }))
+    .filter(({ partition, restarts }) => isCrashLoop(partition, restarts, nowMs))
     // Prefer the partition with the latest commit: the application progressed up to the bad record, and may never have
     // reached the others.
-    .sort((a, b) => b.rounds.length - a.rounds.length || lastCommitMs(b.partition) - lastCommitMs(a.partition));
+    .sort((a, b) => b.restarts.length - a.restarts.length || lastCommitMs(b.partition) - lastCommitMs(a.partition));
   const [loop] = loops;
-  const restarts = loop?.rounds ?? consecutiveRuns(runs.filter(({ isUncleanExit }) => isUncleanExit));
+  const restarts = loop?.restarts ?? consecutiveRuns(runs.filter(({ isUncleanExit }) => isUncleanExit));
   const [first, last] = [restarts[0], restarts.at(-1)];
   if (first === undefined || last === undefined) return undefined;
   const times = `${formatCount(restarts.length)} times in ${durationText(nowMs - first.endMs)}`;
@@ -161,7 +161,7 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
     (session.joinedMs ?? 0) <= fromMs && (session.end?.timeMs ?? nowMs) > toMs;
   // An application that comes and goes alone disturbs nobody, and a static member returns without a rebalance.
   const restarts = consecutiveRuns(
-    runsOf(evidence, []).filter(
+    consumerRunsOf(evidence, []).filter(
       ({ session, startMs, endMs }) =>
         endMs - startMs < SHORT_SESSION_MS &&
         nowMs - endMs < MIN_LOOP_RUNS * SHORT_SESSION_MS &&
@@ -186,7 +186,7 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
       client,
       sentence: `${messages.groupText(evidence)} rebalanced ${times === rebalancesMs.length ? 'at least ' : ''}${formatCount(times)} times in ${durationText(nowMs - sinceMs)}: ${cause} Each rebalance pauses the other members, and may cause duplicates.`,
       evidence: details,
-      ...messages.describeCommand(prefix, evidence),
+      ...messages.describeGroupCommand(prefix, evidence),
     };
   };
   if (

@@ -6,7 +6,7 @@ import { nameOfPartition, type TopicPartition } from '../../../common/base/topic
 import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../format.ts';
 import type { Suggestion } from '../suggestion.ts';
 import { type LaggingPartition, lagMsOf, maxOf, sumOf } from './offset-history.ts';
-import type { GroupEvidence, PartitionOffset } from './types.ts';
+import type { GroupEvidence, RecordPosition } from './types.ts';
 
 export function groupText({ groupId }: GroupEvidence): string {
   return `Group ${nameText(groupId)}`;
@@ -16,15 +16,15 @@ export function clientText({ clientId }: { readonly clientId: string }): string 
   return clientId === '' ? 'a client without an id' : nameText(clientId);
 }
 
-export function positionOf({ topic, partition, next }: LaggingPartition): PartitionOffset {
+export function positionOf({ topic, partition, next }: LaggingPartition): RecordPosition {
   return { topic, partition, offset: next };
 }
 
-export function positionText(position: PartitionOffset): string {
+export function positionText(position: RecordPosition): string {
   return `${nameOfPartition(position)} offset ${formatCount(position.offset)}`;
 }
 
-export function stalledText(evidence: GroupEvidence, position: PartitionOffset, sinceMs: number, bound = ''): string {
+export function stalledText(evidence: GroupEvidence, position: RecordPosition, sinceMs: number, bound = ''): string {
   return `${groupText(evidence)} is stalled at ${positionText(position)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
 }
 
@@ -67,7 +67,7 @@ export function lagText(lagging: readonly LaggingPartition[], nowMs: number): st
 
 export function showRecordCommand(
   prefix: CommandPrefix,
-  { topic, partition, offset }: PartitionOffset,
+  { topic, partition, offset }: RecordPosition,
   max = 1,
 ): Suggestion {
   const options = ['--partition', String(partition), '--offset', String(offset), '--max', String(max)];
@@ -81,7 +81,7 @@ export function showsRecordOf(command: string, { topic, partition }: TopicPartit
   return command.includes(` --partition ${partition} --offset `) && command.split(/[ '"]/).includes(topic);
 }
 
-export function describeCommand(prefix: CommandPrefix, { groupId }: Pick<GroupEvidence, 'groupId'>): Suggestion {
+export function describeGroupCommand(prefix: CommandPrefix, { groupId }: Pick<GroupEvidence, 'groupId'>): Suggestion {
   return {
     command: subcommandLine(prefix, 'group', 'describe', groupId),
     commandPurpose: 'To see the members and offsets of the group',

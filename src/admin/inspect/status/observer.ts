@@ -10,7 +10,7 @@ import type { GroupInfo } from '../groups.ts';
 import { RecordCounter } from '../record-counter.ts';
 import { recordTimes } from '../record-times.ts';
 import { evidenceOf } from './evidence.ts';
-import { isFinishedConsoleGroup, statusOf } from './group-status.ts';
+import { groupStatusOf, isFinishedConsoleGroup } from './group-status.ts';
 import { firstArrival, hasLag } from './offset-history.ts';
 import { withTransactions } from './open-transactions.ts';
 import { withRejections } from './rejections.ts';
@@ -96,7 +96,7 @@ export class GroupObserver {
     const statuses = new Map(
       evidence.map((group) => [
         group.groupId,
-        statusOf(isFinishedConsoleGroup(group) ? { ...group, partitions: [] } : group, this.#prefix),
+        groupStatusOf(isFinishedConsoleGroup(group) ? { ...group, partitions: [] } : group, this.#prefix),
       ]),
     );
     const visibleGroups = groups.map((group) =>

@@ -16,13 +16,13 @@ export function hasLag(partition: PartitionEvidence): partition is LaggingPartit
  * The earliest and latest time at which a record can have arrived. The earliest is 0 when it predates the first sample.
  */
 export function arrivalOf(
-  endOffsets: readonly OffsetSample[],
+  endOffsetHistory: readonly OffsetSample[],
   offset: number,
   nowMs: number,
 ): { fromMs: number; toMs: number } {
-  const at = endOffsets.findIndex(([, end]) => end > offset);
-  if (at < 0) return { fromMs: endOffsets.at(-1)?.[0] ?? 0, toMs: nowMs };
-  return { fromMs: endOffsets[at - 1]?.[0] ?? 0, toMs: endOffsets[at]?.[0] ?? nowMs };
+  const at = endOffsetHistory.findIndex(([, end]) => end > offset);
+  if (at < 0) return { fromMs: endOffsetHistory.at(-1)?.[0] ?? 0, toMs: nowMs };
+  return { fromMs: endOffsetHistory[at - 1]?.[0] ?? 0, toMs: endOffsetHistory[at]?.[0] ?? nowMs };
 }
 
 /**
@@ -30,11 +30,8 @@ export function arrivalOf(
  * counted back from the end. Its own timestamp is used only when it predates the samples, because producers may set
  * any.
  */
-export function firstArrival(
-  { endOffsetHistory: endOffsets, log, lag, nextRecordMs }: LaggingPartition,
-  nowMs: number,
-) {
-  const { fromMs, toMs } = arrivalOf(endOffsets, log.endOffset - lag, nowMs);
+export function firstArrival({ endOffsetHistory, log, lag, nextRecordMs }: LaggingPartition, nowMs: number) {
+  const { fromMs, toMs } = arrivalOf(endOffsetHistory, log.endOffset - lag, nowMs);
   return fromMs === 0 && nextRecordMs !== null ? { fromMs, toMs: Math.min(toMs, nextRecordMs) } : { fromMs, toMs };
 }
 
@@ -50,16 +47,16 @@ export function offsetAt(samples: readonly OffsetSample[], timeMs: number): numb
 }
 
 /** The end offset at a time, interpolated between samples. */
-export function endOffsetAt({ endOffsetHistory: endOffsets, log }: PartitionEvidence, timeMs: number): number {
-  const at = endOffsets.findIndex(([atMs]) => atMs > timeMs);
-  const [before, after] = [endOffsets.at(at < 0 ? -1 : Math.max(0, at - 1)), endOffsets[at]];
+export function endOffsetAt({ endOffsetHistory, log }: PartitionEvidence, timeMs: number): number {
+  const at = endOffsetHistory.findIndex(([atMs]) => atMs > timeMs);
+  const [before, after] = [endOffsetHistory.at(at < 0 ? -1 : Math.max(0, at - 1)), endOffsetHistory[at]];
   if (before === undefined) return log?.endOffset ?? 0;
   if (after === undefined || after === before) return before[1];
   return before[1] + ((after[1] - before[1]) * (timeMs - before[0])) / (after[0] - before[0]);
 }
 
-export function lastCommitMs({ commitHistory: commits }: PartitionEvidence): number {
-  return commits.at(-1)?.[0] ?? 0;
+export function lastCommitMs({ commitHistory }: PartitionEvidence): number {
+  return commitHistory.at(-1)?.[0] ?? 0;
 }
 
 export function sumOf<T>(items: readonly T[], numberOf: (item: T) => number): number {

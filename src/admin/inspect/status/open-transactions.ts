@@ -40,7 +40,7 @@ async function readBlockingTransactions(
     const entry = unique.get(name);
     return entry !== undefined && offset < entry.endOffset ? entry : [];
   });
-  const open = await readOpen(client, blocked.slice(0, MAX_CHECKED_PARTITIONS), options);
+  const open = await readOpenTransactions(client, blocked.slice(0, MAX_CHECKED_PARTITIONS), options);
   return new Map(open.reverse().map((transaction) => [nameOfPartition(transaction), transaction]));
 }
 
@@ -84,7 +84,7 @@ async function openInPartitionsOf(
     topic: OFFSETS_TOPIC,
     partition: coordinatorPartition(groupId, partitionCount),
   }));
-  const open = await readOpen(client, coordinatorPartitions, options);
+  const open = await readOpenTransactions(client, coordinatorPartitions, options);
   return new Map(
     coordinatorPartitions.map(({ groupId, partition }) => [
       groupId,
@@ -98,7 +98,7 @@ async function readConfig(client: KafkaClient, resource: ConfigResource, name: s
     ?.value;
 }
 
-async function readOpen(
+async function readOpenTransactions(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
   options: CallOptions,

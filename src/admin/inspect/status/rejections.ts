@@ -98,14 +98,14 @@ function explains(rejection: UnexpectedRejection, assessed: Assessment, { nowMs,
   if (api === 'Metadata') return partitions.every((partition) => partition.topic !== topic);
   // A client of another group may have the same id. If a client with this id does fetch the partition, the group must
   // also show a problem.
-  return partitions.some(({ topic: name, partition, fetchHistories, commitHistory: commits }) => {
+  return partitions.some(({ topic: name, partition, fetchHistories, commitHistory }) => {
     if (name !== topic || !rejection.partitions.includes(partition)) return false;
     const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
     const isRead = fetchHistories.some(
       (fetchHistory) =>
         fetchHistory.clientId === rejection.clientId && fetchHistory.closedMs === null && fetchHistory.lastMs > sinceMs,
     );
-    return !isRead || (assessed.severity !== 'note' && (commits.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
+    return !isRead || (assessed.severity !== 'note' && (commitHistory.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
   });
 }
 

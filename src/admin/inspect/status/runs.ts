@@ -58,7 +58,7 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
 }
 
 /** The runs that have ended in the last ten minutes, with those of dead members. */
-export function runsOf({ history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
+export function consumerRunsOf({ history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
   const runs = (history?.sessions ?? []).flatMap((session) => {
     const { clientId, end, closedMs, joinedMs } = session;
     if (end === null && !dead.some((deadMember) => deadMember.session === session)) return [];

@@ -34,15 +34,16 @@ export class SampledHistory {
     const before = new Map(last?.partitions.map((partition) => [nameOfPartition(partition), partition]));
     const partitions = sample.partitions.map((current): PartitionEvidence => {
       const {
-        commitHistory: commits = [],
-        endOffsetHistory: endOffsets = [],
+        commitHistory = [],
+        endOffsetHistory = [],
         committed = null,
       } = before.get(nameOfPartition(current)) ?? {};
       const newCommits =
         current.committed === null || current.committed === committed
-          ? commits
-          : withSample(commits, [nowMs, current.committed]);
-      const newEndOffsets = current.log === null ? endOffsets : withSample(endOffsets, [nowMs, current.log.endOffset]);
+          ? commitHistory
+          : withSample(commitHistory, [nowMs, current.committed]);
+      const newEndOffsets =
+        current.log === null ? endOffsetHistory : withSample(endOffsetHistory, [nowMs, current.log.endOffset]);
       return {
         ...current,
         commitHistory: newCommits,

@@ -177,8 +177,11 @@ function causeOf(
     pausesOnPurpose(fetchHistory, evidence)
   )
     return ['paused', 'unclear'];
-  const holds = (fetchHistory?.sentOffset ?? 0) > partition.next;
-  return [holds ? 'processing' : 'not-fetching', pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled'];
+  const hasUncommittedRecords = (fetchHistory?.sentOffset ?? 0) > partition.next;
+  return [
+    hasUncommittedRecords ? 'processing' : 'not-fetching',
+    pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled',
+  ];
 }
 
 const UNSUBSCRIBED =

@@ -12,7 +12,7 @@ import type { OptionalSuggestion } from '../suggestion.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { StatusFields } from './kinds.ts';
 
-export type { GroupStatus, PartitionOffset } from './kinds.ts';
+export type { GroupStatus, RecordPosition } from './kinds.ts';
 
 /** The part of a status that differs from case to case. */
 export type Assessment = Pick<StatusFields, 'kind' | 'severity' | 'rule' | 'sentence'> &

@@ -17,7 +17,7 @@ export async function hiddenByAclsSuffix(client: KafkaClient): Promise<string> {
  * A note on where to find the topics of a stopped local instance that used this cluster's address; empty when there are
  * none.
  */
-async function formerTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
+async function previousTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
   const { previousTopicsHint } = await import('../../instances/resize-hints.ts');
   const text = previousTopicsHint(({ clusterId }) => clusterId === client.metadata.clusterId, env);
   return text === undefined ? '' : ` ${text}`;
@@ -28,5 +28,5 @@ export async function noTopicsMessage(client: KafkaClient, command: string, env:
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
   return (await aclsMayHideTopics(client))
     ? 'There are no topics, or none that you may see.'
-    : `There are no topics yet; ${command} ${create} NAME makes one.${await formerTopicsNote(client, env)}`;
+    : `There are no topics yet; ${command} ${create} NAME makes one.${await previousTopicsNote(client, env)}`;
 }

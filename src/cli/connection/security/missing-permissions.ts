@@ -1,6 +1,6 @@
 /** Derives the missing ACLs from the authorization errors in a response, and the command that grants each. */
 
-import type { Exchange } from '../../../client/environment.ts';
+import type { ClientExchange } from '../../../client/environment.ts';
 import { REGISTRY_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
@@ -52,7 +52,7 @@ const ADMIN_OPERATIONS: readonly (readonly [RegExp, string])[] = [
 /** The random group ids that tools generate without --group. */
 const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
 
-function operationOf({ apiName, client }: Exchange, resource: Resource): string {
+function operationOf({ apiName, client }: ClientExchange, resource: Resource): string {
   // A producer or consumer is first denied Describe. The hint names the operation that it really needs, which implies
   // Describe.
   if (client.config.kind === 'producer') return 'Write';
@@ -83,7 +83,7 @@ function findDenials(
 }
 
 /** The name of the denied resource; undefined when neither the response nor the request has it. */
-function nameOf(resource: Resource, structs: readonly Fields[], { client }: Exchange): string | undefined {
+function nameOf(resource: Resource, structs: readonly Fields[], { client }: ClientExchange): string | undefined {
   for (const struct of structs) {
     for (const field of NAME_FIELDS[resource]) {
       const text = struct[field];
@@ -95,7 +95,7 @@ function nameOf(resource: Resource, structs: readonly Fields[], { client }: Exch
   return undefined;
 }
 
-function missingPermissions(exchange: Exchange): Permission[] {
+function missingPermissions(exchange: ClientExchange): Permission[] {
   const { client, request, response } = exchange;
   const permissions: Permission[] = [];
   findDenials(response, [], (resource, ancestors) => {
@@ -112,7 +112,7 @@ function missingPermissions(exchange: Exchange): Permission[] {
 }
 
 /** The client's principal, if its configuration determines it. For a token, only the broker knows it. */
-export function principalOf({ config }: Exchange['client']): string | undefined {
+export function principalOf({ config }: ClientExchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
   if (config.securityProtocol === 'SSL') {
     if (!config.usesClientCertificate) return 'User:ANONYMOUS';
@@ -127,7 +127,7 @@ export function principalOf({ config }: Exchange['client']): string | undefined 
  * The command that grants the client's principal the operations and resources in `args`. Only kafka-acls can connect to
  * a controller.
  */
-export function grantCommand(client: Exchange['client'], io: CommandContext, args: readonly string[]): string {
+export function grantCommand(client: ClientExchange['client'], io: CommandContext, args: readonly string[]): string {
   const { config } = client;
   const local = findLocalClientConfig(config.bootstrapServers, io);
   return suggestedCommand(config.usesControllers ? 'kafka-acls --add' : 'ottla acls create', [
@@ -140,7 +140,7 @@ export function grantCommand(client: Exchange['client'], io: CommandContext, arg
 }
 
 /** A two-line hint for each authorization failure in a response: the missing ACL, and the command that grants it. */
-export function permissionHints(exchange: Exchange, io: CommandContext): string[] {
+export function permissionHints(exchange: ClientExchange, io: CommandContext): string[] {
   return missingPermissions(exchange).map(({ operation, resource, name }) => {
     const { config } = exchange.client;
     const principal = principalOf(exchange.client);

@@ -21,7 +21,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
 import { executionException, JavaException } from '../../java/errors.ts';
-import { canPrompt, confirmDeletion, draw } from '../../terminal/terminal.ts';
+import { canPrompt, confirmDeletion, printColoured } from '../../terminal/terminal.ts';
 import { type AdminActionContext, withExecutionException } from '../admin/admin-session.ts';
 import { printJson } from '../output/json-output.ts';
 import type { AclsCommandLine } from './options.ts';
@@ -47,7 +47,7 @@ async function matchingAcls(admin: KafkaClient, filters: readonly AclFilter[]): 
 
 /** Prints a heading and a table for a person at a terminal; nothing without ACLs. */
 async function printTable(io: CommandContext, heading: string, acls: readonly Acl[]): Promise<void> {
-  if (acls.length > 0) draw(io, `${heading}\n${await aclTable(acls, io.columns)}`);
+  if (acls.length > 0) printColoured(io, `${heading}\n${await aclTable(acls, io.columns)}`);
 }
 
 function entryLines(acls: readonly Acl[]): string {
@@ -144,7 +144,7 @@ async function confirmedFilters(
   if (!canPrompt(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
   const acls = await matchingAcls(admin, requested.flatMap(filtersOf));
   if (acls.length === 0) return [];
-  draw(io, await aclTable(acls, io.columns));
+  printColoured(io, await aclTable(acls, io.columns));
   await confirmDeletion(io, 'Remove these ACLs?');
   return acls;
 }
@@ -189,7 +189,7 @@ export async function listAcls({ admin, line, io }: AclsContext): Promise<void> 
   const acls = all.filter(({ principal }) => principals.length === 0 || principals.includes(principal));
   if (line.output === 'json') printJson(io, acls.map(aclJson));
   else if (io.terminal.stdout) {
-    draw(io, acls.length === 0 ? 'There are no such ACLs.\n' : await aclTable(acls, io.columns));
+    printColoured(io, acls.length === 0 ? 'There are no such ACLs.\n' : await aclTable(acls, io.columns));
   } else if (principals.length === 0) printBlocks(acls, io);
   else {
     for (const principal of principals) {

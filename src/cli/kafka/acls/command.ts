@@ -75,9 +75,9 @@ export const tool = joptTool(SPEC, async (line, io) => {
   check(line);
   await withAdmin(io, addressOf(line), async (admin) => {
     const { addAcls, listAcls, removeAcls } = await import('./actions.ts');
-    const run = { admin, line, io };
-    if (line.has('add')) await addAcls(run);
-    else if (line.has('remove')) await removeAcls(run);
-    else await listAcls(run);
+    const context = { admin, line, io };
+    if (line.has('add')) await addAcls(context);
+    else if (line.has('remove')) await removeAcls(context);
+    else await listAcls(context);
   });
 });

@@ -9,7 +9,7 @@ import {
   type Operation,
   type ResourceType,
 } from '../../../client/admin/security/acls.ts';
-import type { Entry, ResourceEntries, ResourceFilter } from '../../acls/resource-entries.ts';
+import type { RequestedAclEntry, ResourceEntries, ResourceFilter } from '../../acls/resource-entries.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { parsePrincipal } from '../../java/principal.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
@@ -83,7 +83,7 @@ function operationName(text: string): OperationName {
   return names.find((name) => name.replaceAll('_', '') === text.toUpperCase()) ?? 'UNKNOWN';
 }
 
-function entriesFor(line: AclsCommandLine, operations: readonly OperationName[]): Entry[] {
+function entriesFor(line: AclsCommandLine, operations: readonly OperationName[]): RequestedAclEntry[] {
   const permissionOptions = [
     ['allow-principal', 'allow-host', 'ALLOW'],
     ['deny-principal', 'deny-host', 'DENY'],
@@ -122,11 +122,12 @@ function checkOperations(line: AclsCommandLine, requested: readonly ResourceEntr
 /** The ACLs that `--add` or `--remove` specify. Exits with the usage text when the options conflict. */
 export function requestedAcls(line: AclsCommandLine): ResourceEntries[] {
   const requested = new Map<string, ResourceEntries>();
-  const add = (resources: readonly ResourceFilter[], entries: readonly Entry[]) => {
+  const add = (resources: readonly ResourceFilter[], entries: readonly RequestedAclEntry[]) => {
     for (const resource of resources) {
       const key = JSON.stringify(resource);
       const existing = requested.get(key)?.entries ?? [];
-      const isNew = (entry: Entry) => !existing.some((other) => JSON.stringify(other) === JSON.stringify(entry));
+      const isNew = (entry: RequestedAclEntry) =>
+        !existing.some((other) => JSON.stringify(other) === JSON.stringify(entry));
       requested.set(key, { resource, entries: [...existing, ...entries.filter(isNew)] });
     }
   };

@@ -1,7 +1,13 @@
 /** The JSON and CSV files of Kafka's tools. The errors have the texts of Kafka's JSON reader. */
 import { decodeTextWithEncoding, readUserFile, TextError } from '../../../common/base/text/decode.ts';
 import { JsonError, JsonReader, MAX_JSON_DEPTH } from '../../../common/base/text/json-reader.ts';
-import { type Json, JsonNumber, type JsonObject, printJson, readJson } from '../../../common/base/text/json-values.ts';
+import {
+  JsonNumber,
+  type LosslessJson,
+  type LosslessJsonObject,
+  printJson,
+  readJson,
+} from '../../../common/base/text/json-values.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
 import { JavaException } from '../../java/errors.ts';
@@ -31,7 +37,7 @@ export function readToolFile(path: string, io: FileReadContext): string {
  * Reads a file with a JSON object. Text after the object is left out, as in Kafka, but with a warning.
  * @param invalidJsonMessage Kafka's message for a text that is not JSON; by default the parser's
  */
-export function readJsonFile(path: string, io: FileReadContext, invalidJsonMessage?: string): JsonObject {
+export function readJsonFile(path: string, io: FileReadContext, invalidJsonMessage?: string): LosslessJsonObject {
   const text = readToolFile(path, io);
   const reader = new JsonReader(text);
   try {
@@ -62,21 +68,21 @@ function javaNumber(text: string): string {
   return Number.isInteger(Number(text)) ? Number(text).toFixed(1) : String(Number(text));
 }
 
-function typeMismatch(expected: string, value: Json): JavaException {
+function typeMismatch(expected: string, value: LosslessJson): JavaException {
   return mappingError(`Expected ${expected}, received ${printJson(value, { number: javaNumber })}`);
 }
 
-export function objectOf(value: Json): JsonObject {
+export function objectOf(value: LosslessJson): LosslessJsonObject {
   if (value instanceof Map) return value;
   throw typeMismatch('JSON object', value);
 }
 
-export function stringOf(value: Json): string {
+export function stringOf(value: LosslessJson): string {
   if (typeof value === 'string') return value;
   throw typeMismatch('`String` value', value);
 }
 
-function sizedIntegerOf(value: Json, bits: number, expected: string): number {
+function sizedIntegerOf(value: LosslessJson, bits: number, expected: string): number {
   const number = value instanceof JsonNumber && INTEGER_PATTERN.test(value.text) ? BigInt(value.text) : undefined;
   if (number === undefined || BigInt.asIntN(bits, number) !== number) throw typeMismatch(expected, value);
   if (Number.isSafeInteger(Number(number))) return Number(number);
@@ -84,24 +90,24 @@ function sizedIntegerOf(value: Json, bits: number, expected: string): number {
 }
 
 /** The value as an int32. Throws JavaException. */
-export function integerOf(value: Json): number {
+export function integerOf(value: LosslessJson): number {
   return sizedIntegerOf(value, 32, '`Integer` value');
 }
 
 /** The value as an integer of up to 53 bits. Throws JavaException. */
-export function longOf(value: Json): number {
+export function longOf(value: LosslessJson): number {
   return sizedIntegerOf(value, 64, '`Long` value');
 }
 
 /** The value of a field that must exist. Throws JavaException. */
-export function fieldOf(object: JsonObject, name: string): Json {
+export function fieldOf(object: LosslessJsonObject, name: string): LosslessJson {
   const value = object.get(name);
   if (value === undefined) throw mappingError(`No such field exists: \`${name}\``);
   return value;
 }
 
 /** The array in a field of an object. Throws JavaException. */
-export function arrayIn(object: JsonObject, name: string, expected = 'JSON array'): readonly Json[] {
+export function arrayIn(object: LosslessJsonObject, name: string, expected = 'JSON array'): readonly LosslessJson[] {
   const value = fieldOf(object, name);
   if (!Array.isArray(value)) throw typeMismatch(expected, value);
   if (value.length <= MAX_ENTRIES) return value;
@@ -109,13 +115,13 @@ export function arrayIn(object: JsonObject, name: string, expected = 'JSON array
 }
 
 /** Rejects a document whose `version` is not 1. */
-export function checkVersion(document: JsonObject): void {
+export function checkVersion(document: LosslessJsonObject): void {
   const version = document.has('version') ? integerOf(fieldOf(document, 'version')) : 1;
   if (version !== 1) throw operationFailed(`Not supported version field value ${version}`);
 }
 
 /** The topic and the partition of an entry. Throws JavaException. */
-export function partitionIn(entry: JsonObject): { topic: string; partition: number } {
+export function partitionIn(entry: LosslessJsonObject): { topic: string; partition: number } {
   return { topic: stringOf(fieldOf(entry, 'topic')), partition: integerOf(fieldOf(entry, 'partition')) };
 }
 

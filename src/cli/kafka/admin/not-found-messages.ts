@@ -10,7 +10,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { closestName } from '../../../common/base/text/closest.ts';
 import { missingPartitionText, missingTopicText } from '../../records/topic-client.ts';
-import { type GroupKind, kindOf } from '../../targeting/sibling-tools.ts';
+import { type GroupKind, groupKindOfListing } from '../../targeting/sibling-tools.ts';
 
 /** A short timeout, because a user is waiting. A healthy cluster responds sooner. */
 export const LOOKUP_OPTIONS = { timeoutMs: 5000 };
@@ -61,7 +61,7 @@ export async function missingGroup(
   const result = await listGroups(client, LOOKUP_OPTIONS).catch(() => undefined);
   if (result === undefined || result.errors.length > 0) return undefined;
   if (result.groups.some(({ groupId }) => groupId === group)) return undefined;
-  const candidates = result.groups.filter((listing) => kinds.some((kind) => kind === kindOf(listing)));
+  const candidates = result.groups.filter((listing) => kinds.some((kind) => kind === groupKindOfListing(listing)));
   const names = candidates.map(({ groupId }) => groupId);
   return { suggestion: didYouMean(group, names) };
 }

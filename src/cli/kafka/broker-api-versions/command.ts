@@ -2,7 +2,7 @@ import { describeApiVersions } from '../../../client/admin/cluster/cluster.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../../java/errors.ts';
-import { draw, terminalTable } from '../../terminal/terminal.ts';
+import { printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { withAdmin } from '../admin/admin-session.ts';
 import { messageAndTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
@@ -45,7 +45,7 @@ async function printVersions(line: ApiVersionsCommandLine, io: CommandContext): 
       if (io.terminal.stdout && !(versions instanceof Error)) {
         const rows = apiVersionsOf(versions).map((api) => [String(api.key), api.name, api.versions, api.usable]);
         const table = await terminalTable(['Key', 'Request', 'Versions', 'Usable'], rows, io.columns);
-        draw(io, `${safeLine(nodeText(node))}\n${table}`);
+        printColoured(io, `${safeLine(nodeText(node))}\n${table}`);
       } else io.stdout.write(nodeVersionsText({ node, versions }));
     }
   });

@@ -201,9 +201,9 @@ function splitByMechanism({ added, deleted }: Changes): Changes[] {
   // An invalid credential must fail before the first change.
   for (const [name, text] of added) if (isScram(name)) iterationsAndPassword(name, text);
   const mechanismOf = (name: string): string => (isScram(name) ? name : '');
-  return [...new Set([...added.keys(), ...deleted].map(mechanismOf))].sort().map((part) => ({
-    added: new Map([...added].filter(([name]) => mechanismOf(name) === part)),
-    deleted: deleted.filter((name) => mechanismOf(name) === part),
+  return [...new Set([...added.keys(), ...deleted].map(mechanismOf))].sort().map((mechanism) => ({
+    added: new Map([...added].filter(([name]) => mechanismOf(name) === mechanism)),
+    deleted: deleted.filter((name) => mechanismOf(name) === mechanism),
     servedByControllers: true,
   }));
 }

@@ -13,7 +13,7 @@ import { watchAvailability } from '../../records/partition-availability.ts';
 import { rebalanceWarning } from '../../records/record-output.ts';
 import { formatterOf } from '../console/choose-formatter.ts';
 import { EMPTY_TOPIC_MESSAGE, runConsole, warnIfTopicMissing } from '../console/console-run.ts';
-import type { RecordSource } from '../console/message-loop.ts';
+import type { ConsoleRecordSource } from '../console/message-loop.ts';
 import { formatOfClass } from '../console/schema-formats.ts';
 import { formatterProperties } from '../console/settings.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -46,7 +46,7 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
 const DEFAULT_PROTOCOL = 'classic';
 
 /** Opens the consumer. Throws the same errors as Kafka's tool. */
-async function openConsumer(settings: ConsumerSettings, io: CommandContext): Promise<RecordSource> {
+async function openConsumer(settings: ConsumerSettings, io: CommandContext): Promise<ConsoleRecordSource> {
   try {
     return await openSource(settings, io);
   } catch (error) {
@@ -54,7 +54,7 @@ async function openConsumer(settings: ConsumerSettings, io: CommandContext): Pro
   }
 }
 
-async function openSource(settings: ConsumerSettings, io: CommandContext): Promise<RecordSource> {
+async function openSource(settings: ConsumerSettings, io: CommandContext): Promise<ConsoleRecordSource> {
   const { properties, topic, include, partition, offset } = settings;
   const isInteractive = io.terminal.stderr;
   const reportsOpenTransactions = isInteractive && properties.get('isolation.level') === 'read_committed';
@@ -67,7 +67,10 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     void watchAvailability(client, { partitions, warn }, io);
     if (reportsOpenTransactions) void watchOpenTransactions(client.auxiliary, partitions, io);
   };
-  const withoutGroup = (fetcher: Fetcher, consumer: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
+  const withoutGroup = (
+    fetcher: Fetcher,
+    consumer: Pick<ConsoleRecordSource, 'poll'> = fetcher,
+  ): ConsoleRecordSource => {
     watch(fetcher.client, () => fetcher.assignment);
     return {
       poll: (timeoutMs, visit, maxRecords) => consumer.poll(timeoutMs, visit, maxRecords),

@@ -8,8 +8,13 @@ import type { ConsoleOptions } from '../../../schema-registry/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
-import type { RecordSource, VisitRecord } from '../console/message-loop.ts';
-import { booleanProperty, type Registry, registryError, registryOpener } from '../console/schema-registry.ts';
+import type { ConsoleRecordSource, VisitRecord } from '../console/message-loop.ts';
+import {
+  booleanProperty,
+  type ConsoleSchemaRegistry,
+  registryError,
+  registryOpener,
+} from '../console/schema-registry.ts';
 import { type Deserializer, SerializationError } from '../formatters/deserializers.ts';
 import {
   DefaultMessageFormatter,
@@ -63,7 +68,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
   readonly #idSeparator: string | undefined;
   readonly #nullLiteral: string;
   readonly #options: ConsoleOptions;
-  readonly #openRegistry: () => Promise<Registry>;
+  readonly #openRegistry: () => Promise<ConsoleSchemaRegistry>;
   #schemas: SchemaSource | undefined;
   #isClosed = false;
 
@@ -89,7 +94,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
   }
 
   /** Ends a poll at a record with a new schema, and delivers it after the lookup. If that fails, the poll is not committed. */
-  withSchemaLookups(records: RecordSource): RecordSource {
+  withSchemaLookups(records: ConsoleRecordSource): ConsoleRecordSource {
     return {
       ...records,
       poll: async (timeoutMs, visit, maxRecords) => {

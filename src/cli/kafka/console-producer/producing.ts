@@ -45,7 +45,7 @@ export class LineProducer {
   readonly #isInteractive: boolean;
   #terminalInput: InteractiveLines | undefined;
   #hasTopicMetadata = false;
-  #largeBatches: BatchSizer | undefined;
+  #batchSizer: BatchSizer | undefined;
   #hasLoggedInvalidTopic = false;
   #mustDrain = false;
   /** The arrival time of the chunk; it is the timestamp of its records. */
@@ -99,7 +99,7 @@ export class LineProducer {
         throw new JavaException('org.apache.kafka.common.errors.RecordTooLargeException', error.message);
       }
       await this.#sendPending();
-      await this.#largeBatches?.afterInput(bytes.length);
+      await this.#batchSizer?.afterInput(bytes.length);
     }
     scanner.end();
     await this.#sendPending();
@@ -177,8 +177,8 @@ export class LineProducer {
       else await this.#producer.connectTopic(topic);
       this.#hasTopicMetadata = true;
       if (!this.#hasBatchSize && !this.#sync) {
-        this.#largeBatches = new BatchSizer(this.#producer);
-        this.#largeBatches.add(topic);
+        this.#batchSizer = new BatchSizer(this.#producer);
+        this.#batchSizer.add(topic);
       }
       return true;
     } catch (error) {

@@ -6,7 +6,7 @@ import { idPrefix } from '../../../schema-registry/serde/record-decoder.ts';
 import type { KeyOrValue } from '../../../schema-registry/serde/wire-format.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import type { Format } from '../console/schema-formats.ts';
+import type { ConsoleSchemaFormat } from '../console/schema-formats.ts';
 import { booleanProperty, registryError, registryOpener } from '../console/schema-registry.ts';
 import { LineFormatError } from './line-message-reader.ts';
 import type { LineSerializer } from './producing.ts';
@@ -78,7 +78,7 @@ async function withPrefix({ prefix }: FieldEncoder, payload: Buffer | null): Pro
 
 /** Reads the schemas before the first line. The caller closes the serializer. */
 export async function openSerializer(
-  format: Format,
+  format: ConsoleSchemaFormat,
   properties: Properties,
   io: CommandContext,
 ): Promise<LineSerializer> {

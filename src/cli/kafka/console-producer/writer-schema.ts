@@ -10,8 +10,8 @@ import { parseWithReferences } from '../../../schema-registry/subjects/check.ts'
 import type { SchemaRequest } from '../../../schema-registry/subjects/subjects-client.ts';
 import { InvalidSchemaError, type ParsedSchema } from '../../../schema-registry/types.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import type { Format } from '../console/schema-formats.ts';
-import { booleanProperty, type Registry } from '../console/schema-registry.ts';
+import type { ConsoleSchemaFormat } from '../console/schema-formats.ts';
+import { booleanProperty, type ConsoleSchemaRegistry } from '../console/schema-registry.ts';
 
 const STRATEGY = /^(?:io\.confluent\.kafka\.serializers\.subject\.)?(Topic|Record|TopicRecord)NameStrategy$/;
 
@@ -36,7 +36,7 @@ function idIn(properties: Properties, name: string): number | undefined {
 /** An id wins over a text, and that over a file. */
 function configuredSchema(
   part: KeyOrValue,
-  { type }: Format,
+  { type }: ConsoleSchemaFormat,
   properties: Properties,
   cwd: string,
 ): SchemaRequest | number | undefined {
@@ -67,9 +67,9 @@ function subjectOf(part: KeyOrValue, properties: Properties, recordName: string 
 
 export async function writerSchema(
   part: KeyOrValue,
-  format: Format,
+  format: ConsoleSchemaFormat,
   properties: Properties,
-  { source, subjects }: Registry,
+  { source, subjects }: ConsoleSchemaRegistry,
   cwd: string,
 ): Promise<WriterSchema> {
   const topicSubject = `${properties.get('topic')}-${part}`;

@@ -1,6 +1,6 @@
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
-import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
+import type { AcknowledgeCommitResult } from '../../../client/consumer/share/share-consumer.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
@@ -73,7 +73,7 @@ export class ShareStatusReporter {
     this.#print(`delivery ${deliveryCount} of ${partitionName(topic, partition)} from offset ${offset}`);
   }
 
-  onAcknowledged({ topic, partition, error }: AcknowledgeResult): void {
+  onAcknowledged({ topic, partition, error }: AcknowledgeCommitResult): void {
     if (error === undefined) return;
     const reason = error.errorName === 'INVALID_RECORD_STATE' ? 'their locks had run out' : error.message;
     this.#printOnce(

@@ -8,15 +8,15 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { deferHint } from '../../framework/warnings.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
-import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';
+import { type ConsoleRecordSource, logError, MessageLoop, type MessageLoopOptions } from './message-loop.ts';
 import type { ConsoleCommandLine } from './settings.ts';
 
 export const EMPTY_TOPIC_MESSAGE = 'Topic collection to subscribe to cannot contain null or empty topic';
 const UNKNOWN_ERROR = 'Unknown error when running consumer: ';
 
 /** An opened consumer, and the way to print its records. */
-export interface ConsoleSession extends Omit<ConsumeOptions, 'maxMessages' | 'logger'> {
-  readonly source: RecordSource;
+export interface ConsoleSession extends Omit<MessageLoopOptions, 'maxMessages' | 'logger'> {
+  readonly source: ConsoleRecordSource;
   readonly formatter: MessageFormatter;
 }
 

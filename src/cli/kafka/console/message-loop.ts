@@ -14,7 +14,7 @@ type PolledRecord = RecordView & Pick<RecordOrigin, 'timestampType'>;
 export type VisitRecord = (cursor: PolledRecord, topic: string, partition: number, deliveryCount?: number) => unknown;
 
 /** The functions of a consumer that the loop uses. The consumer may be in a group or not. */
-export interface RecordSource {
+export interface ConsoleRecordSource {
   poll(timeoutMs: number, visit: VisitRecord, maxRecords?: number): Promise<number>;
   /** Called when all records so far have been written to stdout, so that their offsets may be committed. */
   confirm?(): void;
@@ -22,7 +22,7 @@ export interface RecordSource {
   close(timeoutMs?: number): Promise<number>;
 }
 
-export interface ConsumeOptions {
+export interface MessageLoopOptions {
   /** Infinity means no limit. */
   readonly maxMessages: number;
   /** undefined means no timeout. */
@@ -66,16 +66,21 @@ export function logError(io: CommandContext, message: string, error: unknown, lo
 
 /** Prints records until the limit, the timeout, a failure, a closed output or {@link MessageLoop.stop}. */
 export class MessageLoop {
-  readonly #source: RecordSource;
+  readonly #source: ConsoleRecordSource;
   readonly #formatter: MessageFormatter;
-  readonly #options: ConsumeOptions;
+  readonly #options: MessageLoopOptions;
   readonly #io: CommandContext;
   readonly output: RecordOutput;
   #origin: RecordOrigin & { topic: string; partition: number } = NO_ORIGIN;
   /** An error from the formatter; it ends the tool. */
   #formatterError: { readonly error: unknown } | undefined;
 
-  constructor(source: RecordSource, formatter: MessageFormatter, options: ConsumeOptions, io: CommandContext) {
+  constructor(
+    source: ConsoleRecordSource,
+    formatter: MessageFormatter,
+    options: MessageLoopOptions,
+    io: CommandContext,
+  ) {
     this.#source = source;
     this.#formatter = formatter;
     this.#options = options;

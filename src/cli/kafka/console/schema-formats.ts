@@ -20,8 +20,11 @@ export const FORMATS = {
   },
 } as const;
 
-export type Format = (typeof FORMATS)[keyof typeof FORMATS];
+export type ConsoleSchemaFormat = (typeof FORMATS)[keyof typeof FORMATS];
 
-export function formatOfClass(className: string | undefined, role: 'Reader' | 'Formatter'): Format | undefined {
+export function formatOfClass(
+  className: string | undefined,
+  role: 'Reader' | 'Formatter',
+): ConsoleSchemaFormat | undefined {
   return Object.values(FORMATS).find(({ classPrefix }) => className === classPrefix + role);
 }

@@ -20,7 +20,7 @@ import { SerializationError } from '../formatters/deserializers.ts';
 const UNSUPPORTED =
   /^(?:bearer\.auth\.|rule\.|use\.schema\.guid|use\.latest\.with\.metadata|context\.name\.strategy|(?:key|value)\.(?:rule\.set|schema\.id\.serializer))/;
 
-export interface Registry {
+export interface ConsoleSchemaRegistry {
   readonly source: SchemaSource;
   readonly subjects: SubjectsClient;
 }
@@ -42,7 +42,7 @@ export function registryOpener(
   properties: Properties,
   accessMode: 'read' | 'change',
   io: CommandContext,
-): () => Promise<Registry> {
+): () => Promise<ConsoleSchemaRegistry> {
   const unsupported = [...properties.keys()].find((name) => UNSUPPORTED.test(name));
   if (unsupported !== undefined) throw usageError(`the property ${safeLine(unsupported)} is not supported`);
   const [settings, target] = [clientSettings(io), io.target.resolved];

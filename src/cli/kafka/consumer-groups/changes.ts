@@ -18,7 +18,7 @@ import {
   partitionsOfTopics,
   planOffsets,
   printPlans,
-  type ResetRequest,
+  type ResetOffsetsOptions,
   setOffsets,
 } from '../group-tools/reset.ts';
 
@@ -30,7 +30,7 @@ export async function deleteConsumerGroups(context: GroupsContext, groupIds: rea
 }
 
 /** Runs `--reset-offsets`: plans the new offsets, sets them unless it is a dry run, and prints the plan. */
-export async function resetOffsets(context: GroupsContext, request: ResetRequest): Promise<void> {
+export async function resetOffsets(context: GroupsContext, request: ResetOffsetsOptions): Promise<void> {
   const { client, timeoutMs, io } = context;
   const described = await describeConsumerGroups(client, request.groups, { timeoutMs });
   const plans: GroupPlan[] = [];
@@ -47,7 +47,7 @@ export async function resetOffsets(context: GroupsContext, request: ResetRequest
 
 async function planOf(
   context: GroupsContext,
-  request: ResetRequest,
+  request: ResetOffsetsOptions,
   group: string,
   description: Result<GroupDescription>,
   progress: Progress,
@@ -65,7 +65,11 @@ async function planOf(
   return [];
 }
 
-async function resetGroup(context: GroupsContext, request: ResetRequest, group: string): Promise<PlannedOffset[]> {
+async function resetGroup(
+  context: GroupsContext,
+  request: ResetOffsetsOptions,
+  group: string,
+): Promise<PlannedOffset[]> {
   const partitions = await scopeOf(context, request, group);
   await checkPartitions(context, partitions);
   const scenario = request.scenario ?? request.rejectOrPrompt(NO_SCENARIO, 'scenario');
@@ -80,7 +84,7 @@ async function resetGroup(context: GroupsContext, request: ResetRequest, group: 
   return planned;
 }
 
-async function scopeOf(context: GroupsContext, request: ResetRequest, group: string): Promise<TopicPartition[]> {
+async function scopeOf(context: GroupsContext, request: ResetOffsetsOptions, group: string): Promise<TopicPartition[]> {
   if (request.allTopics) return [...(await committedOffsets(context, group)).values()];
   if (request.topics.length > 0) return partitionsOfTopics(context, request.topics);
   if (request.scenario?.kind !== 'from-file') {

@@ -10,7 +10,7 @@ import {
 import { printParagraph } from '../../framework/render.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
 import { withProgress } from '../../terminal/progress.ts';
-import { draw } from '../../terminal/terminal.ts';
+import { printColoured } from '../../terminal/terminal.ts';
 import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
 import { type GroupsContext, MISSING, printError } from '../group-tools/context.ts';
 import { describeGroups, statesAsJson } from '../group-tools/describe.ts';
@@ -200,7 +200,7 @@ async function printTopFinding({ client, io }: GroupsContext, groupId: string): 
     .flatMap((it) => it?.findings ?? [])
     .filter(({ rule }) => BROKER_ONLY_RULES.has(rule));
   const [finding] = sortBySeverity([...brokerFindings, ...(clientFindings ?? [])]);
-  if (finding !== undefined && finding.severity !== 'note') draw(io, `\n${await findingText(finding, io)}`);
+  if (finding !== undefined && finding.severity !== 'note') printColoured(io, `\n${await findingText(finding, io)}`);
 }
 
 /** Runs `--describe --state`. */

@@ -1,12 +1,12 @@
-import type { GroupDescription, GroupMember } from '../../../client/admin/groups/describe-groups.ts';
+import type { GroupDescription, MemberDescription } from '../../../client/admin/groups/describe-groups.ts';
 import type { TableColumn } from '../../terminal/table-width.ts';
-import { draw, terminalTable } from '../../terminal/terminal.ts';
+import { printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { columnWidth, type GroupsContext, MISSING } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson } from '../group-tools/describe.ts';
 import { printJson } from '../output/json-output.ts';
 import { printStateNotice } from './describe.ts';
 
-function currentEpoch(member: GroupMember): string {
+function currentEpoch(member: MemberDescription): string {
   return member.memberEpoch < 0 ? MISSING : String(member.memberEpoch);
 }
 
@@ -42,8 +42,8 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
   const hasInstanceIds = members.some((member) => member.groupInstanceId !== null);
   const isMigrating =
     members.some((member) => member.upgraded === true) && members.some((member) => member.upgraded === false);
-  const columns: { header: string; width: number; text: (member: GroupMember) => string }[] = [];
-  const column = (header: string, minimum: number, text: (member: GroupMember) => string) => {
+  const columns: { header: string; width: number; text: (member: MemberDescription) => string }[] = [];
+  const column = (header: string, minimum: number, text: (member: MemberDescription) => string) => {
     columns.push({ header, width: columnWidth(minimum, members, text), text });
   };
   column('GROUP', 15, () => group.groupId);
@@ -64,7 +64,7 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
   if (io.terminal.stdout) {
     const rows = members.map((member) => columns.map(({ text }) => text(member)));
     const tableColumns = columns.map(({ header }) => ({ title: header, ...NARROW_LAYOUT[header] }));
-    if (rows.length > 0) draw(io, `\n${await terminalTable(tableColumns, rows, io.columns)}`);
+    if (rows.length > 0) printColoured(io, `\n${await terminalTable(tableColumns, rows, io.columns)}`);
     return;
   }
   const line = (texts: readonly string[]) => texts.map((text, i) => text.padEnd(columns[i]?.width ?? 0)).join(' ');

@@ -13,8 +13,8 @@ import {
   BYTES_PER_MB,
   checkCommonOptions,
   commonProperties,
-  type Limits,
   limitsOf,
+  type PerfTestLimits,
   POLL_MS,
   perSecond,
   printTotalsAsMetrics,
@@ -114,7 +114,7 @@ class PerfRun {
   readonly #io: CommandContext;
   readonly #joins: JoinTimes;
   readonly #format: (timeMs: number) => string;
-  readonly #limits: Limits;
+  readonly #limits: PerfTestLimits;
   readonly #total: Totals = { records: 0, bytes: 0 };
   #reported: Totals = { records: 0, bytes: 0 };
   #reportedAtMs: number;

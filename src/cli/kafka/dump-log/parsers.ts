@@ -7,7 +7,7 @@ import {
   printedRecordType,
 } from '../../../server/metadata/metadata-record.ts';
 import { JavaException } from '../../java/errors.ts';
-import { coordinatorParser, type MessageParser, type ParsedRecord } from '../formatters/coordinator-parser.ts';
+import { coordinatorParser, type MessageParseResult, type MessageParser } from '../formatters/coordinator-parser.ts';
 import { schemaJson } from '../formatters/schema-json.ts';
 import type { DumpCommandLine } from './options.ts';
 
@@ -32,7 +32,7 @@ function decoderOf(className: string | undefined): Decoder {
   return decoder;
 }
 
-function metadataParser(cursor: RecordCursor): ParsedRecord {
+function metadataParser(cursor: RecordCursor): MessageParseResult {
   try {
     const record = decodeMetadataRecord(cursor.value() ?? EMPTY_BUFFER);
     const data = schemaJson(metadataRecordSchema(record.type), record.version, record.body);
@@ -43,7 +43,7 @@ function metadataParser(cursor: RecordCursor): ParsedRecord {
 }
 
 // Remote log metadata is written by a plug-in that ottla does not have, so there is nothing to decode.
-function remoteMetadataParser(cursor: RecordCursor): ParsedRecord {
+function remoteMetadataParser(cursor: RecordCursor): MessageParseResult {
   return { value: `Error at offset ${cursor.offset}, skipping. Remote log metadata cannot be read by this tool.` };
 }
 

@@ -102,7 +102,7 @@ function valueText(type: RecordType, bytes: Buffer): string {
   return `{"version":"${version}","data":${json}}`;
 }
 
-function parse(types: ReadonlyMap<number, RecordType>, cursor: RecordCursor): ParsedRecord {
+function parse(types: ReadonlyMap<number, RecordType>, cursor: RecordCursor): MessageParseResult {
   const key = cursor.key();
   if (key === null) {
     throw new JavaException(
@@ -134,10 +134,10 @@ export function coordinatorParser(log: CoordinatorLog): MessageParser {
 }
 
 /** The printed parts of a record; undefined parts are left out. */
-export interface ParsedRecord {
+export interface MessageParseResult {
   readonly key?: string | undefined;
   readonly value?: string | undefined;
 }
 
 /** Converts the record under a cursor to text. */
-export type MessageParser = (cursor: RecordCursor) => ParsedRecord;
+export type MessageParser = (cursor: RecordCursor) => MessageParseResult;

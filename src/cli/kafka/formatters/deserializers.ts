@@ -79,7 +79,7 @@ const MAX_LONG = 2n ** 63n - 1n;
 const ITEM_SIZES: Readonly<Record<string, number>> = { Short: 2, Integer: 4, Float: 4, Long: 8, Double: 8, UUID: 36 };
 
 /** Looks up a setting of a deserializer. */
-export type Settings = (name: string) => string | undefined;
+export type DeserializerConfigLookup = (name: string) => string | undefined;
 
 /** An error for a deserializer that lacks a setting. */
 export class DeserializerSettingError extends Error {}
@@ -87,7 +87,7 @@ export class DeserializerSettingError extends Error {}
 /** Finds the deserializer for a Java class name; undefined when there is none. Throws DeserializerSettingError. */
 export function findDeserializer(
   className: string,
-  settings: Settings = () => undefined,
+  settings: DeserializerConfigLookup = () => undefined,
   isKey = false,
 ): Deserializer | undefined {
   if (className === `${STREAMS_PACKAGE}TimeWindowedDeserializer`) return windowed(settings, false);
@@ -99,7 +99,10 @@ export function findDeserializer(
 }
 
 /** The deserializer that a setting names, by its own class or by that of its serde. */
-function innerOf(settings: Settings, ...names: string[]): { read: (bytes: Uint8Array) => string; type: string } {
+function innerOf(
+  settings: DeserializerConfigLookup,
+  ...names: string[]
+): { read: (bytes: Uint8Array) => string; type: string } {
   const className = names.map(settings).find((value) => value !== undefined) ?? '';
   const type =
     /^(?:Serdes[$.](\w+)Serde|(\w+)Deserializer)$/.exec(className.slice(PACKAGE.length))?.slice(1).join('') ?? '';
@@ -109,7 +112,7 @@ function innerOf(settings: Settings, ...names: string[]): { read: (bytes: Uint8A
 }
 
 /** A key of Kafka Streams: the inner key, then the start of its window. A session has its end before the start. */
-function windowed(settings: Settings, isSession: boolean): Deserializer {
+function windowed(settings: DeserializerConfigLookup, isSession: boolean): Deserializer {
   const { read } = innerOf(settings, 'windowed.inner.deserializer.class', 'windowed.inner.class.serde');
   const size = isSession ? '0' : (settings('window.size.ms') ?? '');
   if (!/^\d+$/.test(size)) throw new DeserializerSettingError('window.size.ms must be a number');
@@ -128,7 +131,7 @@ function windowed(settings: Settings, isSession: boolean): Deserializer {
  * ListSerializer's format: a strategy flag, the indexes of nulls if items have a fixed size, then the count and the
  * items.
  */
-function list(settings: Settings, innerSetting: string): Deserializer {
+function list(settings: DeserializerConfigLookup, innerSetting: string): Deserializer {
   const { read, type } = innerOf(settings, innerSetting);
   return (data) => {
     const bytes = asBuffer(data);

@@ -2,7 +2,7 @@ import type { GroupDescription } from '../../../client/admin/groups/describe-gro
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { TableColumn } from '../../terminal/table-width.ts';
-import { type Cell, draw, loadChalk, writeTable } from '../../terminal/terminal.ts';
+import { type Cell, loadChalk, printColoured, writeTable } from '../../terminal/terminal.ts';
 import { columnWidth, MISSING } from './context.ts';
 
 /** A table column, with its layout for a pipe (as in Kafka's tool) and for a terminal. */
@@ -60,6 +60,6 @@ export async function printGroupTable<T>(
   rows: readonly T[],
   verbose: boolean,
 ): Promise<void> {
-  if (io.terminal.stdout) draw(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
+  if (io.terminal.stdout) printColoured(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
   await printColumns(io, [{ piped: ['GROUP', 15], cell: () => groupId }, ...columns], rows, verbose);
 }

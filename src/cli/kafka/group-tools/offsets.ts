@@ -51,7 +51,7 @@ export async function logOffsets(
   if (partitions.length === 0) return offsets;
   const { client, timeoutMs } = context;
   const results = await orRuntimeException(
-    listOffsetsAt(client, partitions, timestamp, { timeoutMs, needsTopics: true }),
+    listOffsetsAt(client, partitions, timestamp, { timeoutMs, failOnUnknownTopic: true }),
   );
   for (const [name, result] of results) {
     throwOnTopicError(context, name, result);

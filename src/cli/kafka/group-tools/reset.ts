@@ -1,6 +1,6 @@
 import {
   type NewOffset,
-  type OffsetsByPartition,
+  type OffsetsByPartitionName,
   type ResetTarget,
   resolveResetOffsets,
 } from '../../../admin/operations/new-offsets.ts';
@@ -44,7 +44,7 @@ export type ResetScenario =
   | { readonly kind: 'shift-by'; readonly count: number }
   | { readonly kind: 'to-datetime' | 'by-duration' | 'from-file'; readonly text: string };
 
-export interface ResetRequest {
+export interface ResetOffsetsOptions {
   readonly groups: readonly string[];
   /** The values of all `--group` options. The format of a CSV plan depends on their number. */
   readonly groupOptions: readonly string[];
@@ -84,7 +84,7 @@ export function parseTopicPartitions(text: string): TopicPartition[] {
 export interface GroupPlan {
   readonly group: string;
   /** The offsets before the change. Only a terminal shows them. */
-  readonly before: OffsetsByPartition;
+  readonly before: OffsetsByPartitionName;
   readonly offsets: readonly PlannedOffset[];
 }
 
@@ -97,7 +97,7 @@ export async function confirmAndSetOffsets(context: GroupsContext, plans: readon
   for (const { group, offsets } of changed) await set(context, group, offsets);
 }
 
-export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartition> {
+export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartitionName> {
   return new Map(
     [...(await committedOffsets(context, group))].map(([name, { committed }]) => [name, committed.offset]),
   );
@@ -106,7 +106,7 @@ export async function currentOffsets(context: GroupsContext, group: string): Pro
 /** Prints the new offsets as a table, as CSV or as JSON. */
 export async function printPlans(
   { io, json }: GroupsContext,
-  request: Pick<ResetRequest, 'exportCsv' | 'groupOptions'>,
+  request: Pick<ResetOffsetsOptions, 'exportCsv' | 'groupOptions'>,
   plans: readonly GroupPlan[],
   fixedWidths?: { readonly group: number; readonly topic: number; readonly offset: number },
 ): Promise<void> {
@@ -201,11 +201,11 @@ export async function checkPartitions(context: GroupsContext, partitions: readon
 type Offset = TopicPartition & { readonly offset: number };
 
 /** The input for planning the new offsets of a group of any kind. */
-export interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
+export interface PlanInput extends Pick<ResetOffsetsOptions, 'groupOptions'> {
   readonly scenario: ResetScenario;
   readonly group: string;
   readonly partitions: readonly TopicPartition[];
-  readonly currentOffsets: () => Promise<OffsetsByPartition>;
+  readonly currentOffsets: () => Promise<OffsetsByPartitionName>;
 }
 
 /** The new offsets of a group, sorted by partition. Nothing is changed. */
@@ -271,7 +271,7 @@ async function atTime(context: GroupsContext, partitions: readonly TopicPartitio
 
 function shiftOffsets(
   context: GroupsContext,
-  committed: OffsetsByPartition,
+  committed: OffsetsByPartitionName,
   partitions: readonly TopicPartition[],
   count: number,
 ) {
@@ -282,7 +282,7 @@ function shiftOffsets(
 
 async function currentOrLatestOffsets(
   context: GroupsContext,
-  committed: OffsetsByPartition,
+  committed: OffsetsByPartitionName,
   partitions: readonly TopicPartition[],
 ) {
   const missing = partitions.filter(({ topic, partition }) => !committed.has(partitionName(topic, partition)));

@@ -8,7 +8,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { javaMessageOf } from '../../java/errors.ts';
 import { paddedTable } from '../../java/padded-table.ts';
 import { uuidFromJavaText } from '../../java/uuid.ts';
-import { draw, terminalTable } from '../../terminal/terminal.ts';
+import { printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { messageAndTrace, terseError } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
@@ -53,7 +53,7 @@ async function describe(admin: KafkaClient, parsed: ParsedArguments, io: Command
     const table = io.terminal.stdout
       ? terminalTable(REPLICATION_COLUMNS, rows, io.columns)
       : paddedTable(REPLICATION_HEADERS, rows);
-    draw(io, await table);
+    printColoured(io, await table);
   }
 }
 

@@ -5,7 +5,7 @@ import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { scanOptions } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import { MissingOptionError, type PromptableOption, type PromptOptions } from './missing-option.ts';
-import { type OptionName, ParsedOptions } from './options.ts';
+import { type JoptOptionName, ParsedOptions } from './options.ts';
 
 /** The name of an option in Kafka's messages. */
 function bracketed(name: string): string {
@@ -14,7 +14,7 @@ function bracketed(name: string): string {
 
 /** Functions that look up the possible values of an option, by the name of the option. */
 export type Choices<D extends OptionDeclarations> = {
-  readonly [name in OptionName<D>]?: () => Promise<readonly string[]>;
+  readonly [name in JoptOptionName<D>]?: () => Promise<readonly string[]>;
 };
 
 /** The first sentence of Kafka's description, without the word `REQUIRED`. */
@@ -59,7 +59,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   /** Rejects the command line like {@link reject}. At a terminal, prompts for one of `names` instead. */
   rejectOrPrompt(
     message: string,
-    names: readonly OptionName<D>[],
+    names: readonly JoptOptionName<D>[],
     choices: Choices<D> = {},
     promptOptions: PromptOptions = {},
   ): never {
@@ -69,7 +69,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   /** Wraps a fatal error so that, at a terminal, the user is prompted for one of `names` instead. */
   errorOrPrompt(
     error: CommandError,
-    names: readonly OptionName<D>[],
+    names: readonly JoptOptionName<D>[],
     choices: Choices<D> = {},
     promptOptions: PromptOptions = {},
   ): MissingOptionError {
@@ -94,7 +94,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
    * Returns the one of `actions` that is given, or prompts at a terminal when there is none. `list` ends Kafka's
    * message.
    */
-  requireOneAction<Action extends OptionName<D>>(actions: readonly Action[], list: string): Action {
+  requireOneAction<Action extends JoptOptionName<D>>(actions: readonly Action[], list: string): Action {
     const [action, ...more] = actions.filter((name) => this.has(name));
     const message = `Command must include exactly one action: ${list}`;
     if (action === undefined) this.rejectOrPrompt(message, actions);
@@ -103,12 +103,12 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Rejects a command line without all of `names`. At a terminal, prompts for a missing value. */
-  require(...names: OptionName<D>[]): void {
+  require(...names: JoptOptionName<D>[]): void {
     this.requireOrChoose(names, {});
   }
 
   /** Like {@link require}, with a list of choices in the prompt. */
-  requireOrChoose(names: readonly OptionName<D>[], choices: Choices<D>, promptOptions: PromptOptions = {}): void {
+  requireOrChoose(names: readonly JoptOptionName<D>[], choices: Choices<D>, promptOptions: PromptOptions = {}): void {
     for (const name of names) {
       if (this.has(name)) continue;
       const message = `Missing required argument "${bracketed(name)}"`;
@@ -118,7 +118,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Rejects a command line that has `used` together with one of `others`. */
-  forbidWith(used: OptionName<D>, ...others: OptionName<D>[]): void {
+  forbidWith(used: JoptOptionName<D>, ...others: JoptOptionName<D>[]): void {
     if (!this.has(used)) return;
     for (const other of others) {
       if (this.has(other)) this.reject(`Option "${bracketed(used)}" can't be used with option "${bracketed(other)}"`);
@@ -126,7 +126,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Rejects a command line that has all of `used` together with one of `others`. */
-  forbidCombination(used: readonly OptionName<D>[], others: readonly OptionName<D>[], hint = ''): void {
+  forbidCombination(used: readonly JoptOptionName<D>[], others: readonly JoptOptionName<D>[], hint = ''): void {
     if (!used.every((name) => this.has(name))) return;
     for (const other of others) {
       if (!this.has(other)) continue;
@@ -136,7 +136,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** The number of options from `names` that are on the command line. */
-  count(...names: OptionName<D>[]): number {
+  count(...names: JoptOptionName<D>[]): number {
     return names.filter((name) => this.has(name)).length;
   }
 }

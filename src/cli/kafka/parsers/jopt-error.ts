@@ -1,4 +1,4 @@
-import { closest } from '../../../common/base/text/closest.ts';
+import { closestNames } from '../../../common/base/text/closest.ts';
 import { JavaException } from '../../java/errors.ts';
 import { findLegacyOption } from '../legacy-options/translate.ts';
 
@@ -29,7 +29,7 @@ export class JoptError extends JavaException {
 export function unrecognizedOption(name: string, names: readonly string[], fullName = name): JoptError {
   const flagOf = (option: string) => (option.length === 1 ? `-${option}` : `--${option}`);
   const successors = names.filter((known) => known === findLegacyOption(fullName)?.replacement);
-  const similar = (successors.length > 0 ? successors : closest(fullName, names)).slice(0, 3).map(flagOf);
+  const similar = (successors.length > 0 ? successors : closestNames(fullName, names)).slice(0, 3).map(flagOf);
   const suggestion = similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
   const reason = `there is no option ${flagOf(fullName)}.${suggestion}`;
   return new JoptError('UnrecognizedOptionException', `${name} is not a recognized option`, reason);

@@ -42,7 +42,7 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
 }
 
 type Spec = CommandLineSpec<OptionDeclarations>;
-export type Action<Line> = (line: Line, io: CommandContext) => Promise<number> | Promise<void>;
+export type ToolAction<Line> = (line: Line, io: CommandContext) => Promise<number> | Promise<void>;
 
 /** An action that returns nothing has succeeded. */
 export const exitCodeOf = (result: unknown): number => (typeof result === 'number' ? result : 0);
@@ -114,7 +114,7 @@ function incompatibleActions(
 }
 
 async function runWithPrompts<D extends OptionDeclarations>(
-  action: Action<CommandLine<D>>,
+  action: ToolAction<CommandLine<D>>,
   line: CommandLine<D>,
   excludedActions: readonly string[],
   outerIo: CommandContext,
@@ -134,7 +134,7 @@ async function runWithPrompts<D extends OptionDeclarations>(
 
 export function joptTool<D extends OptionDeclarations>(
   baseSpec: CommandLineSpec<D>,
-  action: Action<CommandLine<D>>,
+  action: ToolAction<CommandLine<D>>,
 ): ParsingTool {
   const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
     const spec = { ...baseSpec, options: baseSpec.optionsFor?.(outerIo) ?? baseSpec.options };

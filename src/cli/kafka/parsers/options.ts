@@ -4,7 +4,7 @@ import { JoptError } from './jopt-error.ts';
 import type { TokenizedCommandLine } from './jopt-tokens.ts';
 
 /** The name of an option in `D`. */
-export type OptionName<D extends OptionDeclarations> = keyof D & string;
+export type JoptOptionName<D extends OptionDeclarations> = keyof D & string;
 
 /** The parsed options of a command line. Each value is checked only when it is read, like in jopt-simple. */
 export class ParsedOptions<D extends OptionDeclarations> {
@@ -20,23 +20,23 @@ export class ParsedOptions<D extends OptionDeclarations> {
   }
 
   /** True when the option is on the command line. */
-  has(name: OptionName<D>): boolean {
+  has(name: JoptOptionName<D>): boolean {
     return this.occurrences.includes(name);
   }
 
   /** The values on the command line, without defaults. */
-  valuesGiven(name: OptionName<D>): string[] {
+  valuesGiven(name: JoptOptionName<D>): string[] {
     return this.options.flatMap((option) => (option.name === name ? (option.value ?? []) : []));
   }
 
   /** The values on the command line, or the defaults when there are none. */
-  valuesOf(name: OptionName<D>): readonly string[] {
+  valuesOf(name: JoptOptionName<D>): readonly string[] {
     const values = this.valuesGiven(name);
     return values.length > 0 ? values : (this.declarations[name]?.defaults ?? []);
   }
 
   /** The only value or the default. Throws {@link JoptError} when there are several values. */
-  valueOf(name: OptionName<D>): string | undefined {
+  valueOf(name: JoptOptionName<D>): string | undefined {
     const values = this.valuesOf(name);
     if (values.length > 1) {
       throw new JoptError(
@@ -48,16 +48,16 @@ export class ParsedOptions<D extends OptionDeclarations> {
   }
 
   /** The only value as Java's int. Throws {@link JoptError} when it is not a number or out of range. */
-  integerOf(name: OptionName<D>): number | undefined {
+  integerOf(name: JoptOptionName<D>): number | undefined {
     return this.#numberOf(name, -(2n ** 31n), 2n ** 31n - 1n);
   }
 
   /** The only value as Java's long, rounded beyond 2^53. Throws {@link JoptError} like {@link integerOf}. */
-  longOf(name: OptionName<D>): number | undefined {
+  longOf(name: JoptOptionName<D>): number | undefined {
     return this.#numberOf(name, -(2n ** 63n), 2n ** 63n - 1n);
   }
 
-  #numberOf(name: OptionName<D>, min: bigint, max: bigint): number | undefined {
+  #numberOf(name: JoptOptionName<D>, min: bigint, max: bigint): number | undefined {
     const value = this.valueOf(name);
     if (value === undefined) return undefined;
     const number = /^[+-]?\d{1,20}$/.test(value) ? BigInt(value.replace('+', '')) : undefined;

@@ -32,7 +32,7 @@ export interface Totals {
 
 export const ZERO_TOTALS: Readonly<Totals> = { records: 0, bytes: 0 };
 
-export interface Limits {
+export interface PerfTestLimits {
   readonly recordLimit: number;
   /** The longest time without a record. */
   readonly timeoutMs: number;
@@ -61,7 +61,7 @@ export function commonProperties(line: PerfCommandLine, io: CommandContext): Pro
   return properties.set('check.crcs', 'false');
 }
 
-export function limitsOf(line: PerfCommandLine): Limits {
+export function limitsOf(line: PerfCommandLine): PerfTestLimits {
   const intervalMs = line.longOf('reporting-interval') ?? 0;
   if (intervalMs <= 0) throw illegalArgument('Reporting interval must be greater than 0.');
   const recordLimit = line.longOf(line.has('messages') ? 'messages' : 'num-records') ?? 0;
@@ -78,7 +78,11 @@ export function perSecond(value: number, elapsedMs: number): string {
   return ((value * 1000) / elapsedMs).toFixed(4);
 }
 
-export function warnIfIncomplete(io: CommandContext, { records }: Totals, { recordLimit, timeoutMs }: Limits): void {
+export function warnIfIncomplete(
+  io: CommandContext,
+  { records }: Totals,
+  { recordLimit, timeoutMs }: PerfTestLimits,
+): void {
   if (records >= recordLimit) return;
   const reason = `timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`;
   io.stdout.write(`WARNING: Exiting before consuming the expected number of records: ${reason}\n`);

@@ -7,7 +7,7 @@ import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { TargetOptions } from '../../framework/target-state.ts';
 import { metricsTable } from '../../java/padded-table.ts';
-import { Throttle } from '../../records/throttle.ts';
+import { ThroughputThrottler } from '../../records/throttle.ts';
 import { commandConfigPath, fileLayer } from '../../targeting/command-config.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
@@ -88,7 +88,7 @@ class PerfRun {
     const { topic, numRecords, warmupRecords, throughput, transactionDurationMs } = this.#settings;
     const payloads = new PayloadSource(this.#settings);
     await producer.connectTopic(topic);
-    const throttle = new Throttle(clock, throughput);
+    const throttle = new ThroughputThrottler(clock, throughput);
     const { transactions } = producer;
     let commitAtMs: number | undefined;
     let bytesSinceYield = 0;

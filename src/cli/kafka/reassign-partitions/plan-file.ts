@@ -1,4 +1,4 @@
-import type { Json } from '../../../common/base/text/json-values.ts';
+import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { adminCommandFailed, parseInteger } from '../../java/errors.ts';
 import {
@@ -23,7 +23,7 @@ export interface PlannedPartition extends TopicPartition {
 
 export const ANY_LOG_DIR = 'any';
 
-function plannedPartition(item: Json): PlannedPartition {
+function plannedPartition(item: LosslessJson): PlannedPartition {
   const entry = objectOf(item);
   const { topic, partition } = partitionIn(entry);
   const listIn = (name: string) => arrayIn(entry, name, '`JSON array` value');

@@ -88,12 +88,11 @@ async function withZooKeeper(
 ): Promise<TargetOptions> {
   if (connect === undefined || (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined)
     return targetOptions;
-  const { checkDeletion, chooseOwner, controllerOf, localOwners, withoutUnknownChroot } = await import(
-    './zookeeper-option.ts'
-  );
+  const { checkDeletion, chooseZooKeeperOwner, controllerOf, localZooKeeperOwners, withoutUnknownChroot } =
+    await import('./zookeeper-option.ts');
   const { destroys = [], prefersController } = run.connects ?? {};
   const names = options.map(({ name }) => name);
-  const owners = localOwners(io);
+  const owners = localZooKeeperOwners(io);
   run.checkPromptedOption = (promptedOption) => {
     const all = [...names, promptedOption];
     // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
@@ -109,7 +108,7 @@ async function withZooKeeper(
     ? controllerOf(effectiveConnect, owners)?.controllerAddress
     : undefined;
   return bootstrapServer === undefined
-    ? { ...targetOptions, profile: chooseOwner(effectiveConnect, owners) }
+    ? { ...targetOptions, profile: chooseZooKeeperOwner(effectiveConnect, owners) }
     : { ...targetOptions, bootstrapServer };
 }
 
@@ -147,7 +146,7 @@ export async function resolveTarget(
     if (toolTarget[field] !== undefined && (added?.[field] ?? toolTarget[field]) !== toolTarget[field])
       throw new TargetError(`the line has two ${label}`, 'Leave one out.');
   const hasAction = (names: true | readonly string[] = []): boolean => names === true || has(...names);
-  const destroys = hasAction(connects.destroys);
+  const isDestructive = hasAction(connects.destroys);
   const explicitTarget = mergedOptions(added, toolTarget);
   const targetOptions = await withZooKeeper(
     explicitTarget,
@@ -184,7 +183,7 @@ export async function resolveTarget(
       injectsAddress || added !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
     const bootstrapServer =
       configuredAddress || (injectsAddress || hasExplicitTarget ? targetOptions.bootstrapServer : LOCAL_BROKER);
-    const purpose = {
+    const usage = {
       uses: clientKinds,
       readsSchemas: connects.readsSchemas === true,
       changesData: usesOttlaSyntax && hasAction(connects.writes),
@@ -192,7 +191,7 @@ export async function resolveTarget(
       mayChangeData:
         hasAction(connects.writes) ||
         (connects.writes !== undefined && io.terminal.stdin && !has(...READ_ONLY_ACTIONS)),
-      destroys,
+      isDestructive,
       isDefaultAddress:
         !configuredAddress &&
         !injectsAddress &&
@@ -201,13 +200,13 @@ export async function resolveTarget(
       usesControllers: isController || has('bootstrap-controller'),
       isKafkaTool: !usesOttlaSyntax,
     };
-    const isUnused = !configuredAddress && !injectsAddress && !hasExplicitTarget && !purpose.isDefaultAddress;
+    const isUnused = !configuredAddress && !injectsAddress && !hasExplicitTarget && !usage.isDefaultAddress;
     const target = await resolveAndAnnounceTarget(
       { ...targetOptions, bootstrapServer },
-      { ...purpose, mayChangeData: purpose.mayChangeData && !isUnused },
+      { ...usage, mayChangeData: usage.mayChangeData && !isUnused },
       io,
     );
-    if (purpose.usesControllers) io.target.addressOption = '--bootstrap-controller';
+    if (usage.usesControllers) io.target.addressOption = '--bootstrap-controller';
     run.settings = () => {
       // jopt-simple rejects a repeated option only when its value is read.
       for (const name of ['command-config', deprecatedConfigOption])

@@ -5,8 +5,8 @@
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
-import type { Address } from '../../../instances/node-addresses.ts';
-import { addressOf, parseConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
+import type { ServerAddress } from '../../../instances/node-addresses.ts';
+import { addressOf, parseZooKeeperConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { portsOf } from '../../targeting/identity.ts';
 import { hasLocalBroker, LOCAL_BROKER } from '../../targeting/local-broker.ts';
@@ -38,7 +38,7 @@ const BOOTSTRAP_SERVER_HINT = 'name a broker with --bootstrap-server';
  * A host without a dot is treated as a compose service. Loopback addresses other than 127.0.0.1 may be aliases for
  * remote hosts.
  */
-function isRemote({ host, port }: Address): boolean {
+function isRemote({ host, port }: ServerAddress): boolean {
   if (!/[.:]/.test(host) || /^host\.(?:docker|containers)\.internal$/.test(host)) return false;
   return (host.startsWith('127.') && host !== '127.0.0.1') || !isOnThisMachine(`${host}:${port}`);
 }
@@ -58,7 +58,7 @@ function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
   });
 }
 
-export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
+export function localZooKeeperOwners({ env }: CommandContext): ZooKeeperOwner[] {
   return localInstances(env).flatMap((instance) => {
     if (instance.kind === 'compose') return composeOwners(instance);
     const nodes = instance.nodes.flatMap((instanceNode) =>
@@ -83,18 +83,18 @@ export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
  * chroot.
  */
 function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot = false): ZooKeeperOwner[] {
-  const { servers, chroot } = parseConnect(connect);
+  const { servers, chroot } = parseZooKeeperConnect(connect);
   const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));
-  const matchesAddress = (address: Address): boolean =>
+  const matchesAddress = (address: ServerAddress): boolean =>
     ports.includes(address.port) ||
     servers.some((server) => server.host === address.host && server.port === address.port);
   const isOwner = ({ controllerPort, keys, isBrokerRunning }: ZooKeeperOwner): boolean => {
-    const configured = keys.map(parseConnect);
+    const configured = keys.map(parseZooKeeperConnect);
     if (controllerPort !== undefined)
       return ports.includes(controllerPort) || configured.some((each) => each.servers.some(matchesAddress));
     // Nearly every server.properties has the default ZooKeeper address, so it does not identify a stopped standalone
     // broker.
-    const identifiesInstance = ({ port }: Address): boolean =>
+    const identifiesInstance = ({ port }: ServerAddress): boolean =>
       isBrokerRunning || port !== ZOOKEEPER_PORT || (chroot !== '' && !isAnyChroot);
     return configured.some(
       (each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(identifiesInstance).some(matchesAddress),
@@ -110,7 +110,7 @@ function rankOf({ isControllerRunning, isBrokerRunning, hasDefaultPort, controll
 }
 
 /** Returns the name of the instance that has the address; undefined for the broker on the default port. Throws TargetError. */
-export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): string | undefined {
+export function chooseZooKeeperOwner(connect: string, all: readonly ZooKeeperOwner[]): string | undefined {
   const mismatch = ({ name, keys }: ZooKeeperOwner): TargetError =>
     new TargetError(
       `no local cluster has the ZooKeeper address ${connect}; "${name}" has ${keys[0]}`,
@@ -131,7 +131,8 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
       `no broker has joined the cluster "${name}" at ${connect}`,
       `Start one with kafka-server-start, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
-  if (!keys.some((key) => parseConnect(key).chroot === parseConnect(connect).chroot)) throw mismatch(owner);
+  if (!keys.some((key) => parseZooKeeperConnect(key).chroot === parseZooKeeperConnect(connect).chroot))
+    throw mismatch(owner);
   if (!owner.isBrokerRunning)
     throw new TargetError(
       `--zookeeper ${connect} belongs to "${name}", which has no running broker`,
@@ -156,35 +157,36 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
  * at the address has none.
  */
 export function withoutUnknownChroot(connect: string, all: readonly ZooKeeperOwner[]): string {
-  const { chroot } = parseConnect(connect);
-  const isKnown = all.some(({ keys }) => keys.some((key) => parseConnect(key).chroot === chroot));
+  const { chroot } = parseZooKeeperConnect(connect);
+  const isKnown = all.some(({ keys }) => keys.some((key) => parseZooKeeperConnect(key).chroot === chroot));
   return !isKnown && chrootsAt(connect, all).includes('') ? connect.replace(/\/.*/s, '') : connect;
 }
 
 /** The instance whose `zookeeper-server-start` runs at the address, unless its brokers have another chroot. */
 export function controllerOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner | undefined {
-  const { chroot } = parseConnect(connect);
+  const { chroot } = parseZooKeeperConnect(connect);
   return ownersOf(connect, all).find(
-    ({ isControllerRunning, keys }) => isControllerRunning && keys.every((key) => parseConnect(key).chroot === chroot),
+    ({ isControllerRunning, keys }) =>
+      isControllerRunning && keys.every((key) => parseZooKeeperConnect(key).chroot === chroot),
   );
 }
 
 /** The chroots of the running clusters at an address. */
 export function chrootsAt(connect: string, all: readonly ZooKeeperOwner[]): string[] {
   return ownersOf(connect, all, true).flatMap((owner) =>
-    rankOf(owner) > 0 ? owner.keys.map((key) => parseConnect(key).chroot) : [],
+    rankOf(owner) > 0 ? owner.keys.map((key) => parseZooKeeperConnect(key).chroot) : [],
   );
 }
 
 /** Throws TargetError for a deletion that is meant for another machine or chroot. */
 export function checkDeletion(connect: string, all: readonly ZooKeeperOwner[]): void {
-  const remote = parseConnect(connect).servers.find(isRemote);
+  const remote = parseZooKeeperConnect(connect).servers.find(isRemote);
   if (remote !== undefined)
     throw new TargetError(
       `--zookeeper names ${remote.host}, but without ZooKeeper this command would delete data of the local broker`,
       'Nothing was changed. Name a broker of that cluster with --bootstrap-server.',
     );
-  if (withoutUnknownChroot(connect, all) !== connect) chooseOwner(connect, all);
+  if (withoutUnknownChroot(connect, all) !== connect) chooseZooKeeperOwner(connect, all);
 }
 
 /** Throws TargetError when no broker runs on the default port. */

@@ -5,7 +5,7 @@ import { launchDaemon } from '../../../instances/lifecycle/start-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { ZOOKEEPER_EFFECT, ZOOKEEPER_STAND_IN } from '../../ottla/serve/announcement.ts';
+import { ZOOKEEPER_NOTE, ZOOKEEPER_REPLACEMENT_TEXT } from '../../ottla/serve/announcement.ts';
 import { serverLogDirectory } from '../../ottla/serve/broker-log.ts';
 import { command as serve } from '../../ottla/serve/command.ts';
 import { start } from '../../ottla/serve/start.ts';
@@ -25,7 +25,7 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
   const logPath = directory && join(directory, options.isZooKeeper ? 'zookeeper.out' : 'kafkaServer.out');
   const { name, launch } = await launchDaemon(options, logPath, context);
   // A node that waits for other nodes does not hold the script up, because the same script may start them next.
-  const state = await launch.next(START_TIMEOUT_MS);
+  const state = await launch.waitForState(START_TIMEOUT_MS);
   launch.disconnect();
   if (state === 'exited') await reportError(io, launch.error());
   const { ready, wrongAddress = [] } = launch.announcement ?? {};
@@ -35,10 +35,10 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
       state === 'waiting'
         ? 'the node runs, and waits for its controllers; a broker gives up after a minute'
         : 'the node is still starting';
-    const subject = options.isZooKeeper ? ZOOKEEPER_STAND_IN : `node ${ready?.nodeId} is`;
+    const subject = options.isZooKeeper ? ZOOKEEPER_REPLACEMENT_TEXT : `node ${ready?.nodeId} is`;
     const text = ready === undefined ? notReady : `${subject} ready on ${ready.bootstrapServers}`;
     const stopHint = options.isZooKeeper
-      ? `${ZOOKEEPER_EFFECT}\nzookeeper-server-stop stops it (process ${launch.pid}).`
+      ? `${ZOOKEEPER_NOTE}\nzookeeper-server-stop stops it (process ${launch.pid}).`
       : `kafka-server-stop stops it (process ${launch.pid}) and all other nodes; "ottla stop ${name}" stops only it.`;
     io.stderr.write(`${io.name}: ${text}\n${stopHint}\n`);
   }

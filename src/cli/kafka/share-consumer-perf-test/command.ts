@@ -11,8 +11,8 @@ import {
   BYTES_PER_MB,
   checkCommonOptions,
   commonProperties,
-  type Limits,
   limitsOf,
+  type PerfTestLimits,
   POLL_MS,
   perSecond,
   printTotalsAsMetrics,
@@ -53,7 +53,7 @@ interface Member extends Totals {
 class SharePerfRun {
   readonly #line: PerfCommandLine;
   readonly #io: CommandContext;
-  readonly #limits: Limits;
+  readonly #limits: PerfTestLimits;
   readonly #format: (timeMs: number) => string;
   readonly #members: Member[] = [];
   #recordCount = 0;

@@ -1,6 +1,6 @@
 import type { ExplainedDeliveries } from '../../../admin/doctor/types.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
-import type { GroupDescription, GroupMember } from '../../../client/admin/groups/describe-groups.ts';
+import type { GroupDescription, MemberDescription } from '../../../client/admin/groups/describe-groups.ts';
 import {
   describeShareGroups,
   listShareGroupOffsets,
@@ -26,7 +26,7 @@ const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
   { piped: ['LAG', 0], terminal: 'Lag', cell: (row) => row.lag },
 ];
 
-const MEMBER_COLUMNS: readonly Column<GroupMember>[] = [
+const MEMBER_COLUMNS: readonly Column<MemberDescription>[] = [
   { piped: ['CONSUMER-ID', 15], terminal: { title: 'Consumer', shorten: 'middle' }, cell: (member) => member.memberId },
   { piped: ['HOST', 15], terminal: { title: 'Host', dropOrder: 1 }, cell: (member) => member.host },
   { piped: ['CLIENT-ID', 15], terminal: { title: 'Client', dropOrder: 2 }, cell: (member) => member.clientId },

@@ -19,21 +19,21 @@ import { printJson } from '../output/json-output.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 import { type FeatureLevels, featureLevels } from './feature-arguments.ts';
 import { readMetaPropertiesFile } from './meta-properties.ts';
-import { directoriesOf, type NodeConfig, readNodeConfig } from './node-config.ts';
-import { parseScramArgument, type ScramCredential } from './scram-argument.ts';
+import { directoriesOf, readNodeConfig, type StorageToolConfig } from './node-config.ts';
+import { type BootstrapScramCredential, parseScramArgument } from './scram-argument.ts';
 import { parseVoters, type VoterArgument } from './voters-argument.ts';
 
 /** The checked arguments of a format run. */
 interface FormatPlan {
-  readonly config: NodeConfig;
+  readonly config: StorageToolConfig;
   readonly clusterId: string;
   readonly levels: FeatureLevels;
-  readonly scram: readonly ScramCredential[];
+  readonly scram: readonly BootstrapScramCredential[];
   /** The initial voters; undefined for a static quorum or one without initial controllers. */
   readonly voters: readonly VoterArgument[] | undefined;
 }
 
-function standaloneVoter(config: NodeConfig, io: CommandContext): VoterArgument[] {
+function standaloneVoter(config: StorageToolConfig, io: CommandContext): VoterArgument[] {
   if (!config.isController) throw terseError('You can only use --standalone on a controller.');
   const { nodeId, controllerAddress } = config;
   if (controllerAddress === undefined) {
@@ -43,7 +43,7 @@ function standaloneVoter(config: NodeConfig, io: CommandContext): VoterArgument[
   return [{ id: nodeId, host, port: controllerAddress.port, directoryId: randomUuid(io.random) }];
 }
 
-function votersOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContext): VoterArgument[] | undefined {
+function votersOf(parsed: ParsedArguments, config: StorageToolConfig, io: CommandContext): VoterArgument[] | undefined {
   const initialControllers = parsed.valueOf('initial-controllers');
   const isStandalone = parsed.has('standalone');
   if (config.hasStaticVoters && (initialControllers !== undefined || isStandalone)) {
@@ -66,7 +66,7 @@ function votersOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContex
   return voters;
 }
 
-function planOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContext): FormatPlan {
+function planOf(parsed: ParsedArguments, config: StorageToolConfig, io: CommandContext): FormatPlan {
   const voters = votersOf(parsed, config, io);
   const levels = featureLevels(
     parsed.valueOf('release-version'),

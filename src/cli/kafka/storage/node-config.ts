@@ -6,7 +6,7 @@ import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
 
 /** The settings of a node's configuration file that kafka-storage needs. */
-export interface NodeConfig {
+export interface StorageToolConfig {
   readonly nodeId: number;
   readonly isBroker: boolean;
   readonly isController: boolean;
@@ -66,7 +66,7 @@ function logDirsOf(text: string): string[] {
 }
 
 /** Reads a node's configuration file. Throws {@link JavaException} with Kafka's texts. */
-export function readNodeConfig(path: string, io: CommandContext): NodeConfig {
+export function readNodeConfig(path: string, io: CommandContext): StorageToolConfig {
   const properties = readSettingsFile(path, io);
   try {
     return nodeConfigOf(properties);
@@ -78,7 +78,7 @@ export function readNodeConfig(path: string, io: CommandContext): NodeConfig {
   }
 }
 
-function nodeConfigOf(properties: Properties): NodeConfig {
+function nodeConfigOf(properties: Properties): StorageToolConfig {
   const nodeText = properties.get('node.id') ?? properties.get('broker.id') ?? required(properties, 'node.id');
   if (!/^-?\d+$/.test(nodeText.trim())) {
     throw configException(`Invalid value ${nodeText} for configuration node.id: Not a number of type INT`);
@@ -114,6 +114,6 @@ function nodeConfigOf(properties: Properties): NodeConfig {
 }
 
 /** Returns all directories of a node, sorted and without duplicates. */
-export function directoriesOf({ logDirs, metadataLogDir }: NodeConfig): string[] {
+export function directoriesOf({ logDirs, metadataLogDir }: StorageToolConfig): string[] {
   return [...new Set([...logDirs, metadataLogDir])].sort();
 }

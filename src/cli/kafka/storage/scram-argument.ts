@@ -10,7 +10,7 @@ import {
 import { terseError } from '../output/failures.ts';
 
 /** A SCRAM credential, as stored in the metadata log. */
-export interface ScramCredential {
+export interface BootstrapScramCredential {
   readonly name: string;
   /** Kafka's number of the mechanism: 1 SCRAM-SHA-256, 2 SCRAM-SHA-512. */
   readonly mechanism: number;
@@ -85,7 +85,7 @@ function split(argument: string): { mechanismName: string; mechanism: ScramHash;
 }
 
 /** Reads an `--add-scram` argument: `SCRAM-SHA-256=[name=alice,password=…]`. Throws CommandError with Kafka's text. */
-export function parseScramArgument(argument: string, random: Random): ScramCredential {
+export function parseScramArgument(argument: string, random: Random): BootstrapScramCredential {
   const { mechanismName, mechanism, settings } = split(argument);
   const parts = components(settings);
   const name = take(parts, 'name');

@@ -1,6 +1,6 @@
 /** Makes sure that no instance of an application runs while it is reset. */
 
-import { describeConsumerGroups, type GroupMember } from '../../../client/admin/groups/describe-groups.ts';
+import { describeConsumerGroups, type MemberDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { removeGroupMembers } from '../../../client/admin/groups/group-changes.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
@@ -60,7 +60,7 @@ async function requireNoStreamsMembers(context: GroupsContext, groupId: string):
 }
 
 /** Formats a member like Java's MemberDescription.toString. */
-function memberText(member: GroupMember): string {
+function memberText(member: MemberDescription): string {
   const { memberId, groupInstanceId, rackId, clientId, host, targetAssignment, memberEpoch, upgraded = null } = member;
   const partitionsText = (partitions: readonly TopicPartition[]) =>
     `(topicPartitions=${inPartitionHashOrder(partitions).map(nameOfPartition)})`;

@@ -1,5 +1,5 @@
 import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
-import { type StreamsGroupDescription, subtopologiesOf } from '../../../client/admin/groups/streams-groups.ts';
+import { type DescribedStreamsGroup, subtopologiesOf } from '../../../client/admin/groups/streams-groups.ts';
 import { deleteTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
@@ -28,7 +28,7 @@ import {
   partitionsOfTopics,
   planOffsets,
   printPlans,
-  type ResetRequest,
+  type ResetOffsetsOptions,
   setOffsets,
 } from '../group-tools/reset.ts';
 import { describeGroup } from './describe.ts';
@@ -36,7 +36,7 @@ import { looksInternal } from './topology.ts';
 
 const PLAN_WIDTHS = { group: 30, topic: 30, offset: 15 };
 
-async function requireGroup(context: GroupsContext, groupId: string): Promise<StreamsGroupDescription> {
+async function requireGroup(context: GroupsContext, groupId: string): Promise<DescribedStreamsGroup> {
   const group = await describeGroup(context, groupId);
   if (group instanceof KafkaError) throw runtimeException(futureException(group));
   return group;
@@ -50,7 +50,7 @@ export async function inputPartitions(context: GroupsContext, groupId: string): 
 
 // A KTable can reuse its source topic as its changelog. That is a user topic, and so may be any topic whose name does
 // not look internal.
-function deletableTopics({ io }: GroupsContext, group: StreamsGroupDescription): string[] {
+function deletableTopics({ io }: GroupsContext, group: DescribedStreamsGroup): string[] {
   const subtopologies = subtopologiesOf(group);
   const topics = new Set(
     subtopologies
@@ -116,7 +116,7 @@ export async function deleteStreamsGroups(
   }
 }
 
-interface StreamsReset extends ResetRequest {
+interface StreamsReset extends ResetOffsetsOptions {
   /** The internal topics to delete after the offsets are set. */
   readonly internalTopics: readonly string[] | 'all';
 }

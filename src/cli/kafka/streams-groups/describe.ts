@@ -1,6 +1,6 @@
 import {
+  type DescribedStreamsGroup,
   describeStreamsGroups,
-  type StreamsGroupDescription,
   subtopologiesOf,
   topicsReadBy,
 } from '../../../client/admin/groups/streams-groups.ts';
@@ -20,7 +20,7 @@ import { topologyText } from './topology.ts';
 
 export const VIEWS = ['members', 'offsets', 'state', 'topology'] as const;
 type View = (typeof VIEWS)[number];
-type Group = StreamsGroupDescription;
+type Group = DescribedStreamsGroup;
 type Member = Group['members'][number];
 
 const DESCRIPTION_ERROR = 2;

@@ -1,9 +1,9 @@
 /** The topics of a streams group's topology, and its description as text. */
 
-import type { StreamsGroupDescription } from '../../../client/admin/groups/streams-groups.ts';
+import type { DescribedStreamsGroup } from '../../../client/admin/groups/streams-groups.ts';
 import { isNamedLikeStreamsTopic } from '../../../common/base/internal-topics.ts';
 
-type TopologyDescription = NonNullable<StreamsGroupDescription['topologyDescription']>;
+type TopologyDescription = NonNullable<DescribedStreamsGroup['topologyDescription']>;
 type TopologyNode = TopologyDescription['globalStores'][number]['source'];
 
 const SOURCE_NODE = 1;

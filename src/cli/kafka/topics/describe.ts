@@ -11,7 +11,7 @@ import { nameOfPartition, partitionName, type TopicPartition } from '../../../co
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { displayWidth } from '../../terminal/table-width.ts';
-import { type Cell, draw, loadChalk, terminalTable } from '../../terminal/terminal.ts';
+import { type Cell, loadChalk, printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { printJson } from '../output/json-output.ts';
 import type { TopicsCommandLine } from './options.ts';
 
@@ -215,7 +215,7 @@ export async function printDescriptions(
   } else if (io.terminal.stdout) {
     const found = filter === undefined ? selected : selected.filter(({ partitions }) => partitions.length > 0);
     const emptyMessage = filter === undefined ? 'There are no such topics.\n' : 'No partition matches.\n';
-    draw(io, found.length === 0 ? emptyMessage : await asTable(found, io.columns));
+    printColoured(io, found.length === 0 ? emptyMessage : await asTable(found, io.columns));
   } else {
     for (const { topic, partitions } of selected) {
       if (filter === undefined) io.stdout.write(topicLine(topic));

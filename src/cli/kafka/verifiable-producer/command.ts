@@ -6,7 +6,7 @@ import { bootstrapServersIn } from '../../../common/security/client-settings/add
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
-import { Throttle } from '../../records/throttle.ts';
+import { ThroughputThrottler } from '../../records/throttle.ts';
 import { clientSettings, fileLayer } from '../../targeting/command-config.ts';
 import { printEvent } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
@@ -106,7 +106,7 @@ class VerifiableRun {
   async run(producer: Producer): Promise<void> {
     this.#startedMs = this.#io.clock.nowMs();
     printEvent(this.#io, 'startup_complete');
-    const throttle = new Throttle(this.#io.clock, this.#throughput);
+    const throttle = new ThroughputThrottler(this.#io.clock, this.#throughput);
     const limit = this.#maxMessages < 0 ? Number.POSITIVE_INFINITY : this.#maxMessages;
     const repeatingKeys = this.#args.numberOf('repeating-keys');
     const prefix = this.#args.valueOf('value-prefix');

@@ -1,5 +1,5 @@
 import type {
-  AcknowledgeResult,
+  AcknowledgeCommitResult,
   AcknowledgeType,
   ShareConsumer,
 } from '../../../client/consumer/share/share-consumer.ts';
@@ -50,7 +50,7 @@ export class Reporter {
     }
   }
 
-  onAcknowledged({ topic, partition, acknowledgements, error }: AcknowledgeResult): void {
+  onAcknowledged({ topic, partition, acknowledgements, error }: AcknowledgeCommitResult): void {
     const offsets: number[] = [];
     const typeCounts = new Map<AcknowledgeType, number>();
     for (const { firstOffset, lastOffset, type } of acknowledgements) {

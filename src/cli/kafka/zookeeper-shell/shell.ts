@@ -2,7 +2,7 @@
  * Runs the commands of zookeeper-shell. There is no ZooKeeper: znodes are built from the metadata of the local cluster
  * whose `zookeeper.connect` is the given address (the address's owner).
  */
-import { parseConnect } from '../../../instances/node-addresses.ts';
+import { parseZooKeeperConnect } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
@@ -12,7 +12,13 @@ import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { settingsOf } from '../../targeting/target.ts';
 import { withAdmin } from '../admin/admin-session.ts';
 import { terseError } from '../output/failures.ts';
-import { checkLocalBroker, chooseOwner, chrootsAt, controllerOf, localOwners } from '../runner/zookeeper-option.ts';
+import {
+  checkLocalBroker,
+  chooseZooKeeperOwner,
+  chrootsAt,
+  controllerOf,
+  localZooKeeperOwners,
+} from '../runner/zookeeper-option.ts';
 import { emptyClusterZnodes, readZnodes, SUPPORTED_PATH, type Znodes } from './znodes.ts';
 
 const SUPPORTED_HINT =
@@ -25,12 +31,12 @@ const hasExplicitTarget = ({ target: { options } }: CommandContext): boolean =>
 const isAtOrBelow = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
 
 async function znodesOfCluster(connect: string, path: string, io: CommandContext): Promise<Znodes> {
-  const owners = hasExplicitTarget(io) ? [] : localOwners(io);
+  const owners = hasExplicitTarget(io) ? [] : localZooKeeperOwners(io);
   const controller = controllerOf(connect, owners);
   // Start scripts poll /brokers/ids. Only a broker can list the topics of a cluster that has had brokers.
   if (controller?.isBrokerRunning === false && (controller.keys.length === 0 || !/topics|cluster/.test(path)))
     return emptyClusterZnodes();
-  const profile = chooseOwner(connect, owners);
+  const profile = chooseZooKeeperOwner(connect, owners);
   const usesDefaultBroker = profile === undefined && !hasExplicitTarget(io);
   if (usesDefaultBroker) await checkLocalBroker();
   const targetOptions = {
@@ -57,9 +63,9 @@ async function znodesOfCluster(connect: string, path: string, io: CommandContext
  * both.
  */
 async function subtree(connect: string, path: string, io: CommandContext): Promise<Znodes> {
-  const { chroot: addressChroot } = parseConnect(connect);
+  const { chroot: addressChroot } = parseZooKeeperConnect(connect);
   const absolute = addressChroot + path;
-  const knownChroots = hasExplicitTarget(io) ? [] : chrootsAt(connect, localOwners(io));
+  const knownChroots = hasExplicitTarget(io) ? [] : chrootsAt(connect, localZooKeeperOwners(io));
   const chroots = knownChroots.length > 0 ? knownChroots : [addressChroot];
   const all: Znodes = new Map(chroots.map((each) => [each, null]));
   const chroot = chroots.sort().findLast((each) => isAtOrBelow(absolute, each));

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
-import { rejectSubcommand, takeUnknownSubcommand } from '../admin/resources.ts';
+import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
 import { type AclOptions, aclOptions } from './options.ts';
 
 export const command = defineCommand({
@@ -23,7 +23,7 @@ export const command = defineCommand({
   },
   subcommands: [() => import('./list.ts'), () => import('./changes.ts')],
   kafkaTools: { 'kafka-acls': ['list', 'add', 'remove', 'version', 'bootstrap-controller'] },
-  configure: takeUnknownSubcommand,
+  configure: allowUnknownSubcommand,
   async run([word], options: AclOptions, io) {
     rejectSubcommand(word, options, io, /^users?$/.test(word ?? '') ? 'Did you mean ottla users?' : undefined);
     return (await import('./list.ts')).list.run?.([], options, io);

@@ -6,10 +6,10 @@ import { option, storedAs, withAliases } from '../../framework/options/option.ts
 import { collect, collectList, notEmpty } from '../../framework/options/values.ts';
 import { type AdminOptions, formatOption } from '../admin/options.ts';
 
-export type OperationName = Exclude<keyof typeof AclOperation, 'UNKNOWN'>;
+export type AclOperationName = Exclude<keyof typeof AclOperation, 'UNKNOWN'>;
 
 const PATTERN_TYPES = ['LITERAL', 'PREFIXED', 'MATCH', 'ANY'] as const;
-const OPERATIONS = Object.keys(AclOperation).filter((name): name is OperationName => name !== 'UNKNOWN');
+const OPERATIONS = Object.keys(AclOperation).filter((name): name is AclOperationName => name !== 'UNKNOWN');
 
 type Names = readonly string[];
 
@@ -19,7 +19,7 @@ export interface AclOptions extends AdminOptions {
   readonly principal?: Names;
   readonly allowHost?: Names;
   readonly denyHost?: Names;
-  readonly operation?: readonly OperationName[];
+  readonly operation?: readonly AclOperationName[];
   readonly producer?: true;
   readonly consumer?: true;
   readonly topic?: Names;
@@ -32,17 +32,17 @@ export interface AclOptions extends AdminOptions {
   readonly all?: true;
 }
 
-const names = (text: string, previous?: string[]): string[] => collect(notEmpty(text), previous);
+const collectNames = (text: string, previous?: string[]): string[] => collect(notEmpty(text), previous);
 
 /**
  * Splits a filter's topics only at commas, because an existing ACL's name may contain spaces. Groups and principals may
  * contain commas, and are never split.
  */
-function topicsToMatch(text: string, previous: string[] = []): string[] {
+function collectTopicFilters(text: string, previous: string[] = []): string[] {
   return [...previous, ...text.split(',').map((item) => notEmpty(item.trim()))];
 }
 
-function operations(text: string, previous: OperationName[] = []): OperationName[] {
+function parseOperations(text: string, previous: AclOperationName[] = []): AclOperationName[] {
   const parsed = collectList(text).map((word) => {
     const name = OPERATIONS.find((known) => normalizeName(known) === normalizeName(word));
     if (name !== undefined) return name;
@@ -51,7 +51,7 @@ function operations(text: string, previous: OperationName[] = []): OperationName
   return [...previous, ...parsed];
 }
 
-function patternType(text: string): AclOptions['resourcePatternType'] {
+function parsePatternType(text: string): AclOptions['resourcePatternType'] {
   const type = PATTERN_TYPES.find((known) => known === text.toUpperCase().replace(/^PREFIX$/, 'PREFIXED'));
   if (type === undefined) throw new InvalidArgumentError('It must be literal, prefixed, match or any.');
   return type;
@@ -63,26 +63,26 @@ export function aclOptions(mode: 'filter' | 'create'): Option[] {
     ? 'literal, prefixed, any (default), or match for all ACLs that apply to the name'
     : 'literal (default) or prefixed';
   return [
-    option('--principal <principal>', isFilter ? 'Principal that is allowed or denied' : undefined, names),
-    option('--allow-principal <principal>', 'Allowed principal; bob means User:bob', names),
-    option('--deny-principal <principal>', 'Denied principal', names),
-    option('--operation <acl-operation>', 'Operations, such as read,describe or all', operations),
+    option('--principal <principal>', isFilter ? 'Principal that is allowed or denied' : undefined, collectNames),
+    option('--allow-principal <principal>', 'Allowed principal; bob means User:bob', collectNames),
+    option('--deny-principal <principal>', 'Denied principal', collectNames),
+    option('--operation <acl-operation>', 'Operations, such as read,describe or all', parseOperations),
     option('--producer', 'The operations of a producer'),
     option('--consumer', 'The operations of a consumer'),
     option(
       '-t, --topic <topic>',
       "Topic; 'shop.*' is a prefix, '*' the ACL for all",
-      isFilter ? topicsToMatch : collectList,
+      isFilter ? collectTopicFilters : collectList,
     ),
-    option('-g, --group <group>', 'Group', names),
-    option('--transactional-id <transactional-id>', 'Transactional id', names),
+    option('-g, --group <group>', 'Group', collectNames),
+    option('--transactional-id <transactional-id>', 'Transactional id', collectNames),
     option('--cluster', 'The cluster itself'),
-    option('--delegation-token <id>', undefined, names),
-    option('--user-principal <principal>', undefined, names),
-    ...withAliases(option('--resource-pattern-type <acl-pattern>', patterns, patternType), '--pattern-type'),
-    option('--allow-host <ip>', `Client address to allow${isFilter ? '' : ' (default: any)'}`, names),
-    option('--deny-host <ip>', `Client address to deny${isFilter ? '' : ' (default: any)'}`, names),
-    storedAs('operation', option('--operations <acl-operation>', undefined, operations)),
+    option('--delegation-token <id>', undefined, collectNames),
+    option('--user-principal <principal>', undefined, collectNames),
+    ...withAliases(option('--resource-pattern-type <acl-pattern>', patterns, parsePatternType), '--pattern-type'),
+    option('--allow-host <ip>', `Client address to allow${isFilter ? '' : ' (default: any)'}`, collectNames),
+    option('--deny-host <ip>', `Client address to deny${isFilter ? '' : ' (default: any)'}`, collectNames),
+    storedAs('operation', option('--operations <acl-operation>', undefined, parseOperations)),
     formatOption(),
   ];
 }

@@ -12,9 +12,9 @@ import {
   type ResourceType,
 } from '../../../client/admin/security/acls.ts';
 import { usageError } from '../../framework/error.ts';
-import type { AclOptions, OperationName } from './options.ts';
+import type { AclOperationName, AclOptions } from './options.ts';
 
-type Role = Readonly<Partial<Record<string, readonly OperationName[]>>>;
+type Role = Readonly<Partial<Record<string, readonly AclOperationName[]>>>;
 
 /** The operations of the roles of kafka-acls, by the type of resource. */
 const PRODUCER: Role = { TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'], TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'] };
@@ -57,7 +57,7 @@ export function optionsByPermission({ allowPrincipal = [], denyPrincipal = [], a
   ];
 }
 
-export function operationsOn(type: string, { operation = [], producer, consumer }: AclOptions): OperationName[] {
+export function operationsOn(type: string, { operation = [], producer, consumer }: AclOptions): AclOperationName[] {
   return [...operation, ...((producer && PRODUCER[type]) ?? []), ...((consumer && CONSUMER[type]) ?? [])];
 }
 
@@ -93,7 +93,7 @@ function checkComplete(options: AclOptions): void {
 export function newAcls(options: AclOptions): Acl[] {
   checkComplete(options);
   const acls = resourcesOf(options).flatMap(({ type, name: resourceName, isPrefix }) => {
-    const valid: readonly OperationName[] = [...OPERATIONS_BY_RESOURCE[type], 'ALL'];
+    const valid: readonly AclOperationName[] = [...OPERATIONS_BY_RESOURCE[type], 'ALL'];
     const operations = operationsOn(type, options).filter((name) => valid.includes(name));
     if (operations.length === 0)
       throw usageError(

@@ -11,7 +11,7 @@ import { unknownCommand } from '../../runner/suggestions.ts';
 import { type AdminOptions, exposeSubcommands } from './options.ts';
 
 /** For a command that lists without a subcommand. Its action passes its arguments to {@link rejectSubcommand}. */
-export function takeUnknownSubcommand(command: Command): void {
+export function allowUnknownSubcommand(command: Command): void {
   exposeSubcommands(command.allowExcessArguments());
 }
 

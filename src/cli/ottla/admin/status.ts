@@ -61,9 +61,11 @@ export function historyNote(io: CommandContext): string {
   const { missingHistory, observer } = io.target.observation ?? {};
   const reason = missingHistory?.();
   const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
-  const late =
+  const timeoutNote =
     'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms, or the quota of this client.';
-  return (reason === undefined ? '' : paragraph(history, io)) + (observer?.hasTimedOut ? paragraph(late, io) : '');
+  return (
+    (reason === undefined ? '' : paragraph(history, io)) + (observer?.hasTimedOut ? paragraph(timeoutNote, io) : '')
+  );
 }
 
 /** Reports which fields of topics or groups could not be read, one line per reason. */

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { hintFor } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
-import { rejectSubcommand, takeUnknownSubcommand } from '../admin/resources.ts';
+import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
 
 const HINTS = {
   ...ADMIN_HINTS,
@@ -26,7 +26,7 @@ export const command = defineCommand({
   json: 'document',
   hints: HINTS,
   subcommands: [() => import('./list.ts')],
-  configure: takeUnknownSubcommand,
+  configure: allowUnknownSubcommand,
   async run([arg], options: AdminOptions, io) {
     rejectSubcommand(arg, options, io, hintFor(HINTS, arg ?? ''));
     return (await import('./list.ts')).list.run?.([], options, io);

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/base/clock.ts';
-import { NODES_TO_STOP } from '../../../instances/lifecycle/start-cluster.ts';
+import { SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
 import { Cluster } from '../../../local/cluster/cluster.ts';
 import { type ClusterStatus, clusterStatus, withProcesses } from '../../../local/cluster/status.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -77,7 +77,7 @@ export async function superviseInForeground(started: Cluster, context: ClusterCo
   const hasView = io.terminal.stdout && io.output === 'text';
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);
-  await interruptible(io, NODES_TO_STOP, async ({ isRequested, pause }) => {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested, pause }) => {
     for (let running = started.runningIds(); !isRequested(); await pause()) {
       const [cluster, before] = [current(), running];
       running = cluster.runningIds();

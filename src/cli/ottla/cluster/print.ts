@@ -8,7 +8,7 @@ import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import { countControllers } from '../../../local/cluster/faults/unavailable-nodes.ts';
 import { isBroker, type NodeSpec, webUiUrlOf } from '../../../local/cluster/layout.ts';
-import { userAccess } from '../../../local/cluster/security/access.ts';
+import { clientSecurityOf } from '../../../local/cluster/security/access.ts';
 import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../local/cluster/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
@@ -44,7 +44,7 @@ export async function tableText(
 
 /** Undefined unless the cluster is secured with `--user` or `--tls`. */
 function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
-  const access = userAccess(cluster);
+  const access = clientSecurityOf(cluster);
   if (access.users.length === 0 && !access.tls) return undefined;
   const { layout, bootstrapServers, spec } = cluster;
   return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };

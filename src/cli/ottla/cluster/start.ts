@@ -2,14 +2,14 @@ import { sleep } from '../../../common/base/clock.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
 import { restartInstance } from '../../../instances/lifecycle/start.ts';
-import { NODES_TO_STOP, startCluster } from '../../../instances/lifecycle/start-cluster.ts';
-import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
+import { SHUTDOWN_WAIT_REASON, startCluster } from '../../../instances/lifecycle/start-cluster.ts';
+import { killNodesWithLostData } from '../../../instances/lifecycle/stop.ts';
 import { instanceIn } from '../../../instances/registry.ts';
 import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { rebalanceLeaders } from '../../../local/cluster/leaders.ts';
 import { isNodeResponsive } from '../../../local/cluster/readiness.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
-import { flagOf, type OptionName, optionsAcceptedBy } from '../../../node/options/table.ts';
+import { flagOf, optionsAcceptedBy, type StartOptionName } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
@@ -35,10 +35,10 @@ async function printReady(cluster: Cluster, wasRunning: boolean, io: CommandCont
 
 async function startAll(context: ClusterContext, flags: Flags): Promise<undefined> {
   const { io, directory, lifecycle } = context;
-  const options = await lifecycle.readValues(flags, () => directory);
+  const options = await lifecycle.resolveOptions(flags, () => directory);
   checkBrokerCount(directory, flags.brokers, io.env);
   // Keep Ctrl-C handled between the ready line and foreground supervision. Otherwise it would leave the nodes running.
-  await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested }) => {
     const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
     await printReady(cluster, runningBefore === cluster.nodes.length, io);
     if (io.output === 'text') printStartHints(instance.name, runningBefore === 0, io);
@@ -83,7 +83,7 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
     // Check before parsing the node ID, because that argument may be the password in `--user alice secret`.
     checkSingleNodeOptions(flags, context.io);
     const id = parseNodeId(node);
-    await killLostNodes(instanceIn(context.directory, context.io.env), context.lifecycle);
+    await killNodesWithLostData(instanceIn(context.directory, context.io.env), context.lifecycle);
     if (await isNodeResponsive(context.open(), id)) return eventResult(`node ${id} runs already`);
     await restartNode(context, id);
     return eventResult(`node ${id} started`);
@@ -106,7 +106,7 @@ export const restart = defineSubcommand<object, ReadyJson | EventJson>({
   },
 });
 
-const REJECTED_FOR_ONE_NODE: readonly OptionName[] = [
+const REJECTED_FOR_ONE_NODE: readonly StartOptionName[] = [
   'users',
   'noUsers',
   'tls',

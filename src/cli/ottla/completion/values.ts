@@ -20,7 +20,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { addressesOf, localClusters } from '../../targeting/local-default.ts';
 import { clusterNamesOf } from '../../targeting/named-cluster.ts';
-import { type GroupKind, kindOf } from '../../targeting/sibling-tools.ts';
+import { type GroupKind, groupKindOfListing } from '../../targeting/sibling-tools.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 
 /** The command-line context of the value being completed. */
@@ -44,7 +44,7 @@ const topics: NameLookup = async (admin) =>
   (await listTopics(admin, { timeoutMs: LOOKUP_TIMEOUT_MS, listInternal: false })).map(({ name }) => name).sort();
 const groups = async (admin: KafkaClient, kind?: GroupKind): Promise<string[]> => {
   const result = await listGroups(admin, { timeoutMs: LOOKUP_TIMEOUT_MS });
-  const matching = result.groups.filter((group) => kind === undefined || kindOf(group) === kind);
+  const matching = result.groups.filter((group) => kind === undefined || groupKindOfListing(group) === kind);
   return matching.map(({ groupId }) => groupId).sort();
 };
 const transactionalIds: NameLookup = async (admin) => {

@@ -6,14 +6,16 @@ import { eventResult } from '../cluster/print.ts';
 import { requireFile, warnAll } from './context.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
-type ConfigOptions = Partial<Record<'quiet' | 'services' | 'images' | 'profiles', true>> & { readonly format?: string };
+type ComposeConfigOptions = Partial<Record<'quiet' | 'services' | 'images' | 'profiles', true>> & {
+  readonly format?: string;
+};
 
 /** The merged file. It also has all other sections of the Compose Specification. */
 interface ConfigJson {
   readonly name: string;
 }
 
-export const config = defineSubcommand<ConfigOptions, ConfigJson>({
+export const config = defineSubcommand<ComposeConfigOptions, ConfigJson>({
   name: 'config',
   summary: 'Print the merged compose files with all variables resolved',
   options: () => [

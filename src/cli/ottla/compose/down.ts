@@ -1,6 +1,6 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
-import { hasLostData, killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { hasLostData, killNodesWithLostData, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { option } from '../../framework/options/option.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { confirmDeletion } from '../../terminal/terminal.ts';
@@ -49,7 +49,9 @@ async function takeDown(
 ): Promise<CommandResult<EventJson>> {
   const { io, project, lifecycle, hasLateOptions } = context;
   const instance = services.length === 0 ? instanceOfProject(context) : undefined;
-  await (instance?.isMissing && volumes ? purgeInstance(instance, lifecycle) : killLostNodes(instance, lifecycle));
+  await (instance?.isMissing && volumes
+    ? purgeInstance(instance, lifecycle)
+    : killNodesWithLostData(instance, lifecycle));
   const all = project.clusters();
   const selectedNodes = processesOf(context, services);
   const nodesIn = ({ directory }: ProjectCluster) =>

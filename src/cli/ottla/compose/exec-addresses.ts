@@ -3,7 +3,7 @@ import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
 import { isLocalhost } from '../../../common/base/hosts.ts';
 import { hostPathOf } from '../../../local/compose/document/mounts.ts';
 import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
-import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
+import { CONFIG_OPTION, type ToolCredentials } from './exec-credentials.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
 /** Options of Kafka's tools that take the addresses of brokers. */
@@ -47,7 +47,7 @@ export function addressInContainer(clusters: readonly ProjectCluster[], service:
 
 /** Replaces the addresses of the project's brokers and schema registries, and mounted schema files, by those on this machine. */
 export function rewriteArgsForHost(
-  { args, usesOwnConfig }: Credentials,
+  { args, usesOwnConfig }: ToolCredentials,
   { project, file }: ComposeContext,
   service: string,
 ): string[] {

@@ -15,7 +15,7 @@ import type { ComposeContext } from './context.ts';
 
 export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
 
-export interface Credentials {
+export interface ToolCredentials {
   /** The tool's arguments, with the client config option pointing to a file on the host, or removed. */
   readonly args: readonly string[];
   /**
@@ -44,7 +44,7 @@ interface ExecTarget {
 export function credentialsOf(
   args: readonly string[],
   { context, service, cluster, isExposed }: ExecTarget,
-): Credentials {
+): ToolCredentials {
   const { io, file } = context;
   const optionIndex = args.findIndex((arg) => CONFIG_OPTION.test(arg));
   const configArg = optionIndex < 0 ? undefined : args[optionIndex + 1];

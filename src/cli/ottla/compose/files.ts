@@ -45,7 +45,7 @@ export function composeFiles(
       const [first, ...others] = names
         .map((name) => join(directory, name))
         .filter((path) => nodeFileSystem.exists(path));
-      if (others.length > 0) context.report({ readText: `${first} is used, and not ${others.join(', ')}` });
+      if (others.length > 0) context.report({ message: `${first} is used, and not ${others.join(', ')}` });
       return first === undefined ? [] : [first];
     };
     const found = find(FILE_NAMES);

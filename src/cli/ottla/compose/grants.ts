@@ -13,7 +13,7 @@ import type { ComposeFile } from '../../../local/compose/project/file.ts';
 import { type ProjectCluster, toHostAddress, writeComposeMetadata } from './project.ts';
 
 /** Stores the users, then the ACLs and quotas. Returns messages about removed users and failed commands. */
-export async function createGrants(
+export async function applyGrants(
   { grants, grantServices }: ComposePlan,
   file: ComposeFile,
   clusters: readonly ProjectCluster[],
@@ -72,10 +72,10 @@ export function existingUserChanges(
 async function replaceUsers(
   projectCluster: ProjectCluster,
   grants: readonly DeclaredGrant[],
-  grantors: readonly string[],
+  grantServices: readonly string[],
   file: ComposeFile,
 ): Promise<string[]> {
-  const { users, removed, current } = usersOfFile(projectCluster, grants, grantors, file);
+  const { users, removed, current } = usersOfFile(projectCluster, grants, grantServices, file);
   if (users.length + removed.length === 0 || !(await storeUsers(projectCluster.cluster, users, removed))) return [];
   writeComposeMetadata(projectCluster.cluster, { ...projectCluster.metadata, users: current });
   return removed;
@@ -84,13 +84,13 @@ async function replaceUsers(
 function usersOfFile(
   { metadata }: ProjectCluster,
   grants: readonly DeclaredGrant[],
-  grantors: readonly string[],
+  grantServices: readonly string[],
   { path, services }: ComposeFile,
 ): { users: ScramUser[]; removed: string[]; current: NonNullable<ProjectCluster['metadata']['users']> } {
   const previous = metadata.users ?? [];
   // A service keeps its users when this `up` leaves it out, or when it belongs to another file of the project.
   const retained = previous.filter((user) =>
-    services.some(({ name }) => name === user.service) ? !grantors.includes(user.service) : user.path !== path,
+    services.some(({ name }) => name === user.service) ? !grantServices.includes(user.service) : user.path !== path,
   );
   const current = [
     ...retained,

@@ -10,8 +10,8 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
 import { checkNodes } from '../../../instances/lifecycle/cluster-nodes.ts';
 import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
-import { launchNodes, NODES_TO_STOP } from '../../../instances/lifecycle/start-cluster.ts';
-import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
+import { launchNodes, SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
+import { killNodesWithLostData } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { ClusterError, type ClusterSpec } from '../../../local/cluster/layout.ts';
 import { withLauncherLock } from '../../../local/cluster/processes/launcher-lock.ts';
@@ -45,7 +45,7 @@ import {
   requireFile,
   warnAll,
 } from './context.ts';
-import { createGrants, existingUserChanges } from './grants.ts';
+import { applyGrants, existingUserChanges } from './grants.ts';
 import { logsOf, startedLines } from './print.ts';
 import { type ProjectCluster, removeClusters } from './project.ts';
 import { createMissingTopics } from './topics.ts';
@@ -75,7 +75,7 @@ export async function up(context: ComposeContext, services: readonly string[], o
   const { io, project } = context;
   // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
   // running.
-  await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested }) => {
     const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isRequested);
     const clusters = await withLauncherLock(project.directory, io.clock, isRequested, start);
     if (isRequested()) {
@@ -93,7 +93,7 @@ async function superviseInForeground({ io }: ComposeContext, clusters: readonly 
   const logs = logsOf(nodes, true);
   for (const log of logs) log.read();
   if (io.terminal.stdout) await printResult(io, { text: 'Ctrl-C stops them; up -d leaves them running' });
-  await interruptible(io, NODES_TO_STOP, async ({ isRequested, pause }) => {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested, pause }) => {
     for (let running = nodes.filter(isRunning); !isRequested(); await pause()) {
       const before = running;
       running = nodes.filter(isRunning);
@@ -175,13 +175,14 @@ async function startAll(
   const { io, project } = context;
   const fullFile = requireFile(context);
   const instance = instanceOfProject(context);
-  await killLostNodes(instance, context.lifecycle);
+  await killNodesWithLostData(instance, context.lifecycle);
   reportFreshStart(instance, context.lifecycle);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const warnOfFile = (text: string): void => warnAll(io, [text]);
   const { file, plan } = await planFor(context, fullFile, services, orphans, warnOfFile, options.containers);
   warnAll(io, plan.warnings);
-  const unsupportedService = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
+  const unsupportedService =
+    options.mustRun === true ? plan.skippedServices.find((name) => services.includes(name)) : undefined;
   if (unsupportedService !== undefined)
     throw new ClusterError(
       `${unsupportedService} cannot run: ottla runs only Kafka brokers and commands that create topics`,
@@ -201,7 +202,7 @@ async function startAll(
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, directories);
   if (isCancelled()) return clusters;
-  const grants = options.start === false ? [] : await createGrants(plan, fullFile, project.clusters(), isCancelled);
+  const grants = options.start === false ? [] : await applyGrants(plan, fullFile, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
   if (plan.grants.length + plan.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
@@ -219,7 +220,7 @@ async function startAll(
   }
   printNotes(io, ...grants, ...topics.problems, ...levelProblems);
   for (const { projectCluster, wasRunning } of started) {
-    const containers = composeContainers(projectCluster, file, plan.notRun);
+    const containers = composeContainers(projectCluster, file, plan.skippedServices);
     const json = readyJson(projectCluster.cluster, containers?.addresses);
     const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
     const view = (): string => startedLines(projectCluster, wasRunning) + (containers?.text ?? '');
@@ -283,12 +284,12 @@ async function startOne(
     const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
     throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
   }
-  const weakeningFlags = [
+  const securityDowngradeFlags = [
     ...(options.noUsers === true ? ['--no-users'] : []),
     ...(options.acls === false ? ['--no-acls'] : []),
   ];
   if (existing !== undefined && restarting.length > 0) {
-    existing.cluster.securityDowngradeFlags = weakeningFlags;
+    existing.cluster.securityDowngradeFlags = securityDowngradeFlags;
     await checkNodes(
       existing.cluster,
       spec,
@@ -308,7 +309,7 @@ async function startOne(
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { projectCluster, isNew, wasRunning };
   projectCluster.cluster.allowsTestApi = options.allowControl === true;
-  projectCluster.cluster.securityDowngradeFlags = weakeningFlags;
+  projectCluster.cluster.securityDowngradeFlags = securityDowngradeFlags;
   await launchNodes(
     projectCluster.cluster,
     { isNew: !existing, users: usersOf(projectCluster), isCancelled },

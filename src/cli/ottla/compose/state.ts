@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { restartInstance, startInstance } from '../../../instances/lifecycle/start.ts';
-import { killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { killNodesWithLostData, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { eventResult } from '../cluster/print.ts';
 import type { ComposeContext, ServiceNode } from './context.ts';
 import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
@@ -20,7 +20,7 @@ function defineChange(name: string, summary: string, pastTense: string, change: 
     examples: { [`ottla compose ${name} kafka`]: 'Only the service kafka' },
     async run(context, names) {
       const instance = name === 'stop' && names.length === 0 ? instanceOfProject(context) : undefined;
-      await killLostNodes(instance, context.lifecycle);
+      await killNodesWithLostData(instance, context.lifecycle);
       if (instance?.isMissing && instance.isRunning) return eventResult(pastTense);
       const nodes = startedNodes(context, names);
       await change(nodes, context, names);

@@ -28,18 +28,18 @@ import {
   unknownConfigError,
 } from './existing.ts';
 import {
-  type ConfigOptions,
+  type ConfigEntity,
+  type ConfigsCommandOptions,
   namedResource,
   RESOURCE_HINT,
-  type Resource,
   resourceOptions,
   resourceText,
 } from './resource.ts';
 
-type Session = AdminSession<ConfigOptions>;
+type Session = AdminSession<ConfigsCommandOptions>;
 
 interface Change {
-  readonly resourceType: Resource['kind'];
+  readonly resourceType: ConfigEntity['kind'];
   /** `default` for the cluster-wide default of the brokers. */
   readonly resourceName: string;
   /** The applied changes. A config that was unset is null, and a sensitive value is `(hidden)`. */
@@ -52,7 +52,7 @@ function isSecret(name: string, entries: readonly ConfigEntry[] = []): boolean {
 }
 
 /** A change never infers its resource. If the first argument is a topic, the hint shows the corrected command. */
-function resourceToChange(session: Session, subcommand: string): Resource {
+function resourceToChange(session: Session, subcommand: string): ConfigEntity {
   const {
     io,
     initialMetadata,
@@ -76,16 +76,16 @@ function resourceToChange(session: Session, subcommand: string): Resource {
 /** @param summary the success message, the values that JSON may show, and the hint for a rejected config */
 async function apply(
   session: Session,
-  resource: Resource,
+  resource: ConfigEntity,
   ops: readonly AlterConfigOp[],
   summary: { text: readonly string[]; configs: Change['configs']; hint?: string | undefined },
 ) {
   const { io } = session;
   const showCommand = suggestOnTarget(io, 'ottla configs get', [`--${resource.kind}`, resource.name]);
-  const wording = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
+  const labels = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
   const applied = await applyChange(session, async () => {
     const result = await changeConfigs(adminContextOf(session), configResourceOf(resource), ops);
-    const report = createItemReport(wording, resource.name, resourceText(resource), result);
+    const report = createItemReport(labels, resource.name, resourceText(resource), result);
     return [{ ...report, differing: await adjustedConfigs(session.admin, configResourceOf(resource), ops, report) }];
   });
   return changeResult(io, applied, ({ outcome, failure, differing }) => {
@@ -187,7 +187,7 @@ export const set = defineCommand({
   },
   writes: true,
   json: 'document',
-  run: (args, options: ConfigOptions, io) => withSession(args, options, io, setConfigs),
+  run: (args, options: ConfigsCommandOptions, io) => withSession(args, options, io, setConfigs),
 });
 
 export const unset = defineCommand({
@@ -200,5 +200,5 @@ export const unset = defineCommand({
   writes: true,
   isDestructive: true,
   json: 'document',
-  run: (args, options: ConfigOptions, io) => withSession(args, options, io, unsetConfigs),
+  run: (args, options: ConfigsCommandOptions, io) => withSession(args, options, io, unsetConfigs),
 });

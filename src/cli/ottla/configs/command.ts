@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS, exposeSubcommands } from '../admin/options.ts';
-import { type ConfigOptions, resourceOptions } from './resource.ts';
+import { type ConfigsCommandOptions, resourceOptions } from './resource.ts';
 
 export const command = defineCommand({
   name: 'configs',
@@ -37,5 +37,5 @@ export const command = defineCommand({
     ],
   },
   configure: exposeSubcommands,
-  run: async (args, options: ConfigOptions, io) => (await import('./get.ts')).get.run?.(args, options, io),
+  run: async (args, options: ConfigsCommandOptions, io) => (await import('./get.ts')).get.run?.(args, options, io),
 });

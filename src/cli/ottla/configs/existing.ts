@@ -8,30 +8,30 @@ import {
   ConfigResourceType,
   describeConfigs,
 } from '../../../client/admin/configs.ts';
-import { closest } from '../../../common/base/text/closest.ts';
+import { closestNames } from '../../../common/base/text/closest.ts';
 import { BROKER_TABLE, GROUP_TABLE, isBrokerProperty } from '../../../common/configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { requireTopics } from '../topics/names.ts';
-import { isClusterDefault, type Resource, resourceText } from './resource.ts';
+import { type ConfigEntity, isClusterDefault, resourceText } from './resource.ts';
 
 const TYPES = { topic: ConfigResourceType.TOPIC, broker: ConfigResourceType.BROKER, group: ConfigResourceType.GROUP };
 const TABLES = { topic: TOPIC_TABLE, broker: BROKER_TABLE, group: GROUP_TABLE };
 /** The errors that older brokers return for an unknown resource type. */
 const UNKNOWN_TYPE: readonly string[] = ['INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'UNKNOWN_SERVER_ERROR'];
 
-export function configResourceOf(resource: Resource): ConfigResource {
+export function configResourceOf(resource: ConfigEntity): ConfigResource {
   return { type: TYPES[resource.kind], name: isClusterDefault(resource) ? '' : resource.name };
 }
 
 /** AlterConfigs implies DescribeConfigs, so a change requires only that permission. */
-export function permissionFor(resource: Resource, writes: boolean): string {
+export function permissionFor(resource: ConfigEntity, writes: boolean): string {
   return `${writes ? 'Alter' : 'Describe'}Configs on ${resource.kind === 'broker' ? 'the cluster' : resourceText(resource)}`;
 }
 
 /** For the cluster-wide default, Kafka gives only the configs that are set. */
-export async function existingConfigs(session: AdminSession, resource: Resource): Promise<readonly ConfigEntry[]> {
+export async function existingConfigs(session: AdminSession, resource: ConfigEntity): Promise<readonly ConfigEntry[]> {
   const { admin, io } = session;
   const { kind, name } = resource;
   const { brokers } = admin.metadata;
@@ -52,7 +52,7 @@ export async function existingConfigs(session: AdminSession, resource: Resource)
 }
 
 /** True when the broker has listed the name, or Kafka 4.4 has it. */
-export function isKnownConfig(name: string, { kind }: Resource, entries: readonly ConfigEntry[]): boolean {
+export function isKnownConfig(name: string, { kind }: ConfigEntity, entries: readonly ConfigEntry[]): boolean {
   return (
     entries.some((entry) => entry.name === name) ||
     (kind === 'broker' ? isBrokerProperty(name) : TABLES[kind].has(name))
@@ -60,7 +60,7 @@ export function isKnownConfig(name: string, { kind }: Resource, entries: readonl
 }
 
 /** The hint for an unknown name: a similar one, or the kind of resource that has it. */
-export function nameHint(name: string, { kind }: Resource, entries: readonly ConfigEntry[]): string | undefined {
+export function nameHint(name: string, { kind }: ConfigEntity, entries: readonly ConfigEntry[]): string | undefined {
   const known = [...new Set([...entries.map((entry) => entry.name), ...TABLES[kind].keys()])];
   // Many configs of topics and groups have a default on the brokers, with a prefix.
   const synonym = [`log.${name}`, `group.${name}`, name.replace(/^(?:log|group)\./, '')].find((it) =>
@@ -69,11 +69,15 @@ export function nameHint(name: string, { kind }: Resource, entries: readonly Con
   if (synonym !== undefined) return `Did you mean ${synonym}?`;
   const [owner] = Object.entries(TABLES).find(([, table]) => table.has(name)) ?? [];
   if (owner !== undefined) return `It is a config of a ${owner}, so use --${owner}.`;
-  const [similar] = closest(name, known);
+  const [similar] = closestNames(name, known);
   return similar && `Did you mean ${nameText(similar)}?`;
 }
 
-export function unknownConfigError(name: string, resource: Resource, entries: readonly ConfigEntry[]): CommandError {
+export function unknownConfigError(
+  name: string,
+  resource: ConfigEntity,
+  entries: readonly ConfigEntry[],
+): CommandError {
   const hint = isKnownConfig(name, resource, entries) ? undefined : nameHint(name, resource, entries);
   return new CommandError('INVALID_CONFIG', `${resourceText(resource)} has no config ${nameText(name)}`, { hint });
 }

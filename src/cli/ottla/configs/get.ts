@@ -10,11 +10,11 @@ import { type AdminSession, subcommandHint, withSession } from '../admin/session
 import { paragraph, widthOf } from '../admin/status.ts';
 import { configResourceOf, existingConfigs, isKnownConfig, unknownConfigError } from './existing.ts';
 import {
-  type ConfigOptions,
+  type ConfigEntity,
+  type ConfigsCommandOptions,
   isClusterDefault,
   namedResource,
   RESOURCE_HINT,
-  type Resource,
   resourceOptions,
   resourceText,
 } from './resource.ts';
@@ -65,7 +65,7 @@ function rowOf({ name, value, source, isSensitive }: Config, isTerminal: boolean
 }
 
 /** Without a resource option, the first argument may name a topic, as in `ottla config get orders retention.ms`. */
-function selection(session: AdminSession<ConfigOptions>): { resource: Resource; names: readonly string[] } {
+function selection(session: AdminSession<ConfigsCommandOptions>): { resource: ConfigEntity; names: readonly string[] } {
   const { initialMetadata, names, options } = session;
   const resource = namedResource(options);
   if (resource !== undefined) return { resource, names };
@@ -74,7 +74,7 @@ function selection(session: AdminSession<ConfigOptions>): { resource: Resource; 
   throw usageError('the topic, broker or group is missing', subcommandHint(session) ?? RESOURCE_HINT);
 }
 
-async function getConfigs(session: AdminSession<ConfigOptions>) {
+async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
   const { io, options } = session;
   if (session.names.some((arg) => arg.includes('=')))
     throw usageError('the name of a config has no =', `To change a config: ${io.name} set NAME=VALUE`);
@@ -128,5 +128,5 @@ export const get = defineCommand({
   },
   watch: true,
   json: 'document',
-  run: (args, options: ConfigOptions, io) => withSession(args, options, io, getConfigs),
+  run: (args, options: ConfigsCommandOptions, io) => withSession(args, options, io, getConfigs),
 });

@@ -10,7 +10,7 @@ const KINDS = ['topic', 'broker', 'group'] as const;
 
 export const RESOURCE_HINT = 'Add --topic NAME, --group NAME, --broker ID, or --broker default for the whole cluster.';
 
-export interface ConfigOptions extends AdminOptions {
+export interface ConfigsCommandOptions extends AdminOptions {
   readonly topic?: readonly string[];
   readonly broker?: readonly string[];
   readonly group?: readonly string[];
@@ -18,7 +18,7 @@ export interface ConfigOptions extends AdminOptions {
 }
 
 /** The broker `default` is the cluster-wide default. */
-export interface Resource {
+export interface ConfigEntity {
   readonly kind: (typeof KINDS)[number];
   readonly name: string;
 }
@@ -45,15 +45,15 @@ export function resourceOptions(): Option[] {
 }
 
 /** The resource that the options name; undefined when they name none. Throws CommandError for several. */
-export function namedResource(options: ConfigOptions): Resource | undefined {
+export function namedResource(options: ConfigsCommandOptions): ConfigEntity | undefined {
   const [first, second] = KINDS.flatMap((kind) => [...new Set(options[kind])].map((name) => ({ kind, name })));
   if (second !== undefined)
     throw usageError('the options name several resources', 'Give one --topic, --broker or --group.');
   return first;
 }
 
-export const isClusterDefault = ({ kind, name }: Resource): boolean => kind === 'broker' && name === 'default';
+export const isClusterDefault = ({ kind, name }: ConfigEntity): boolean => kind === 'broker' && name === 'default';
 
-export function resourceText(resource: Resource): string {
+export function resourceText(resource: ConfigEntity): string {
   return isClusterDefault(resource) ? 'the cluster-wide default' : `${resource.kind} ${nameText(resource.name)}`;
 }

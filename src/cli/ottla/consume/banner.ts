@@ -6,9 +6,9 @@ import {
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
-import type { OffsetRange } from '../../records/offset-ranges.ts';
+import type { PartitionOffsetRange } from '../../records/offset-ranges.ts';
 import { blockingTransactionText, watchOpenTransactions } from '../../records/open-transactions.ts';
-import { type ConsumeOptions, isBounded } from './options.ts';
+import { type ConsumeCommandOptions, isBounded } from './options.ts';
 import { outOfRangeWarnings } from './partitions/messages.ts';
 import type { ConsumeSession } from './session.ts';
 
@@ -17,11 +17,11 @@ const MANY_RECORDS = 50;
 const MAX_NAMED_TOPICS = 8;
 
 /** Echoes `--since` and `--until` as parsed; empty without them. */
-function timesText({ since, until }: ConsumeOptions): string {
+function timesText({ since, until }: ConsumeCommandOptions): string {
   return [since && `since ${since.displayText}`, until && `before ${until.displayText}`].filter(Boolean).join(' and ');
 }
 
-function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: number): string {
+function startText({ tail, since, offset, group }: ConsumeCommandOptions, recordCount: number): string {
   if (group !== undefined) return `unread by ${safeLine(group)}`;
   if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
   if (since !== undefined) return '';
@@ -35,9 +35,9 @@ function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: 
 
 /** Describes which records will be shown and how the command ends. */
 function bannerText(
-  logRanges: readonly OffsetRange[],
+  logRanges: readonly PartitionOffsetRange[],
   unavailableCount: number,
-  options: ConsumeOptions,
+  options: ConsumeCommandOptions,
   hasTransactions: boolean,
 ): string {
   const recordCount = logRanges.reduce((sum, { from, to }) => sum + to - from, 0);
@@ -55,7 +55,7 @@ function bannerText(
 }
 
 /** Prints the messages before the first record. */
-export async function printBanner(session: ConsumeSession, logRanges: readonly OffsetRange[]): Promise<void> {
+export async function printBanner(session: ConsumeSession, logRanges: readonly PartitionOffsetRange[]): Promise<void> {
   const { io, lookup, warn } = session;
   const { client, config } = session.fetcher;
   const options = { ...session.options, uncommitted: !config.isReadCommitted };
@@ -75,7 +75,7 @@ export async function printBanner(session: ConsumeSession, logRanges: readonly O
  */
 export async function warnOfRanges(
   { options, fetcher, io, warn }: ConsumeSession,
-  logRanges: readonly OffsetRange[],
+  logRanges: readonly PartitionOffsetRange[],
   knownProducers?: readonly PartitionProducer[],
 ): Promise<void> {
   const { client, config } = fetcher;

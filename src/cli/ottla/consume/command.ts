@@ -5,13 +5,13 @@ import { collect, integerInRange, notEmpty, partitionNumbers } from '../../frame
 import type { RecordJson } from '../../records/json-line.ts';
 import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../../serde/options.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
-import { type ConsumeOptions, startOffset } from './options.ts';
+import { type ConsumeCommandOptions, parseStartOffset } from './options.ts';
 
 const OFFSET_HELP = 'Start at this offset, start or end; -5 is five before the end. A new group takes start or end';
 const WHERE_HELP =
   'Only records that match a search, as in the web UI: key:a*, header:trace=abc, value.total > 10, and, or, not; repeatable';
 
-export const command = defineCommand<Partial<ConsumeOptions> & { topic?: string[] }, RecordJson>({
+export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: string[] }, RecordJson>({
   name: 'consume',
   summary: 'Print the records of topics',
   description: 'With --output json, each record is one line that ottla produce --input json can read.',
@@ -26,7 +26,7 @@ export const command = defineCommand<Partial<ConsumeOptions> & { topic?: string[
     optionGroup('Position', [
       option('--from-beginning', 'Start at the oldest record (default)').conflicts(['tail', 'since', 'offset']),
       option('--tail <n>', 'Start with the last n records, merged by timestamp', integerInRange(0, 1_000_000)),
-      option('-o, --offset <offset>', OFFSET_HELP, startOffset).conflicts('since'),
+      option('-o, --offset <offset>', OFFSET_HELP, parseStartOffset).conflicts('since'),
       option('--since <time>', 'Start at this time: 10m, 2d, 2026-12-17, 2026-12-17T06:00', pastTimeParser(io)),
       option('--until <time>', 'Print records from before this time, then exit', pastTimeParser(io)),
     ]),

@@ -1,7 +1,7 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { RecordOutput } from '../../records/record-output.ts';
-import type { DisplayRecord, DisplayRecordVisitor, RecordSource } from '../../records/record-source.ts';
+import type { DisplayRecord, DisplayRecordSource, DisplayRecordVisitor } from '../../records/record-source.ts';
 import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
 
@@ -23,9 +23,9 @@ export class ConsumeLoop {
   readonly #maxRecords: number;
   readonly matches: Filter | undefined;
   readonly output: RecordOutput;
-  #unread: () => readonly string[] = () => [];
+  #unreadPartitions: () => readonly string[] = () => [];
   /** The partitions that were unfinished when stdout was last drained. */
-  #unwritten: readonly string[] = [];
+  #unflushedPartitions: readonly string[] = [];
   /** Aborts the final offset commit when the grace period after a signal expires. */
   abortCommit: () => void = () => {};
   /** The consumer whose records are printed. */
@@ -64,20 +64,22 @@ export class ConsumeLoop {
 
   /** @param unread returns the partitions that a bounded read has not finished */
   trackUnfinished(unread: () => readonly string[]): void {
-    this.#unread = unread;
-    this.#unwritten = unread();
+    this.#unreadPartitions = unread;
+    this.#unflushedPartitions = unread();
   }
 
   /** The partitions whose records have not all reached stdout. After a failure, stdout still gets all that was read. */
   get unfinished(): string[] {
-    return [...new Set([...(this.failure === undefined ? this.#unwritten : []), ...this.#unread()])];
+    return [
+      ...new Set([...(this.failure === undefined ? this.#unflushedPartitions : []), ...this.#unreadPartitions()]),
+    ];
   }
 
   #recordProgress(): void {
-    const unread = this.#unread();
-    if (unread.length === this.#unwritten.length) return;
+    const unread = this.#unreadPartitions();
+    if (unread.length === this.#unflushedPartitions.length) return;
     void this.#io.stdout.drained().then(() => {
-      this.#unwritten = unread;
+      this.#unflushedPartitions = unread;
     });
   }
 
@@ -95,7 +97,7 @@ export class ConsumeLoop {
   }
 
   /** Passes all records of a source to `visit`, until the end of the source. */
-  async readToEnd(source: RecordSource, visit: DisplayRecordVisitor): Promise<void> {
+  async readToEnd(source: DisplayRecordSource, visit: DisplayRecordVisitor): Promise<void> {
     while (!this.isStopped && !source.isAtEnd()) {
       await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.output.stop.isStopped && visit(record)));
     }
@@ -105,7 +107,7 @@ export class ConsumeLoop {
    * Prints the matching records of a source until its end. `onFlushed` is called whenever all records so far have been
    * written.
    */
-  async printAll(source: RecordSource, onFlushed: () => void = () => {}): Promise<void> {
+  async printAll(source: DisplayRecordSource, onFlushed: () => void = () => {}): Promise<void> {
     const visit = (record: DisplayRecord): boolean => {
       if (this.output.stop.isStopped) return false;
       return this.matches === undefined || this.matches(record) ? this.print(record) : true;

@@ -14,7 +14,7 @@ import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { printNote, toCommandError } from '../../records/messages.ts';
 import { UNAVAILABLE_AFTER_MS, watchAvailability } from '../../records/partition-availability.ts';
-import type { RecordSource } from '../../records/record-source.ts';
+import type { DisplayRecordSource } from '../../records/record-source.ts';
 import { chooseTopic, missingPartitionText, partitionCounts } from '../../records/topic-client.ts';
 import { openDecoder, openTargetWithSchemas } from '../../serde/schema-sources.ts';
 import { printBanner } from './banner.ts';
@@ -22,13 +22,13 @@ import { ConsumeLoop } from './consume-loop.ts';
 import { SchemaDecoder } from './decoding.ts';
 import { filterOf, withinBounds } from './filter.ts';
 import { FormatPrinter } from './format.ts';
-import { type ConsumeOptions, checkOptions, isBounded } from './options.ts';
+import { type ConsumeCommandOptions, checkOptions, isBounded } from './options.ts';
 import { offsetResetText, topicChangeText } from './partitions/messages.ts';
 import { RangeLookup } from './partitions/range-lookup.ts';
 import { fetchSourceText, missingReplicaText, rackWarningText } from './partitions/replicas.ts';
 import { TopicSelection } from './partitions/topic-selection.ts';
-import { type TopicChange, TopicWatcher } from './partitions/topic-watcher.ts';
-import { JsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
+import { TopicWatcher, type WatchedTopicChange } from './partitions/topic-watcher.ts';
+import { JsonRecordPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
 import { readInGroup } from './read-in-group.ts';
 import { readPartitions } from './read-partitions.ts';
 import type { ConsumeContext, ConsumeSession } from './session.ts';
@@ -39,8 +39,12 @@ const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
 /** `--tail` merges all partitions, so it waits longer for a missing one. */
 const TAIL_GRACE_MS = 5000;
 
-async function printerOf(options: ConsumeOptions, hasManyTopics: boolean, io: CommandContext): Promise<RecordPrinter> {
-  if (io.output === 'json' || options.format === 'json') return new JsonPrinter();
+async function printerOf(
+  options: ConsumeCommandOptions,
+  hasManyTopics: boolean,
+  io: CommandContext,
+): Promise<RecordPrinter> {
+  if (io.output === 'json' || options.format === 'json') return new JsonRecordPrinter();
   if (options.format !== undefined) {
     for (const warning of options.format.warnings) printNote(io, `--format: ${warning}`);
     return new FormatPrinter(options.format, io.terminal.stdout);
@@ -53,7 +57,7 @@ async function printerOf(options: ConsumeOptions, hasManyTopics: boolean, io: Co
 /** Reads and prints records. */
 export async function consume(
   topics: readonly string[],
-  cliOptions: ConsumeOptions,
+  cliOptions: ConsumeCommandOptions,
   io: CommandContext,
 ): Promise<CommandResult<never>> {
   checkOptions(cliOptions, io.output);
@@ -122,7 +126,7 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
   };
   const fetcherOptions: FetcherOptions = {
     environment: { ...environment, pool: new BufferPool() },
-    onOffsetReset: (jump) => warn(offsetResetText(jump)),
+    onOffsetReset: (reset) => warn(offsetResetText(reset)),
     maxUnreadBytes: MAX_UNREAD_BYTES,
     dropsFencedBrokers: true,
     replicaId: options.replica,
@@ -138,7 +142,7 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
   loop.consumer = fetcher;
   const open = () => openDecoder(schemas.registry, { properties, environment }, io, warn);
   const decoder = options.raw ? undefined : new SchemaDecoder({ files: schemas.files, openDecoder: open, warn });
-  const wrapSource = (all: RecordSource): RecordSource =>
+  const wrapSource = (all: DisplayRecordSource): DisplayRecordSource =>
     decoder?.wrap(withinBounds(all, options)) ?? withinBounds(all, options);
   try {
     watcher = await loop.unlessStopped(watchTopics(context, fetcher.client));
@@ -193,7 +197,7 @@ async function watchTopics(
     if (text !== undefined) loop.failAfterFetched(new CommandError('REPLICA_NOT_AVAILABLE', text));
   };
   // The command fails when records that it must print are gone.
-  const onChange = (change: TopicChange): void => {
+  const onChange = (change: WatchedTopicChange): void => {
     const { kind, topic } = change;
     const isNamedAndGone = kind === 'deleted' && topicSelection.names.includes(topic);
     const isRangeGone = (kind === 'deleted' || kind === 'replaced') && watcher.initialLayouts.has(topic);

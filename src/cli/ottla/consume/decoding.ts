@@ -1,17 +1,17 @@
-import type { ReadRecord } from '../../../client/record-json.ts';
+import type { ConsumerRecordView } from '../../../client/record-json.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import type { DecodedRecord, RecordDecoder } from '../../../schema-registry/index.ts';
+import type { RecordDecoder, SchemaDecodeResult } from '../../../schema-registry/index.ts';
 import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../schema-registry/serde/wire-format.ts';
 import type { FileSchema } from '../../../schema-registry/sources/source.ts';
 import {
   copyRecord,
   type DecodedPart,
   type DisplayRecord,
+  type DisplayRecordSource,
   type DisplayRecordVisitor,
   mayBeEncoded,
-  type RecordSource,
 } from '../../records/record-source.ts';
 import type { SchemaFiles } from '../../serde/schema-sources.ts';
 
@@ -50,7 +50,7 @@ export class SchemaDecoder {
    * Wraps a source so that it yields decoded records. Its poll rejects when a request to a remote schema registry
    * fails.
    */
-  wrap(source: RecordSource): RecordSource {
+  wrap(source: DisplayRecordSource): DisplayRecordSource {
     return {
       isAtEnd: () => this.pendingRecord === undefined && source.isAtEnd(),
       poll: (timeoutMs, visit) => this.#poll(source, timeoutMs, visit),
@@ -66,7 +66,7 @@ export class SchemaDecoder {
   }
 
   /** A record whose schema must be looked up ends a poll, so that the records before it are printed first. */
-  async #poll(source: RecordSource, timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
+  async #poll(source: DisplayRecordSource, timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
     if (this.#hasFiles) this.#files ??= await import('../../../schema-registry/files.ts');
     if (this.pendingRecord !== undefined) {
       const ready = await this.#decodeAfterLookup(this.pendingRecord);
@@ -83,12 +83,12 @@ export class SchemaDecoder {
     });
   }
 
-  #hasSchemaId(record: ReadRecord, part: KeyOrValue, bytes: Buffer): boolean {
+  #hasSchemaId(record: ConsumerRecordView, part: KeyOrValue, bytes: Buffer): boolean {
     if (this.#options.files[part] !== undefined) return false;
     return schemaPrefixLength(bytes) !== undefined || schemaHeaderIn(record.headers, part) !== undefined;
   }
 
-  #decodeCached(record: ReadRecord, part: KeyOrValue): DecodedRecord | 'unknown' | undefined {
+  #decodeCached(record: ConsumerRecordView, part: KeyOrValue): SchemaDecodeResult | 'unknown' | undefined {
     const bytes = record[part];
     if (bytes === null || !this.#hasSchemaId(record, part, bytes)) return undefined;
     return this.#decoder === undefined
@@ -96,7 +96,7 @@ export class SchemaDecoder {
       : this.#decoder.decodeCached(record.topic, part, bytes, record.headers);
   }
 
-  async #decodeAfterLookup(record: ReadRecord): Promise<DisplayRecord> {
+  async #decodeAfterLookup(record: ConsumerRecordView): Promise<DisplayRecord> {
     this.#decoderPromise ??= this.#options.openDecoder();
     const decoder = await this.#decoderPromise;
     this.#decoder = decoder;
@@ -109,9 +109,9 @@ export class SchemaDecoder {
   }
 
   #toDisplayRecord(
-    record: ReadRecord,
-    registryKey: DecodedRecord | undefined,
-    registryValue: DecodedRecord | undefined,
+    record: ConsumerRecordView,
+    registryKey: SchemaDecodeResult | undefined,
+    registryValue: SchemaDecodeResult | undefined,
   ): DisplayRecord {
     const [key, value] = [this.#partOf(record, 'key', registryKey), this.#partOf(record, 'value', registryValue)];
     if (key === undefined && value === undefined) return record;
@@ -131,9 +131,9 @@ export class SchemaDecoder {
 
   /** Undefined when a key or value has no schema, or does not match it. */
   #partOf(
-    record: ReadRecord,
+    record: ConsumerRecordView,
     part: KeyOrValue,
-    fromRegistry: DecodedRecord | undefined,
+    fromRegistry: SchemaDecodeResult | undefined,
   ): { bytes: Buffer; schema: DecodedPart } | undefined {
     const [bytes, file] = [record[part], this.#options.files[part]];
     if (bytes === null) return undefined;
@@ -144,7 +144,12 @@ export class SchemaDecoder {
     return schema && { bytes, schema };
   }
 
-  #decodeWithFile(file: FileSchema, record: ReadRecord, part: KeyOrValue, bytes: Buffer): DecodedPart | undefined {
+  #decodeWithFile(
+    file: FileSchema,
+    record: ConsumerRecordView,
+    part: KeyOrValue,
+    bytes: Buffer,
+  ): DecodedPart | undefined {
     const { type, message, path } = file;
     const location = (): string => `the ${part} at ${record.topic} ${record.partition}:${record.offset}`;
     const onUnknownFields = (): void =>
@@ -153,7 +158,7 @@ export class SchemaDecoder {
         () => `${location()} has fields that ${message} of ${path} lacks; such fields are not shown`,
       );
     try {
-      const content = this.#files?.readWithFile(file, bytes, onUnknownFields);
+      const content = this.#files?.decodeWithSchemaFile(file, bytes, onUnknownFields);
       if (content?.prefixBytes !== 0)
         this.#warnOnce(
           `prefix ${part}`,
@@ -170,11 +175,11 @@ export class SchemaDecoder {
   }
 
   #checkDecoded(
-    record: ReadRecord,
+    record: ConsumerRecordView,
     part: KeyOrValue,
     bytes: Buffer,
-    decoded: DecodedRecord | undefined,
-  ): DecodedRecord | undefined {
+    decoded: SchemaDecodeResult | undefined,
+  ): SchemaDecodeResult | undefined {
     const decoder = this.#decoder;
     if (decoder === undefined) return undefined;
     if (decoded === undefined && this.#hasSchemaId(record, part, bytes) && decoder.isDenied(record.topic, part)) {
@@ -208,7 +213,12 @@ export class SchemaDecoder {
     return undefined;
   }
 
-  #warnOfAmbiguousId(decoder: RecordDecoder, record: ReadRecord, part: KeyOrValue, decoded: DecodedRecord): void {
+  #warnOfAmbiguousId(
+    decoder: RecordDecoder,
+    record: ConsumerRecordView,
+    part: KeyOrValue,
+    decoded: SchemaDecodeResult,
+  ): void {
     const { schemaId: id, guid } = decoded;
     const subject = `${record.topic}-${part}`;
     const name = schemaHeaderIn(record.headers, part) ?? record[part];

@@ -1,6 +1,6 @@
 import { ByteSearch, keySpan, valueSpan } from '../../../client/consumer/fetched-record.ts';
-import type { DisplayRecord, RecordSource } from '../../records/record-source.ts';
-import type { ConsumeOptions } from './options.ts';
+import type { DisplayRecord, DisplayRecordSource } from '../../records/record-source.ts';
+import type { ConsumeCommandOptions } from './options.ts';
 
 export type Filter = (record: DisplayRecord) => boolean;
 
@@ -11,18 +11,18 @@ function keyFilter(key: string): Filter {
   const search = new ByteSearch(plain);
   return (record) => {
     const span = keySpan(record);
-    if (span.length === plain.length && search.isIn(span)) return true;
+    if (span.length === plain.length && search.occursIn(span)) return true;
     return record.encoded?.key !== undefined && record.key?.equals(decoded) === true;
   };
 }
 
 function textFilter(text: string): Filter {
   const search = new ByteSearch(Buffer.from(text));
-  return (record) => search.isIn(keySpan(record)) || search.isIn(valueSpan(record));
+  return (record) => search.occursIn(keySpan(record)) || search.occursIn(valueSpan(record));
 }
 
 /** Returns a filter for the records that `--key`, `--grep` and `--where` select; undefined without these options. */
-export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefined): Filter | undefined {
+export function filterOf({ key, grep }: ConsumeCommandOptions, where: Filter | undefined): Filter | undefined {
   const filters = [
     key === undefined ? [] : keyFilter(key),
     grep === undefined ? [] : textFilter(grep),
@@ -35,7 +35,10 @@ export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefine
  * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
  * range.
  */
-export function withinBounds(source: RecordSource, { offset, since, until }: ConsumeOptions): RecordSource {
+export function withinBounds(
+  source: DisplayRecordSource,
+  { offset, since, until }: ConsumeCommandOptions,
+): DisplayRecordSource {
   const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
   const hasTimes = sinceMs !== undefined || untilMs !== undefined;
   if (firstOffset <= 0 && !hasTimes) return source;

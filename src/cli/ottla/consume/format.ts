@@ -17,7 +17,7 @@ interface Segment {
 }
 
 /** A parsed `--format`. */
-export interface Format {
+export interface RecordFormat {
   readonly segments: readonly Segment[];
   /** Warnings about parts that are printed as in kcat, but probably not as the user intended. */
   readonly warnings: readonly string[];
@@ -71,7 +71,7 @@ function checkBraces(token: Token, following: string, warnings: Set<string>): vo
 }
 
 /** Parses `--format`. As in rpk, `json` is equivalent to `--output json`. */
-export function parseFormat(pattern: string): Format | 'json' {
+export function parseFormat(pattern: string): RecordFormat | 'json' {
   if (pattern === 'json') return pattern;
   const warnings = new Set<string>();
   const segments: Segment[] = [];
@@ -97,7 +97,7 @@ export class FormatPrinter implements RecordPrinter {
   readonly #segments: readonly Segment[];
   readonly #isTerminal: boolean;
 
-  constructor({ segments }: Format, isTerminal: boolean) {
+  constructor({ segments }: RecordFormat, isTerminal: boolean) {
     this.#segments = segments;
     this.#isTerminal = isTerminal;
   }

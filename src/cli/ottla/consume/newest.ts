@@ -3,8 +3,8 @@ import { nameOfPartition, partitionName } from '../../../common/base/topic-parti
 import {
   copyRecord,
   type DisplayRecord,
+  type DisplayRecordSource,
   type DisplayRecordVisitor,
-  type RecordSource,
 } from '../../records/record-source.ts';
 import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
@@ -13,7 +13,7 @@ import { RangeSource, type TopicRange } from './partitions/range-source.ts';
 const GROWTH = 4;
 
 /** Reads a source to its end, or until the command is stopped. */
-export type ReadToEnd = (source: RecordSource, visit: DisplayRecordVisitor) => Promise<void>;
+export type ReadToEnd = (source: DisplayRecordSource, visit: DisplayRecordVisitor) => Promise<void>;
 
 interface Candidate {
   readonly record: DisplayRecord;

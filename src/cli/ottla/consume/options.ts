@@ -4,10 +4,10 @@ import type { OutputFormat } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { StartPosition } from '../../records/offset-ranges.ts';
 import type { SchemaOptions } from '../../serde/options.ts';
-import type { Format } from './format.ts';
+import type { RecordFormat } from './format.ts';
 
 /** The options of `ottla consume` as commander returns them. */
-export interface ConsumeOptions extends SchemaOptions {
+export interface ConsumeCommandOptions extends SchemaOptions {
   readonly fromBeginning?: boolean;
   readonly tail?: number;
   readonly since?: ParsedTimestamp;
@@ -30,7 +30,7 @@ export interface ConsumeOptions extends SchemaOptions {
   /** The id of the broker to fetch from. */
   readonly replica?: number;
   readonly rack?: string;
-  readonly format?: Format | 'json';
+  readonly format?: RecordFormat | 'json';
 }
 
 /** The hint for an `-o` value that other tools accept. */
@@ -42,7 +42,7 @@ function offsetHint(text: string): string {
 }
 
 /** Parses `--offset`. */
-export function startOffset(text: string): StartPosition {
+export function parseStartOffset(text: string): StartPosition {
   if (['start', 'beginning', 'earliest', 'oldest'].includes(text)) return { kind: 'beginning' };
   if (['end', 'latest', 'newest'].includes(text)) return { kind: 'end' };
   const offset = Number(text);
@@ -53,7 +53,7 @@ export function startOffset(text: string): StartPosition {
 }
 
 /** The options that a consumer group rules out. */
-export function groupConflicts({ since, offset, tail, until, partition }: ConsumeOptions): string[] {
+export function groupConflicts({ since, offset, tail, until, partition }: ConsumeCommandOptions): string[] {
   const numeric = offset?.kind === 'offset' ? offset : undefined;
   const valuesByOption = { '--since': since, 'a numeric --offset': numeric, '--tail': tail, '--until': until };
   return Object.entries({ ...valuesByOption, '--partition': partition[0] }).flatMap(([name, value]) =>
@@ -62,7 +62,7 @@ export function groupConflicts({ since, offset, tail, until, partition }: Consum
 }
 
 /** Throws CommandError for the conflicts that depend on the values of options. */
-export function checkOptions(options: ConsumeOptions, output: OutputFormat): void {
+export function checkOptions(options: ConsumeCommandOptions, output: OutputFormat): void {
   const { schemaFile, keySchemaFile, message, keyMessage, since, until } = options;
   if (output === 'json' && typeof options.format === 'object')
     throw usageError('--format cannot be used with --output json');
@@ -78,12 +78,12 @@ export function checkOptions(options: ConsumeOptions, output: OutputFormat): voi
 }
 
 /** The start position; the beginning by default. */
-export function startOf(options: ConsumeOptions): StartPosition {
+export function startOf(options: ConsumeCommandOptions): StartPosition {
   if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since.timeMs) };
   return options.offset ?? { kind: 'beginning' };
 }
 
 /** True when the command reads only the records that exist at its start. */
-export function isBounded({ exit, until }: ConsumeOptions): boolean {
+export function isBounded({ exit, until }: ConsumeCommandOptions): boolean {
   return exit === true || until !== undefined;
 }

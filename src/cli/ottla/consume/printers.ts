@@ -34,7 +34,7 @@ const LINE_ENDS = /[\r\n]+/g;
  * The original bytes are repeated next to the schema, so that they survive an edit of the record and preserve what JSON
  * cannot represent.
  */
-export class JsonPrinter implements RecordPrinter {
+export class JsonRecordPrinter implements RecordPrinter {
   readonly #writer = new JsonLineWriter();
 
   print(record: DisplayRecord, output: OutputBuffer): void {

@@ -2,7 +2,7 @@ import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import type { RecordSource } from '../../records/record-source.ts';
+import type { DisplayRecordSource } from '../../records/record-source.ts';
 import type { SchemaSources } from '../../serde/schema-sources.ts';
 import type { ConsumeLoop } from './consume-loop.ts';
 import type { SchemaDecoder } from './decoding.ts';
@@ -33,5 +33,5 @@ export interface ConsumeSession extends ConsumeContext {
   readonly lookup: RangeLookup;
   readonly decoder: SchemaDecoder | undefined;
   /** Limits a source to the offsets and times of the options, and decodes its records. */
-  readonly wrapSource: (source: RecordSource) => RecordSource;
+  readonly wrapSource: (source: DisplayRecordSource) => DisplayRecordSource;
 }

@@ -8,7 +8,7 @@ import { describeSetting, mergeLayers } from '../../../common/security/client-se
 import type { TargetWithSettings } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
-import { type ConsumeOptions, groupConflicts } from './options.ts';
+import { type ConsumeCommandOptions, groupConflicts } from './options.ts';
 
 const DEFAULTS = [
   ['isolation.level', 'read_committed'],
@@ -20,7 +20,7 @@ const DEFAULTS = [
 
 /** The options and the consumer config after they have been reconciled. */
 export interface ConsumeConfig {
-  readonly options: ConsumeOptions;
+  readonly options: ConsumeCommandOptions;
   readonly properties: Properties;
   /** The option or file that sets `client.rack`. */
   readonly rackOrigin: string;
@@ -30,7 +30,7 @@ export interface ConsumeConfig {
  * `-X group.id` means `--group`, unless an option needs a consumer without a group. A file's group is not joined, because that would
  * move the offsets of the application that owns it.
  */
-export function withGroupFromProperty(options: ConsumeOptions, io: CommandContext): ConsumeOptions {
+export function withGroupFromProperty(options: ConsumeCommandOptions, io: CommandContext): ConsumeCommandOptions {
   const group = options.group ?? io.target.options?.commandProperty?.['group.id']?.trim();
   // With --offset, only an explicit --group joins: scripts rely on such a command not changing the group's offsets.
   return group && options.offset === undefined && groupConflicts(options).length === 0
@@ -39,7 +39,7 @@ export function withGroupFromProperty(options: ConsumeOptions, io: CommandContex
 }
 
 /** The option that says where to start. */
-function startOption({ fromBeginning, since, offset, tail }: ConsumeOptions): string | undefined {
+function startOption({ fromBeginning, since, offset, tail }: ConsumeCommandOptions): string | undefined {
   const valuesByOption = { '--from-beginning': fromBeginning, '--since': since, '--offset': offset, '--tail': tail };
   return Object.entries(valuesByOption).find(([, value]) => value !== undefined)?.[0];
 }
@@ -49,7 +49,7 @@ function startOption({ fromBeginning, since, offset, tail }: ConsumeOptions): st
  * effect.
  */
 export function resolveConsumeConfig(
-  options: ConsumeOptions,
+  options: ConsumeCommandOptions,
   { target, settings }: TargetWithSettings,
   io: CommandContext,
 ): ConsumeConfig {

@@ -11,7 +11,7 @@ import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { prettyJson } from '../../terminal/pretty-json.ts';
 import { truncateToLines } from '../../terminal/table-width.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
-import type { ConsumeOptions } from './options.ts';
+import type { ConsumeCommandOptions } from './options.ts';
 import type { RecordPrinter } from './printers.ts';
 import { binaryText } from './safe-text.ts';
 
@@ -28,7 +28,7 @@ const MAX_BINARY_BYTES = 512;
 const CHARACTER_BYTES = 4;
 
 export async function terminalPrinter(
-  options: ConsumeOptions,
+  options: ConsumeCommandOptions,
   hasManyTopics: boolean,
   io: CommandContext,
 ): Promise<RecordPrinter> {
@@ -46,7 +46,7 @@ export async function terminalPrinter(
 /** The hint for a truncated record, with the command that prints it in full. */
 function fullRecordCommand(
   { topic, partition, offset }: DisplayRecord,
-  options: ConsumeOptions,
+  options: ConsumeCommandOptions,
   io: CommandContext,
 ): string {
   // A URL with credentials is a secret. So may be the settings of -X, and a group among them would move its offsets.

@@ -108,6 +108,6 @@ export async function parseWhere(searches: readonly string[], io: CommandContext
         return;
       printNote(io, '--where leaves out all partitions that are read; only the topics in the arguments are searched');
     },
-    warnAtEnd: () => warn(({ missedPaths }) => missedPaths()),
+    warnAtEnd: () => warn(({ unmatchedPathWarnings }) => unmatchedPathWarnings()),
   };
 }

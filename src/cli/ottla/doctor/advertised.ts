@@ -11,7 +11,7 @@ import type { Finding } from '../../../admin/doctor/types.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from '../../../client/connections/broker-identity.ts';
 import { isSameAddress } from '../../../client/connections/connection-state.ts';
 import { UNKNOWN_HOST } from '../../../client/connections/reachability-tracker.ts';
-import type { ConnectionEvent, Exchange } from '../../../client/environment.ts';
+import type { ClientExchange, ConnectionEvent } from '../../../client/environment.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { hostPortText } from '../../../common/network/tunnels.ts';
 import { isUnknownHost } from '../../connection/broker-status-reporter.ts';
@@ -22,7 +22,7 @@ export class AdvertisedAddresses {
 
   readonly #clusterIds = new Set<string>();
 
-  readonly onResponse = ({ response }: Exchange): void => {
+  readonly onResponse = ({ response }: ClientExchange): void => {
     if ('clusterId' in response && typeof response.clusterId === 'string') this.#clusterIds.add(response.clusterId);
   };
 
@@ -77,7 +77,7 @@ export async function misroutedFindings(client: KafkaClient): Promise<Finding[]>
 
 /** One finding for each broker whose address is unreachable, when all are. The last one has the hint. */
 export function unreachableAddressFindings(client: KafkaClient | undefined): Finding[] {
-  const { brokers = [], hint = '' } = client?.environment.guard?.addresses?.unreachable ?? {};
+  const { brokers = [], hint = '' } = client?.environment.guard?.reachability?.unreachable ?? {};
   return brokers.map((address, i) => {
     const node = client?.knownNodes.find((broker) => isSameAddress(broker, address));
     const unknownHost = address.reason === UNKNOWN_HOST ? address.host : undefined;

@@ -2,7 +2,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { CLUSTER_HINTS } from '../admin/options.ts';
-import type { DoctorOptions } from './examine.ts';
+import type { DoctorCommandOptions } from './examine.ts';
 
 export const command = defineCommand({
   name: 'doctor',
@@ -20,5 +20,5 @@ export const command = defineCommand({
   json: 'document',
   exitCodes: { 0: 'No problems', 1: 'Problems were found', 2: 'No broker answers' },
   hints: CLUSTER_HINTS,
-  run: async (_args, options: DoctorOptions, io) => (await import('./examine.ts')).runDoctor(options, io),
+  run: async (_args, options: DoctorCommandOptions, io) => (await import('./examine.ts')).runDoctor(options, io),
 });

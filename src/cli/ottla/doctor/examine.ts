@@ -49,7 +49,7 @@ const EXIT_UNREACHABLE = 2;
 /** Traffic to a cluster that the user has named may be slow or cost money. */
 const FETCH_LIMITS = { maxBytes: 16_000_000, maxOffsets: 2_000_000 };
 
-export interface DoctorOptions {
+export interface DoctorCommandOptions {
   readonly group?: string;
   readonly topic?: string;
 }
@@ -66,7 +66,10 @@ function timeoutFor(addresses: string): number {
   return isLocal ? LOCAL_TIMEOUT_MS : TIMEOUT_MS;
 }
 
-export async function runDoctor(options: DoctorOptions, io: CommandContext): Promise<CommandResult<DoctorReport>> {
+export async function runDoctor(
+  options: DoctorCommandOptions,
+  io: CommandContext,
+): Promise<CommandResult<DoctorReport>> {
   const { target, settings } = await openTarget(io);
   const { bootstrapServers: addresses } = target;
   const resultOf = (json: DoctorReport, exitCode: number) => ({
@@ -88,7 +91,7 @@ export async function runDoctor(options: DoctorOptions, io: CommandContext): Pro
     // Fail fast: a client would keep retrying.
     if (!(await mayBeListening(addresses, io))) throw new KafkaError('NETWORK_EXCEPTION');
     const { clock, random } = io;
-    const onNodeEvent = (event: ConnectionEvent): void => {
+    const onConnectionEvent = (event: ConnectionEvent): void => {
       advertised.onConnectionEvent(event);
       if (event.isBroker !== true) return;
       // On a timeout it is the doctor that closes the connection.
@@ -103,7 +106,7 @@ export async function runDoctor(options: DoctorOptions, io: CommandContext): Pro
       random,
       softwareName: DOCTOR_CLIENT_ID,
       guard: target.guard,
-      logger: { ...silentLogger, onConnectionEvent: onNodeEvent, onResponse: advertised.onResponse },
+      logger: { ...silentLogger, onConnectionEvent, onResponse: advertised.onResponse },
     });
     beginSnapshot(client, settings);
     const prefix = { ...commandPrefixFor(target, io), principal: principalOf(client) };
@@ -223,7 +226,7 @@ function needsSecondSample({ history, members, state, groupType, partitions }: G
 /** True for findings about the group and the topic of the command line, and about things that they need. */
 function matchesFilter(
   { about }: Pick<Finding, 'about'>,
-  { group, topic }: DoctorOptions,
+  { group, topic }: DoctorCommandOptions,
   { context }: DoctorResult,
 ): boolean {
   const topicsOf = (groupId: string | undefined): ReadonlySet<string> => {

@@ -54,7 +54,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
   const isResolvable =
     connectsToLoopback(local.host) || (await lookup(local.host).catch(() => undefined)) !== undefined;
   if (!isResolvable) return finding('unknown-host', `There is no host named ${local.host}.`);
-  const isDropped = hasTimedOut(error) && guard?.addresses?.hasAccepted(hostPort) === false;
+  const isDropped = hasTimedOut(error) && guard?.reachability?.hasAccepted(hostPort) === false;
   if (isDropped || !(await isListening(local.host, local.port))) {
     const nothingListens = (explanation: string, suggestion: OptionalSuggestion, evidence: string[]): Finding =>
       finding('nothing-listens', `Nothing listens at ${address}: ${explanation}.`, suggestion, evidence);

@@ -3,7 +3,7 @@ import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { readStartValues } from '../../instances/start-values.ts';
-import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
+import { startTemporaryCluster, type TemporaryCluster } from './private-cluster.ts';
 
 const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
@@ -32,7 +32,7 @@ async function runCommand(
 }
 
 /** Prints the variables as JSON for the parent process, and waits until it closes stdin or exits. */
-async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io: CommandContext): Promise<number> {
+async function serveUntilStdinEnds({ variables, containers }: TemporaryCluster, io: CommandContext): Promise<number> {
   const { OTTLA_BOOTSTRAP_SERVERS: bootstrapServers, OTTLA_URL: url } = variables;
   io.stdout.write(
     `${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, containers, pid: process.pid })}\n`,
@@ -59,7 +59,7 @@ export async function execute(command: readonly string[], options: StartFlags, i
   try {
     const start = io.env['OTTLA_USE']
       ? (await import('./external-cluster.ts')).useExternalCluster
-      : startPrivateCluster;
+      : startTemporaryCluster;
     const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];

@@ -9,12 +9,12 @@ import { externalClusterSettings, startExternalRun } from '../../../services/tes
 import { needsOttlaBrokerError } from '../../../services/test-api/external-cluster/unsupported.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import type { PrivateCluster } from './private-cluster.ts';
+import type { TemporaryCluster } from './private-cluster.ts';
 import { openTestApiPort, report } from './test-api-port.ts';
 import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
 
 /** Throws KafkaError. Closing removes the topics and groups of the run. */
-export async function useExternalCluster(options: StartOptions, io: CommandContext): Promise<PrivateCluster> {
+export async function useExternalCluster(options: StartOptions, io: CommandContext): Promise<TemporaryCluster> {
   const { topics = [], seed } = options;
   const settings = externalClusterSettings(io.env, io.cwd);
   const [unsupported] = unsupportedOnExternalCluster(options, 'rejected');

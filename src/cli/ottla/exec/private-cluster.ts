@@ -7,9 +7,9 @@ import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { type ContainerAddresses, containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import { launchCluster } from '../../../local/cluster/running-cluster.ts';
-import { userAccess } from '../../../local/cluster/security/access.ts';
+import { clientSecurityOf } from '../../../local/cluster/security/access.ts';
 import { checkOverrides } from '../../../local/cluster/spec/plan.ts';
-import { planOf } from '../../../node/options/cluster-plan.ts';
+import { clusterPlanOf } from '../../../node/options/cluster-plan.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import { launchedTestCluster } from '../../../services/test-api/launched-test-cluster.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -19,7 +19,7 @@ import { openTestApiPort, report } from './test-api-port.ts';
 import { addressVariables } from './variables.ts';
 
 /** Brokers on free ports with a temporary data directory. */
-export interface PrivateCluster {
+export interface TemporaryCluster {
   /** The environment variables for clients. Those that are undefined must be removed: they belong to another cluster. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly containers?: ContainerAddresses | undefined;
@@ -31,15 +31,15 @@ export interface PrivateCluster {
  * Starts brokers for one command. They stop when this process ends for any reason. Throws ClusterError with the reason when
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
-export async function startPrivateCluster(
+export async function startTemporaryCluster(
   options: StartOptions,
   io: CommandContext,
   isCancelled: () => boolean,
-): Promise<PrivateCluster> {
+): Promise<TemporaryCluster> {
   const { clock, random } = io;
   const { config = {}, seed } = options;
   checkOverrides(config, 'ottla exec chooses ports and directories; for authentication and TLS see --user and --tls');
-  const plan = planOf({ brokers: 1, ...options });
+  const plan = clusterPlanOf({ brokers: 1, ...options });
   const security = { ...NO_SECURITY, ...plan.security };
   const environment = { fileSystem: unsyncedFileSystem, clock, random, skipsFsync: true };
   const { running, cluster } = await launchCluster(plan, { ...options, environment, isCancelled });
@@ -51,7 +51,7 @@ export async function startPrivateCluster(
     const keyStore = security.tls ? nodeFileSystem.readFile(join(dataDir, SECURITY_FILE_NAMES.keyStore)) : undefined;
     const testApi = await openTestApiPort({ target, security, keyStore, brokerUrl: () => running.url }, io);
     for (const warning of cluster.startWarnings()) report(io, warning);
-    const access = userAccess(cluster);
+    const access = clientSecurityOf(cluster);
     const containers = containerAddressesOf(cluster.spec);
     const missingBridge = containers && missingBridgeText(containers);
     if (missingBridge !== undefined) report(io, missingBridge);

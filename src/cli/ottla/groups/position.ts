@@ -6,7 +6,7 @@ import {
   timestampHint,
 } from '../../../common/base/text/timestamps.ts';
 
-export type Position =
+export type ResetPosition =
   | { readonly kind: 'to-earliest' | 'to-latest' }
   | { readonly kind: 'to-offset'; readonly offset: number }
   | ({ readonly kind: 'to-time' } & ParsedTimestamp);
@@ -18,7 +18,7 @@ const END = /^(?:end|newest|latest)$/i;
 const TIMESTAMP_DIGITS = 13;
 
 /** Returns the position, or an error message. */
-export function parsePosition(text: string, nowMs: number, zone: DefaultZone = 'local'): Position | string {
+export function parsePosition(text: string, nowMs: number, zone: DefaultZone = 'local'): ResetPosition | string {
   if (START.test(text)) return { kind: 'to-earliest' };
   if (END.test(text)) return { kind: 'to-latest' };
   if (/^[+-]\d+$/.test(text)) return `To move the offsets by a number, write --shift-by ${Number(text)}.`;

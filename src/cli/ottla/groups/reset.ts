@@ -25,11 +25,11 @@ import { canPrompt, promptName, promptText, promptYesNo, terminalTable } from '.
 import { addHints, adminContextOf, applyChange, nullIfOutcomeUnknown, type OutcomeFields } from '../admin/changes.ts';
 import { type AdminOptions, groupOptions, unsupportedOption } from '../admin/options.ts';
 import { paragraph, widthOf } from '../admin/status.ts';
-import { type Position, parsePosition } from './position.ts';
+import { parsePosition, type ResetPosition } from './position.ts';
 import { type GroupsSession, requireGroups, selectGroups, withGroups } from './session.ts';
 
 interface Options extends AdminOptions {
-  readonly to?: Position;
+  readonly to?: ResetPosition;
   readonly toEarliest?: true;
   readonly toLatest?: true;
   readonly toGroup?: string;
@@ -50,20 +50,20 @@ interface ResetJson extends Partial<OutcomeFields> {
 
 type Session = GroupsSession<Options>;
 
-function topicNames(input: string, previous: string[] = []): string[] {
+function collectTopicNames(input: string, previous: string[] = []): string[] {
   const text = splitList(input).join();
   if (/^[^:,]+:\d{1,9}(?:,\d{1,9})*$/.test(text)) return [...previous, text];
   if (/^[^:,]+(?:,[^:,]+)*$/.test(text)) return [...previous, ...text.split(',')];
   throw new InvalidArgumentError('It must be like orders, orders,prices or orders:0,2.');
 }
 
-function shift(text: string): number {
+function parseShift(text: string): number {
   if (/^[+-]?\d{1,15}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('It must be a whole number; a negative one moves back.');
 }
 
 function resetOptions({ clock }: CommandContext): (Option | Option[])[] {
-  const position = (zone: DefaultZone) => (text: string, previous?: Position) => {
+  const position = (zone: DefaultZone) => (text: string, previous?: ResetPosition) => {
     const parsed = previous === undefined ? parsePosition(text, clock.nowMs(), zone) : 'A reset has only one position.';
     if (typeof parsed === 'string') throw new InvalidArgumentError(parsed);
     return parsed;
@@ -73,10 +73,14 @@ function resetOptions({ clock }: CommandContext): (Option | Option[])[] {
     'Start, end, an offset, or a time: 10m, 2d, 2026-12-17T06:00',
     position('local'),
   );
-  const topic = option('-t, --topic <topic>', 'Only this topic; repeatable (default: all with offsets)', topicNames);
+  const topic = option(
+    '-t, --topic <topic>',
+    'Only this topic; repeatable (default: all with offsets)',
+    collectTopicNames,
+  );
   return [
     withAliases(to, '-o, --offset', '--to-offset'),
-    option('--shift-by <n>', 'Move by n offsets; back if negative', shift),
+    option('--shift-by <n>', 'Move by n offsets; back if negative', parseShift),
     option('--to-group <group>', 'Copy the offsets of another group', notEmpty),
     withAliases(topic, '--topics'),
     option('-p, --partition <n>', 'Only this partition; repeatable', partitionNumbers),
@@ -118,7 +122,7 @@ async function namedGroup(session: Session, groupId: string, mayBeNew: boolean, 
 }
 
 /** The position on the command line, or else the one that the user types. */
-async function positionOf(session: Session): Promise<Position | Exclude<ResetSpec, { kind: 'to-time' }>> {
+async function positionOf(session: Session): Promise<ResetPosition | Exclude<ResetSpec, { kind: 'to-time' }>> {
   const { io, options } = session;
   const { to, toEarliest, toLatest, shiftBy, toGroup } = options;
   if (to !== undefined) return to;
@@ -130,7 +134,7 @@ async function positionOf(session: Session): Promise<Position | Exclude<ResetSpe
   const problemOf = (text: string) => [parse(text)].find((parsed) => typeof parsed === 'string');
   return parse(
     await promptText('To (start, end, an offset, or a time such as 10m):', undefined, problemOf),
-  ) as Position;
+  ) as ResetPosition;
 }
 
 /** Plans the reset. The user is asked for the topic when the offsets of the group do not determine it. */

@@ -17,7 +17,7 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', 0: '\0', '
 const ESCAPE = /\\(?:([tn0\\])|x(?:0[xX])?[\da-fA-F]*?([\da-fA-F]{1,2})(?![\da-fA-F]))/g;
 
 /** Parses `--key-separator`. It has kcat's escapes, and also `\0` and `\\`. */
-function separator(text: string): Buffer {
+function parseSeparator(text: string): Buffer {
   const byteOf = (_: string, letter: string | undefined, digits: string): string =>
     ESCAPES[letter ?? ''] ?? String.fromCharCode(Number.parseInt(digits, 16));
   const bytes = Buffer.from(Buffer.from(notEmpty(text)).toString('latin1').replace(ESCAPE, byteOf), 'latin1');
@@ -34,19 +34,19 @@ function extraArgumentError(arg: string, io: CommandContext): CommandError {
   return usageError('too many arguments: expected one topic', safeLine(hint));
 }
 
-function partition(text: string): number | 'any' {
+function parsePartition(text: string): number | 'any' {
   if (text === 'any') return text;
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('It must be a number from 0, or any.');
   return Number(text);
 }
 
-function partitionCount(text: string): number {
+function parsePartitionCount(text: string): number {
   if (/^[1-9]\d{0,4}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('It must be a number of partitions; the topic stands before the options.');
 }
 
 /** Parses `--header`. A value may begin or end with blanks. Without a `=`, a colon ends the name, as in rpk and kaf. */
-function header(input: string, previous: readonly string[] = []): string[] {
+function collectHeader(input: string, previous: readonly string[] = []): string[] {
   const text = input.includes('=') ? input : input.replace(':', '=');
   if (text.indexOf('=') <= 0) throw new InvalidArgumentError('It must be NAME=VALUE.');
   return [...previous, text];
@@ -75,10 +75,10 @@ export const command = defineCommand({
   arguments: { '[topic]': 'Topic to write to; with --input json, each record may name its own' },
   options: (io) => [
     option('-k, --key <key>', 'Key of all records').conflicts('keySeparator'),
-    option('-K, --key-separator <text>', 'Text between key and value; \\t is a tab, \\x1f a byte', separator),
-    option('-H, --header <name=value>', 'Header of all records; repeatable', header),
-    option('-p, --partition <n>', 'Partition to write to; any ignores those in the JSON', partition),
-    option('--create [partitions]', 'Create the topic if it does not exist', partitionCount),
+    option('-K, --key-separator <text>', 'Text between key and value; \\t is a tab, \\x1f a byte', parseSeparator),
+    option('-H, --header <name=value>', 'Header of all records; repeatable', collectHeader),
+    option('-p, --partition <n>', 'Partition to write to; any ignores those in the JSON', parsePartition),
+    option('--create [partitions]', 'Create the topic if it does not exist', parsePartitionCount),
     option('-z, --compression <codec>', 'Compress the batches').choices(['none', 'gzip', 'snappy', 'lz4', 'zstd']),
     option('-t, --topic <topic>', 'Same as the argument', notEmpty),
     optionGroup('Input', [

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { FastRecordParser } from '../../../client/fast-record-parser.ts';
-import { RecordFormatError, type RecordHeader } from '../../../client/record-json.ts';
+import { type ClientRecordHeader, RecordFormatError } from '../../../client/record-json.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { type InputSettings, RecordInput } from '../../../common/base/text/lines/input.ts';
@@ -43,7 +43,7 @@ class PipedLines {
   readonly #sender: RecordSender;
   readonly #splitter: KeyValueSplitter;
   readonly #key: Buffer | null;
-  readonly #headers: readonly RecordHeader[];
+  readonly #headers: readonly ClientRecordHeader[];
   /** The partition of `--partition`, where -1 means any; undefined without the option. */
   readonly #partition: number | undefined;
   /** Resolves when the next line may be sent; undefined when it may be sent at once. */
@@ -182,7 +182,7 @@ class PipedLines {
     timestampMs: number,
     source: Buffer,
     parts: KeyAndValue,
-    headers: readonly RecordHeader[],
+    headers: readonly ClientRecordHeader[],
     lineNumber: number,
   ): void {
     const { producer } = this.#sender;

@@ -87,7 +87,7 @@ async function prepare(topicArg: string | undefined, options: ProduceOptions, io
   throwIfReadOnly(connection.settings, 'send records');
   return {
     files,
-    opened: connection,
+    connection,
     topic: topicArg ?? (options.input === 'json' ? undefined : await chooseTopic(connection.settings, io)),
   };
 }
@@ -98,17 +98,13 @@ export async function produce(
   options: ProduceOptions,
   io: CommandContext,
 ): Promise<CommandResult<ProduceJson>> {
-  const {
-    files,
-    opened: connection,
-    topic,
-  } = await prepare(topicArg, options, io).catch(async (error: unknown) => {
+  const { files, connection, topic } = await prepare(topicArg, options, io).catch(async (error: unknown) => {
     throw (await toCommandError(error)).with({ outcome: 'refused' });
   });
   const isInteractive = files.length === 0 && io.terminal.stdin && io.terminal.stdout;
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { label: 'Sent', unit: 'records' });
   const deliveries = new DeliveryStats();
-  let interrupted: number | undefined;
+  let signalExitCode: number | undefined;
   let failure: CommandError | undefined;
   let producer: Producer | undefined;
   let sender: RecordSender | undefined;
@@ -123,7 +119,7 @@ export async function produce(
   let isClosing = false;
   const stop = new StopSignal();
   const unhook = io.onInterrupt((signal) => {
-    interrupted = SIGNAL_EXIT_CODES[signal];
+    signalExitCode = SIGNAL_EXIT_CODES[signal];
     sender?.stop();
     io.stdin.destroy();
     if (isClosing) void producer?.close(CLOSE_TIMEOUT_MS);
@@ -140,7 +136,7 @@ export async function produce(
     });
     producer.isRoundRobin = true;
     sender = new RecordSender(producer, topic, options, deliveries, schemas, io);
-    if (interrupted !== undefined) sender.stop();
+    if (signalExitCode !== undefined) sender.stop();
     if (isInteractive) waitReporter.print = sender.warn;
     const send = (recordSender: RecordSender): Promise<void> =>
       isInteractive
@@ -150,11 +146,11 @@ export async function produce(
           : sendLines(recordSender, io.stdin);
     await stop.race(sender.sendAll(send));
   } catch (error) {
-    if (interrupted === undefined) failure = await toCommandError(error);
+    if (signalExitCode === undefined) failure = await toCommandError(error);
   } finally {
     await sender?.abortUncommitted();
     isClosing = true;
-    await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_TIMEOUT_MS);
+    await producer?.close(signalExitCode === undefined ? Number.POSITIVE_INFINITY : CLOSE_TIMEOUT_MS);
     schemas.close();
     unhook();
     progress.stop();
@@ -162,13 +158,17 @@ export async function produce(
   const summary = io.terminal.stderr ? deliveries.takeSummary() : '';
   if (summary !== '') io.stderr.write(`${summary}\n`);
   const waitReason = waitReporter.lastReason === undefined ? '' : `, because ${waitReporter.lastReason}`;
-  const deliveryFailure = await deliveryError(deliveries, interrupted === undefined ? undefined : waitReason);
+  const deliveryFailure = await deliveryError(deliveries, signalExitCode === undefined ? undefined : waitReason);
   if (failure !== undefined && deliveryFailure !== undefined) printNote(io, deliveryFailure.message);
-  const error = failure ?? deliveryFailure ?? (interrupted === undefined ? undefined : interruptError(deliveries, io));
+  const error =
+    failure ?? deliveryFailure ?? (signalExitCode === undefined ? undefined : interruptError(deliveries, io));
   if (error === undefined) return { json: deliveries.toJson(topic) };
   // The outcome `refused` tells scripts that nothing was changed.
   const isUnchanged = deliveries.delivered + deliveries.inDoubt === 0 && sender?.hasCreatedTopic !== true;
-  throw error.with({ outcome: isUnchanged ? (error.details.outcome ?? 'refused') : 'unknown', exitCode: interrupted });
+  throw error.with({
+    outcome: isUnchanged ? (error.details.outcome ?? 'refused') : 'unknown',
+    exitCode: signalExitCode,
+  });
 }
 
 /** Ctrl-C is a usual way to end the input, so only JSON gets a message. */

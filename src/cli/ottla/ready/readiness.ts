@@ -47,7 +47,7 @@ const STARTUP_WAIT_MS = 10_000;
 
 /** The problem when clients on this machine reach no advertised address, or the wrong broker. */
 async function addressProblem(admin: KafkaClient, isLocal: boolean, io: CommandContext): Promise<Problem | undefined> {
-  const addressMonitor = admin.environment.guard?.addresses;
+  const addressMonitor = admin.environment.guard?.reachability;
   const { tunnels } = admin.config;
   const probeAddresses = async (): Promise<void> => {
     for (const broker of admin.metadata.brokers.values()) {

@@ -6,7 +6,12 @@ import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { chooseInstances, existingOrAll, forEachInstance, noInstanceError } from '../../instances/choose-instance.ts';
+import {
+  chooseInstances,
+  forEachInstance,
+  noInstanceError,
+  preferInstancesWithData,
+} from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
@@ -35,7 +40,7 @@ export async function restart(
 ): Promise<CommandResult<never>> {
   const all = syncInstances(io.env);
   const running = all.filter(({ isRunning }) => isRunning);
-  const candidates = running.length > 0 ? running : existingOrAll(all);
+  const candidates = running.length > 0 ? running : preferInstancesWithData(all);
   const chosen = await chooseInstances({ names, all, candidates, question: 'Select an instance to restart' }, io);
   if (chosen.length === 0) throw noInstanceError();
   return forEachInstance(chosen, io, (instance) => restartOne(instance, yes, io));

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
-import { type RegistryOptions, registryOptions } from './options.ts';
+import { type RegistryUrlOptions, registryOptions } from './options.ts';
 
 const HINTS = {
   ...ADMIN_HINTS,
@@ -35,7 +35,7 @@ export const command = defineCommand({
   hints: HINTS,
   subcommands: [() => import('./read.ts'), () => import('./register.ts'), () => import('./delete.ts')],
   configure: (parser) => parser.helpCommand(true).allowExcessArguments(),
-  async run([arg], options: RegistryOptions, io) {
+  async run([arg], options: RegistryUrlOptions, io) {
     if (arg === undefined) return (await import('./read.ts')).list.run?.([], options, io);
     const hint =
       hintFor(HINTS, arg) ?? (/[-.]/.test(arg) ? 'To print a schema, use ottla schemas get SUBJECT' : undefined);

@@ -9,12 +9,12 @@ import { option } from '../../framework/options/option.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import { missingError } from './missing.ts';
-import { registryOptions, requireSubject, type VersionOptions, versionOptions } from './options.ts';
+import { registryOptions, requireSubject, type SchemaVersionOptions, versionOptions } from './options.ts';
 import { changeFailure, withRegistry } from './session.ts';
 
 const REFERENCE_EXISTS = 42206;
 
-interface DeleteOptions extends VersionOptions {
+interface DeleteOptions extends SchemaVersionOptions {
   readonly permanent?: true;
   readonly ifExists?: true;
 }

@@ -6,7 +6,7 @@ import { CommandError } from '../../framework/error.ts';
 
 /** The existing subject that the user probably meant. */
 export async function similarSubject(client: SubjectsClient, subject: string): Promise<string | undefined> {
-  const all = await client.firstSubjects().catch((): string[] => []);
+  const all = await client.firstSubjectsPage().catch((): string[] => []);
   if (all.includes(client.fullName(`${subject}-value`))) return `${subject}-value`;
   return all.find((name) => name.startsWith(':.') && name.endsWith(`:${subject}`)) ?? similarName(subject, all);
 }

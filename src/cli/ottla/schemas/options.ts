@@ -5,17 +5,17 @@ import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import { collectNotEmpty } from '../../serde/options.ts';
 import { formatOption } from '../admin/options.ts';
 
-export interface RegistryOptions {
+export interface RegistryUrlOptions {
   readonly schemaRegistry?: string;
 }
 
-export interface VersionOptions extends RegistryOptions {
+export interface SchemaVersionOptions extends RegistryUrlOptions {
   readonly version?: number | 'latest';
   /** rpk's name for `version`. */
   readonly schemaVersion?: number | 'latest';
 }
 
-export interface FileOptions extends RegistryOptions {
+export interface SchemaFileCliOptions extends RegistryUrlOptions {
   readonly type?: 'AVRO' | 'JSON' | 'PROTOBUF';
   readonly importPath?: readonly string[];
   /** rpk's way to give the file. */
@@ -36,7 +36,7 @@ export const versionOptions = (help: string): Option[] => [
   option('--schema-version <n>', undefined, versionNumber).conflicts('version'),
 ];
 
-function schemaType(text: string): FileOptions['type'] {
+function schemaType(text: string): SchemaFileCliOptions['type'] {
   if (/^avro$/i.test(text)) return 'AVRO';
   if (/^proto(?:buf)?$/i.test(text)) return 'PROTOBUF';
   if (/^json(?:[-_]?schema)?$/i.test(text)) return 'JSON';

@@ -14,10 +14,10 @@ import { prettyJson } from '../../terminal/pretty-json.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { missingError } from './missing.ts';
 import {
-  type RegistryOptions,
+  type RegistryUrlOptions,
   registryOptions,
   requireSubject,
-  type VersionOptions,
+  type SchemaVersionOptions,
   versionOptions,
 } from './options.ts';
 import { withRegistry } from './session.ts';
@@ -45,7 +45,7 @@ async function latestOfNamed(client: SubjectsClient, names: readonly string[]) {
     // Only the list can still show that an unreadable subject exists.
     if (
       found instanceof Error &&
-      !(isErrorResponse(found) && (await client.firstSubjects()).includes(client.fullName(name)))
+      !(isErrorResponse(found) && (await client.firstSubjectsPage()).includes(client.fullName(name)))
     )
       throw found;
   }
@@ -57,7 +57,7 @@ async function latestOfMatching(client: SubjectsClient, patterns: readonly strin
   const matchers = patterns.flatMap((pattern) => [pattern, client.fullName(pattern)]).map(wildcard);
   const latestOf = (subjects: readonly string[]) =>
     client.latestOf(subjects.filter((subject) => matchers.some((matches) => matches(subject))));
-  const first = await client.firstSubjects();
+  const first = await client.firstSubjectsPage();
   const [latest, rest] = await Promise.all([latestOf(first), client.subjectsAfter(first)]);
   return [...latest, ...(await latestOf(rest))];
 }
@@ -89,7 +89,7 @@ export const list = defineCommand({
   },
   watch: true,
   json: 'document',
-  async run(names, options: RegistryOptions, io) {
+  async run(names, options: RegistryUrlOptions, io) {
     const rows = await withRegistry(options, io, 'read', (client) => rowsOf(client, names));
     const cells = rows.map(({ subject, version, id, type }) => [
       subject,
@@ -118,7 +118,7 @@ export const get = defineCommand({
     'ottla schemas get orders-value --version 1 --json': 'Print the first version with its id and references',
   },
   json: 'document',
-  run: ([subjectArg], options: VersionOptions, io) =>
+  run: ([subjectArg], options: SchemaVersionOptions, io) =>
     withRegistry(options, io, 'read', async (client) => {
       const [subject, version] = [requireSubject(subjectArg), options.version ?? options.schemaVersion ?? 'latest'];
       const found = await ignoreNotFound(client.version(subject, version));

@@ -25,7 +25,7 @@ import { printNote } from '../../records/messages.ts';
 import { checkImportPaths } from '../../serde/schema-sources.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import { similarSubject } from './missing.ts';
-import { FILE_ARGUMENTS, type FileOptions, fileOptions, requireSubject } from './options.ts';
+import { FILE_ARGUMENTS, fileOptions, requireSubject, type SchemaFileCliOptions } from './options.ts';
 import { changeFailure, INVALID_SCHEMA, registryFailure, withRegistry } from './session.ts';
 
 const CONFLICT = 409;
@@ -63,7 +63,11 @@ async function readStdin({ stdin, cwd }: CommandContext): Promise<SchemaText> {
 }
 
 /** Reads the file and its imports before anything connects. */
-async function readSchemaFiles([subjectArg, fileArg]: readonly string[], options: FileOptions, io: CommandContext) {
+async function readSchemaFiles(
+  [subjectArg, fileArg]: readonly string[],
+  options: SchemaFileCliOptions,
+  io: CommandContext,
+) {
   const { cwd } = io;
   const { type, schema, importPath: importDirectories = [] } = options;
   const [subject, path] = [requireSubject(subjectArg), fileArg ?? schema];
@@ -187,7 +191,7 @@ export const create = defineCommand({
   },
   writes: true,
   json: 'document',
-  async run(args, options: FileOptions, io) {
+  async run(args, options: SchemaFileCliOptions, io) {
     const ordered = await readSchemaFiles(args, options, io);
     return withRegistry(options, io, 'change', async (client) =>
       registerAll(client, await planRegistration(client, ordered)),
@@ -205,7 +209,7 @@ export const check = defineCommand({
   examples: { 'ottla schemas check orders-value order.avsc': 'Fail if the registry would reject the schema' },
   json: 'document',
   exitCodes: { 1: 'The schema is incompatible or invalid, or the check has failed.' },
-  async run(args, options: FileOptions, io): Promise<CommandResult<Check[]>> {
+  async run(args, options: SchemaFileCliOptions, io): Promise<CommandResult<Check[]>> {
     const ordered = await readSchemaFiles(args, options, io);
     const planned = await withRegistry(options, io, 'check', async (client) => {
       const all: CheckedSchema[] = [];

@@ -24,7 +24,7 @@ import {
 import { parseRegistryUrls, registryOf } from '../../serde/registry-access.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
-import type { RegistryOptions } from './options.ts';
+import type { RegistryUrlOptions } from './options.ts';
 
 const REGISTRY_URL_HINT =
   'Name it with --schema-registry URL, or store it with ottla profile add --schema-registry URL';
@@ -80,7 +80,7 @@ export async function changeFailure(
  * @param use `check` needs the registry's own rules, although it changes nothing
  */
 export async function withRegistry<T>(
-  { schemaRegistry: url }: RegistryOptions,
+  { schemaRegistry: url }: RegistryUrlOptions,
   io: CommandContext,
   use: RegistryUsage,
   work: (client: SubjectsClient) => Promise<T>,
@@ -88,7 +88,7 @@ export async function withRegistry<T>(
   let registry: OpenRegistry | undefined;
   try {
     if (url !== undefined) parseRegistryUrls(url, '--schema-registry');
-    const purpose = url === undefined ? {} : { printsAddress: true, destroys: false };
+    const purpose = url === undefined ? {} : { printsAddress: true, isDestructive: false };
     const connection = await openTarget(io, { ...purpose, readsSchemas: true });
     if (use === 'change') checkWritable(connection, url, io);
     const access = registryOf(url, connection.target, io);
@@ -117,6 +117,7 @@ export async function subjectsForCompletion(
   const registry =
     access === undefined ? await openTopicRegistry({ target, settings }, io) : openHttpRegistry(access, io);
   return (
-    (await withTimeout(io.clock, timeoutMs, registry.subjects.firstSubjects()).finally(() => registry.close())) ?? []
+    (await withTimeout(io.clock, timeoutMs, registry.subjects.firstSubjectsPage()).finally(() => registry.close())) ??
+    []
   );
 }

@@ -41,8 +41,8 @@ async function exampleCommands(
     .join('');
 }
 
-export const ZOOKEEPER_STAND_IN = "a KRaft controller in ZooKeeper's place is";
-export const ZOOKEEPER_EFFECT =
+export const ZOOKEEPER_REPLACEMENT_TEXT = "a KRaft controller in ZooKeeper's place is";
+export const ZOOKEEPER_NOTE =
   "New brokers whose zookeeper.connect names it join one cluster. ZooKeeper's own protocol is not served.";
 
 async function containersOf(started: StartedNode) {
@@ -70,7 +70,7 @@ function httpText({ http }: StartedNode): string {
   return `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the web UI to all\n`;
 }
 
-export async function announcementOf(
+export async function startupInfoOf(
   started: StartedNode,
   options: ServeOptions,
   io: CommandContext,
@@ -110,12 +110,12 @@ export function readyText({ ready, clientAccess, details = '' }: StartupInfo, su
  * @param lastLine tells how to stop the broker
  */
 export async function announce(
-  announcement: StartupInfo,
+  startupInfo: StartupInfo,
   { detach, isZooKeeper }: ServeOptions,
   io: CommandContext,
   lastLine = 'Ctrl-C stops the broker.',
 ): Promise<void> {
-  const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = announcement;
+  const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = startupInfo;
   if (io.output === 'json') {
     if (wrongAddress !== undefined) {
       io.stderr.write(`ottla: ${wrongAddress}\n`);
@@ -125,24 +125,24 @@ export async function announce(
     return;
   }
   if (isZooKeeper === true) {
-    io.stdout.write(readyText(announcement, `${ZOOKEEPER_STAND_IN} ready`));
+    io.stdout.write(readyText(startupInfo, `${ZOOKEEPER_REPLACEMENT_TEXT} ready`));
     await io.stdout.drained();
-    io.stderr.write(`${ZOOKEEPER_EFFECT}\n${lastLine.replace('the broker', 'the controller')}\n`);
+    io.stderr.write(`${ZOOKEEPER_NOTE}\n${lastLine.replace('the broker', 'the controller')}\n`);
     return;
   }
-  io.stdout.write(readyText(announcement, `broker ${ready.nodeId} ready`));
+  io.stdout.write(readyText(startupInfo, `broker ${ready.nodeId} ready`));
   if (wrongAddress !== undefined) {
     await io.stdout.drained();
     io.stderr.write(`ottla: ${wrongAddress}\n\n${lastLine}\n`);
     return;
   }
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
-  if (announcement.hasTopics === true && clientAccess === undefined) {
+  if (startupInfo.hasTopics === true && clientAccess === undefined) {
     await io.stdout.drained();
     io.stderr.write(`${lastLine}\n`);
     return;
   }
-  const commands = announcement.hasTopics === true ? '' : await exampleCommands(ready, settings, io);
+  const commands = startupInfo.hasTopics === true ? '' : await exampleCommands(ready, settings, io);
   const lines =
     clientAccess === undefined
       ? commands

@@ -13,7 +13,7 @@ const POLLS_BEFORE_WATCH = 30;
  * unreachable nodes. The node acknowledges by copying it to `<file>.applied`. A file is used because signals and
  * sockets do not work on every system.
  */
-export function watchFaultFile(
+export function watchNetworkPartitionFile(
   path: string,
   clock: Clock,
   apply: (nodeIds: readonly number[]) => void,

@@ -15,7 +15,7 @@ import {
 import { commandName } from '../../../local/cluster/processes/command-name.ts';
 import type { WarningSubject } from '../../../local/cluster/processes/launch.ts';
 import { INTERNAL_LISTENER } from '../../../local/cluster/spec/server-properties.ts';
-import { nodeOptionsOf, otherHostsOf } from '../../../node/options/node-options.ts';
+import { extraHostsOf, nodeOptionsOf } from '../../../node/options/node-options.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -64,8 +64,8 @@ export function nodeOptions(
     security: {
       hasExplicitListeners: hasUserListeners,
       optionStyle: 'command',
-      ownListener: INTERNAL_LISTENER,
-      repeatedUsers: options.repeatedUsers,
+      launcherListener: INTERNAL_LISTENER,
+      unchangedUsers: options.repeatedUsers,
     },
     userChanges: userChanges && { ...userChanges, onPasswordReset: logger.onPasswordReset },
     javaOptions: io.env['KAFKA_OPTS'],
@@ -82,15 +82,15 @@ export function nodeOptions(
 }
 
 function httpOptions(options: StartOptions, io: CommandContext): NodeOptions['http'] {
-  const { registryPorts = [], openRegistryPorts = [], clusterDir, cutsFile } = options;
+  const { registryPorts = [], openRegistryPorts = [], clusterDir, faultsFile } = options;
   const host = options.registryHost ?? options.host ?? DEFAULT_HOST;
   return {
     allowsRemote: options.page === true,
-    allowedHosts: otherHostsOf(options),
+    allowedHosts: extraHostsOf(options),
     command: () => commandName(io.env, io.cwd),
     // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only the network partition file: --faults
     // CLUSTER/node-N/faults.json.
-    clusterDirectory: clusterDir ?? (cutsFile && dirname(dirname(cutsFile))),
+    clusterDirectory: clusterDir ?? (faultsFile && dirname(dirname(faultsFile))),
     registryPorts: [
       ...registryPorts.map((port) => ({ host, port, isOpen: false })),
       ...openRegistryPorts.map((port) => ({ host, port, isOpen: true })),

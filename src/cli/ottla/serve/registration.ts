@@ -31,7 +31,7 @@ import type { StartupInfo } from '../../../instances/startup-info.ts';
 import { INTERNAL_LISTENER } from '../../../local/cluster/spec/server-properties.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { announce, announcementOf } from './announcement.ts';
+import { announce, startupInfoOf } from './announcement.ts';
 import { type BrokerLog, timePrefix } from './broker-log.ts';
 
 /** The entry is written again after this time, because one that is a few days old counts as abandoned. */
@@ -44,7 +44,7 @@ type Broker = StartedNode['broker'];
  * without a process id. Its instance record keeps it in `ottla ps` after it stops. A node owned by its parent process
  * has neither.
  */
-export class Registration {
+export class LocalNodeRegistration {
   readonly #options: ServeOptions;
   readonly #log: BrokerLog;
   readonly #isDiscoverable: boolean;
@@ -140,10 +140,10 @@ export class Registration {
   /** Called when the directory and the ports are open. */
   onOpen(broker: Broker): void {
     const { env } = this.#log.io;
-    const { clusterDir, cutsFile, name } = this.#options;
+    const { clusterDir, faultsFile, name } = this.#options;
     const directory = canonicalDirectory(resolve(broker.node.logDirs[0] ?? ''), readInstanceRecords(env));
-    // Only the nodes of a managed cluster have a cluster directory or a network partition file (`cutsFile`).
-    const isStandalone = this.#isDiscoverable && clusterDir === undefined && cutsFile === undefined;
+    // Only the nodes of a managed cluster have a cluster directory or a network partition file.
+    const isStandalone = this.#isDiscoverable && clusterDir === undefined && faultsFile === undefined;
     const previous = isStandalone ? findInstanceRecord(directory, env) : undefined;
     if (isStandalone) this.#record = { name: name ?? previous?.name ?? nameOfDirectory(directory, env), directory };
     const record = this.#isRecorded ? this.#record : undefined;
@@ -169,7 +169,7 @@ export class Registration {
   async announce(started: StartedNode): Promise<StartupInfo> {
     const { io } = this.#log;
     const { broker, http, access } = started;
-    const announcement = await announcementOf(started, { ...this.#options, name: this.#record?.name }, io);
+    const announcement = await startupInfoOf(started, { ...this.#options, name: this.#record?.name }, io);
     const url = http?.url;
     const registryUrl = http?.registryUrls[0] ?? url ?? http?.localUrl;
     const entry = this.#entryOf(broker, { url, registryUrl, isStarting: false }, access !== undefined);

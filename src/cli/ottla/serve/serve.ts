@@ -22,10 +22,10 @@ import { messageWithHint } from '../../framework/render.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { BrokerLog } from './broker-log.ts';
 import { brokerError, causeText } from './failure.ts';
-import { watchFaultFile } from './fault-file.ts';
+import { watchNetworkPartitionFile } from './fault-file.ts';
 import { nodeOptions, type StartLogger } from './node-options.ts';
 import { checkInCluster, startInCluster } from './placement/placement.ts';
-import { Registration } from './registration.ts';
+import { LocalNodeRegistration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it is deferred until a typical broker is ready. */
 const STDIN_WATCH_DELAY_MS = 100;
@@ -108,7 +108,7 @@ async function runBroker(
   const { io } = log;
   const startedMs = io.clock.nowMs();
   const { values, complete } = await readInputs(options, createLifecycleContext(io));
-  const registration = new Registration(complete, log);
+  const registration = new LocalNodeRegistration(complete, log);
   const { seed } = values;
   const baseOptions = nodeOptions(values, logger, io, log.isFileOnly);
   if (seed !== undefined && baseOptions.properties.get('process.roles')?.includes('broker') === false)
@@ -123,7 +123,7 @@ async function runBroker(
     fatal = messageOf(cause);
     finish();
   };
-  let faults: { stop(): void } | undefined;
+  let partitionWatcher: { stop(): void } | undefined;
   let openNode: { close(): Promise<void> } | undefined;
   let endSeeding = (): void => {};
   let isStopping = false;
@@ -151,8 +151,9 @@ async function runBroker(
     registration.onOpen(node.view);
     if (needsSeeding(node.view)) endSeeding = markSeeding(node.clusterId, io.env);
     // The file through which `ottla cluster` simulates network partitions.
-    const { cutsFile: path } = options;
-    if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.isolateFrom(nodeIds));
+    const { faultsFile: path } = options;
+    if (path !== undefined)
+      partitionWatcher = watchNetworkPartitionFile(path, io.clock, (nodeIds) => node.isolateFrom(nodeIds));
   };
   const announceReady = async (node: StartedNode): Promise<void> => {
     // The parent may kill this broker as soon as it is ready.
@@ -182,7 +183,7 @@ async function runBroker(
     endSeeding();
     registration.close();
     unhook();
-    faults?.stop();
+    partitionWatcher?.stop();
   }
   return fatal;
 }

@@ -1,6 +1,6 @@
 import { InstanceError } from '../../../instances/error.ts';
 import type { BrokerPlan } from '../../../instances/lifecycle/broker-plan.ts';
-import { startBroker, unlessRunning } from '../../../instances/lifecycle/start-broker.ts';
+import { launchUnlessRunning, startBroker } from '../../../instances/lifecycle/start-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { commandName } from '../../../local/cluster/processes/command-name.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -19,7 +19,7 @@ export async function startAsInstance(options: ServeOptions, io: CommandContext)
   };
   const starting = options.detach
     ? startBroker(options, createLifecycleContext(io))
-    : unlessRunning(options, createLifecycleContext(io), inForeground);
+    : launchUnlessRunning(options, createLifecycleContext(io), inForeground);
   const started = await starting.catch((error: unknown) => {
     if (error instanceof InstanceError && error.code === 'CANCELLED') return error.details.exitCode ?? 1;
     throw error;

@@ -81,7 +81,7 @@ async function startWithOptions(
   const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
   const { instance, runningBefore } = await startCluster(
     { directory, name, extendsLastOptions: true },
-    await context.readValues(flags, () => directory),
+    await context.resolveOptions(flags, () => directory),
     context,
   );
   return resultOfStart(instance.name, runningBefore === instance.nodes.length, io);

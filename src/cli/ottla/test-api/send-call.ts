@@ -2,7 +2,7 @@
 
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { Wait } from '../../../client/waits.ts';
+import { OperationWait } from '../../../client/waits.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { parseObject } from '../../../common/base/json-object.ts';
 import { hasReason } from '../../../common/network/errors.ts';
@@ -16,7 +16,7 @@ import {
   sendRequest,
 } from '../../../http/client.ts';
 import { TEST_API_PATH } from '../../../http/route.ts';
-import type { Call } from '../../../services/test-api/call.ts';
+import type { TestApiCall } from '../../../services/test-api/call.ts';
 import { CALLS, type CallName, type ResultOf } from '../../../services/test-api/calls.ts';
 import { parseErrorResponse } from '../../../services/test-api/remote.ts';
 import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
@@ -79,7 +79,7 @@ async function findEndpoint(changesData: boolean, io: CommandContext): Promise<E
 }
 
 /** Puts the fields of a call into the path, and the others into the body or the query. */
-export function requestOf({ method, path }: Call, input: Readonly<Record<string, unknown>>): HttpCall {
+export function requestOf({ method, path }: TestApiCall, input: Readonly<Record<string, unknown>>): HttpCall {
   const fields = new Map(Object.entries(input).filter(([, value]) => value !== undefined));
   const filled = path.replaceAll(/:(\w+)/g, (_, name: string) => {
     const value = fields.get(name);
@@ -111,16 +111,19 @@ async function noResponseError(error: unknown, endpoint: Endpoint | undefined): 
     new CommandError(code, message, { hint, outcome: endpoint === undefined ? 'refused' : 'unknown' });
   const { address = { host: '', port: 0 }, route } = endpoint?.target ?? {};
   const { host, port } = tunnelTo(route?.tunnels ?? [], address) ?? address;
-  const unknown = endpoint === undefined ? '' : '; it is not known how much of the work was done';
+  const unknownOutcomeNote = endpoint === undefined ? '' : '; it is not known how much of the work was done';
   if (endpoint !== undefined && !(await isListening(host, port)))
-    return failed('BROKER_UNREACHABLE', `the broker at ${host}:${port} has stopped before it answered${unknown}`);
+    return failed(
+      'BROKER_UNREACHABLE',
+      `the broker at ${host}:${port} has stopped before it answered${unknownOutcomeNote}`,
+    );
   const message = `no answer by HTTP: ${messageOf(error)}`;
   const hint =
     'This call needs an ottla broker that was not started with --no-page, and its TLS settings in --command-config.';
   if (!(error instanceof HttpTimeout)) return failed('BROKER_UNREACHABLE', message, hint);
-  const { problemOf } = await import('../../../admin/inspect/cause.ts');
-  const cause = endpoint?.client && (await problemOf(endpoint.client, new Wait({}, 0)));
-  return failed('REQUEST_TIMED_OUT', `${cause?.text ?? message}${unknown}`);
+  const { findClusterProblem } = await import('../../../admin/inspect/cause.ts');
+  const cause = endpoint?.client && (await findClusterProblem(endpoint.client, new OperationWait({}, 0)));
+  return failed('REQUEST_TIMED_OUT', `${cause?.text ?? message}${unknownOutcomeNote}`);
 }
 
 function responseError(name: CallName, { status, body }: HttpResponse): CommandError {

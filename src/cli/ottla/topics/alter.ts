@@ -22,7 +22,7 @@ import { topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import * as configs from './configs.ts';
 import { selectTopics } from './names.ts';
-import { type LayoutOptions, layoutOptions, partitionCount } from './options.ts';
+import { type LayoutOptions, layoutOptions, parsePartitionCount } from './options.ts';
 import { withTopics } from './session.ts';
 
 interface Options extends LayoutOptions {
@@ -40,7 +40,7 @@ interface Alteration {
   replicationFactor?: number;
 }
 
-function configNames(text: string, previous: string[] = []): string[] {
+function collectConfigNames(text: string, previous: string[] = []): string[] {
   if (!/^[^=,]+(?:,[^=,]+)*$/.test(text)) throw new InvalidArgumentError('It must be the name of a config.');
   return collectList(text, previous);
 }
@@ -53,7 +53,7 @@ export const alter = defineCommand({
   options: () => [
     layoutOptions('New total number of partitions', 'New replication factor'),
     withAliases(
-      option('--delete-config <topic-config-name>', 'Reset a config to its default', configNames),
+      option('--delete-config <topic-config-name>', 'Reset a config to its default', collectConfigNames),
       '--delete',
     ),
     topicOptions(),
@@ -72,7 +72,7 @@ export const addPartitions = defineCommand({
   name: 'add-partitions',
   summary: 'Add partitions to topics, as in rpk',
   arguments: { '[topic...]': 'Topics to change' },
-  options: () => [option('-n, --num <n>', 'Number of partitions to add', partitionCount), topicOptions()],
+  options: () => [option('-n, --num <n>', 'Number of partitions to add', parsePartitionCount), topicOptions()],
   examples: { 'ottla topics add-partitions orders -n 2': 'Add two partitions' },
   writes: true,
   json: 'document',

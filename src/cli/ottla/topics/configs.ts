@@ -2,7 +2,7 @@
 
 import type { AdjustedConfigs } from '../../../admin/operations/change-configs.ts';
 import { type ItemReport, SkippedItemError } from '../../../admin/operations/outcome.ts';
-import { closest } from '../../../common/base/text/closest.ts';
+import { closestNames } from '../../../common/base/text/closest.ts';
 import {
   explainConfigValue,
   normalizeConfigValue,
@@ -71,7 +71,7 @@ export function configHint(rawConfigs: RawConfigs, { failure, outcome }: ItemRep
 /** Suggests a config for a misspelt one. The broker decides what exists, because other distributions have more. */
 export function configSuggestion(names: Iterable<string>): string | undefined {
   const known: string[] = TOPIC_CONFIGS.map(({ name }) => name);
-  const [similar] = [...names].flatMap((name) => (known.includes(name) ? [] : closest(name, known)));
+  const [similar] = [...names].flatMap((name) => (known.includes(name) ? [] : closestNames(name, known)));
   return similar && `Did you mean ${similar}?`;
 }
 

@@ -9,12 +9,12 @@ export interface LayoutOptions extends AdminOptions {
   readonly config?: Readonly<Record<string, string>>;
 }
 
-export const partitionCount = integerInRange(1, 0x7fffffff);
+export const parsePartitionCount = integerInRange(1, 0x7fffffff);
 
 export function layoutOptions(partitionsHelp: string, replicasHelp: string): Option[] {
   const config = option('-c, --config <topic-config>', 'Set a config, as NAME=VALUE; repeatable', collectPairs);
   return [
-    option('-p, --partitions <n>', partitionsHelp, partitionCount),
+    option('-p, --partitions <n>', partitionsHelp, parsePartitionCount),
     ...withAliases(option('-r, --replication-factor <n>', replicasHelp, integerInRange(1, 32_767)), '--replicas'),
     ...withAliases(config, '--topic-config', '--set'),
   ];

@@ -70,7 +70,7 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
     guard,
     schemaRegistry: registry,
     isMetadataOnly,
-    terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
+    commandPrefix: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     name: () => target.profile?.name ?? target.instanceName,
     allowedHosts: options.allowedHost ?? [],
   });

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
-import { rejectSubcommand, takeUnknownSubcommand } from '../admin/resources.ts';
+import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
 import { passwordOptions } from './password.ts';
 
 export const command = defineCommand({
@@ -19,7 +19,7 @@ export const command = defineCommand({
   json: 'document',
   hints: { ...ADMIN_HINTS, '--list --describe': 'Did you mean ottla users list?' },
   subcommands: [() => import('./list.ts'), () => import('./create.ts'), () => import('./delete.ts')],
-  configure: takeUnknownSubcommand,
+  configure: allowUnknownSubcommand,
   async run([arg], options: AdminOptions, io) {
     rejectSubcommand(arg?.replace(/:.*/s, ':...'), options, io);
     return (await import('./list.ts')).list.run?.([], options, io);

@@ -4,8 +4,8 @@ import { formatList, nameText } from '../../../admin/inspect/format.ts';
 import {
   type Credential,
   MECHANISMS,
-  type Mechanism,
   readUsers,
+  type ScramMechanismName,
   setPassword,
 } from '../../../admin/operations/change-users.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
@@ -26,12 +26,12 @@ import {
   mechanismOption,
   mechanismsOf,
   missingUsersError,
-  userChangeWording,
+  userChangeLabels,
 } from './existing.ts';
 import { passwordArgumentError, passwordOptions, readPassword } from './password.ts';
 
 interface Options extends AdminOptions {
-  readonly mechanism?: Mechanism;
+  readonly mechanism?: ScramMechanismName;
   readonly passwordStdin?: true;
   readonly ifNotExists?: true;
 }
@@ -60,7 +60,11 @@ function userOf([arg = '', ...rest]: readonly string[], { unsupported }: Options
   return user;
 }
 
-function warnOfListeners(enabled: readonly string[], mechanisms: readonly Mechanism[], io: CommandContext): void {
+function warnOfListeners(
+  enabled: readonly string[],
+  mechanisms: readonly ScramMechanismName[],
+  io: CommandContext,
+): void {
   if (mechanisms.some((mechanism) => enabled.includes(mechanism))) return;
   warn(
     io,
@@ -74,9 +78,9 @@ function warnOfListeners(enabled: readonly string[], mechanisms: readonly Mechan
 async function storedMechanisms(
   { admin, io }: AdminSession,
   user: string,
-  mechanisms: Mechanism[],
+  mechanisms: ScramMechanismName[],
   previous: readonly Credential[],
-): Promise<Mechanism[]> {
+): Promise<ScramMechanismName[]> {
   const users = await ignoreKafkaError(readUsers(admin, [user]));
   if (users === undefined) {
     warn(io, `the credentials of user ${nameText(user)} could not be read after the change.`);
@@ -91,7 +95,7 @@ async function storedMechanisms(
 async function applyPassword(
   session: AdminSession<Options>,
   user: string,
-  mechanisms: Mechanism[],
+  mechanisms: ScramMechanismName[],
   previous: readonly Credential[] = [],
 ) {
   const { io, options } = session;
@@ -104,7 +108,7 @@ async function applyPassword(
     const stored = isVisible ? await storedMechanisms(session, user, mechanisms, previous) : mechanisms;
     return [
       {
-        ...createItemReport(userChangeWording(isNew ? 'created' : 'changed', io), user, item, result),
+        ...createItemReport(userChangeLabels(isNew ? 'created' : 'changed', io), user, item, result),
         mechanisms: stored,
       },
     ];

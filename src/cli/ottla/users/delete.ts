@@ -1,6 +1,6 @@
 import { nameText } from '../../../admin/inspect/format.ts';
 import { readAcls } from '../../../admin/operations/change-acls.ts';
-import { deleteCredentials, type Mechanism } from '../../../admin/operations/change-users.ts';
+import { deleteCredentials, type ScramMechanismName } from '../../../admin/operations/change-users.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -17,12 +17,12 @@ import {
   mechanismsOf,
   missingUsersError,
   resolveUserName,
-  userChangeWording,
+  userChangeLabels,
 } from './existing.ts';
 import { passwordOptions } from './password.ts';
 
 interface Options extends AdminOptions {
-  readonly mechanism?: Mechanism;
+  readonly mechanism?: ScramMechanismName;
 }
 
 export const remove = defineCommand({
@@ -44,7 +44,7 @@ export const remove = defineCommand({
     withSession(args, options, io, async (session) => {
       requireWritable(session, 'change users');
       const users = await existingUsers(session.admin, args, io);
-      const mechanismsToDelete = (user: string): Mechanism[] =>
+      const mechanismsToDelete = (user: string): ScramMechanismName[] =>
         mechanismsOf(user, users).filter((it) => it === (options.mechanism ?? it));
       const names = args.map((arg) => resolveUserName(arg, users));
       const missing = names.filter((user) => mechanismsToDelete(user).length === 0);
@@ -59,7 +59,7 @@ export const remove = defineCommand({
           new Map(names.map((user) => [user, mechanismsToDelete(user)])),
         );
         return Array.from(results, ([user, result]) => ({
-          ...createItemReport(userChangeWording('deleted', io), user, `${noun} ${nameText(user)}`, result),
+          ...createItemReport(userChangeLabels('deleted', io), user, `${noun} ${nameText(user)}`, result),
           wasMissing: missing.includes(user),
         }));
       });

@@ -4,9 +4,9 @@ import { nameText } from '../../../admin/inspect/format.ts';
 import {
   type Credential,
   MECHANISMS,
-  type Mechanism,
   readAllUsers,
   readUsers,
+  type ScramMechanismName,
 } from '../../../admin/operations/change-users.ts';
 import { withPermissionHint } from '../../../admin/operations/outcome.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
@@ -47,7 +47,7 @@ export async function existingUsers(admin: KafkaClient, args: readonly string[],
   throw new CommandError('UNSUPPORTED_VERSION', users.message, { hint });
 }
 
-export const mechanismsOf = (user: string, users: Users): Mechanism[] =>
+export const mechanismsOf = (user: string, users: Users): ScramMechanismName[] =>
   (users.get(user) ?? []).map(({ mechanism }) => mechanism);
 
 /** Strips the `User:` prefix of a principal, unless a user has that exact name. */
@@ -57,7 +57,7 @@ export const resolveUserName = (arg: string, users: Users): string =>
 export async function missingUsersError(
   admin: KafkaClient,
   names: readonly string[],
-  mechanism?: Mechanism,
+  mechanism?: ScramMechanismName,
 ): Promise<CommandError> {
   const users: Users = (await ignoreKafkaError(readAllUsers(admin))) ?? new Map();
   const similar = names.flatMap((name) => (users.has(name) ? [] : (similarName(name, users.keys()) ?? [])));
@@ -66,7 +66,7 @@ export async function missingUsersError(
   return new CommandError('RESOURCE_NOT_FOUND', message, { hint });
 }
 
-export function userChangeWording(participle: string, io: CommandContext): ChangeLabels {
+export function userChangeLabels(participle: string, io: CommandContext): ChangeLabels {
   return { participle, permission: 'Alter on the cluster', showCommand: suggestOnTarget(io, 'ottla users list', []) };
 }
 

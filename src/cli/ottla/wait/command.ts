@@ -3,9 +3,9 @@ import { durationParser } from '../../framework/options/duration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { nonNegative, TEST_API_READ, URL_VARIABLE_HELP } from '../test-api/options.ts';
-import type { WaitJson, WaitOptions } from './wait.ts';
+import type { WaitCommandOptions, WaitJson } from './wait.ts';
 
-export const command = defineCommand<WaitOptions, WaitJson>({
+export const command = defineCommand<WaitCommandOptions, WaitJson>({
   ...TEST_API_READ,
   name: 'wait',
   summary: 'Wait for records, a consumer group or a fault',

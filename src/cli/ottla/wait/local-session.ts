@@ -4,7 +4,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { UNSECURED_LISTENER } from '../../../common/security/setup/client-settings.ts';
 import { DOCTOR_TIMEOUT_FINDING } from '../../../services/test-api/findings.ts';
 import { remoteBroker } from '../../../services/test-api/remote.ts';
-import { Session } from '../../../services/test-api/session.ts';
+import { TestApiSession } from '../../../services/test-api/session.ts';
 import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -38,7 +38,10 @@ async function collectFindings(
  * Runs test API calls in this process, using only the Kafka protocol. They therefore work with any cluster, and with
  * the user's own permissions.
  */
-export async function withLocalSession<T>(io: CommandContext, work: (session: Session) => Promise<T>): Promise<T> {
+export async function withLocalSession<T>(
+  io: CommandContext,
+  work: (session: TestApiSession) => Promise<T>,
+): Promise<T> {
   const { target, settings } = await openTarget(io, { takesUrl: true });
   const { url } = target;
   const remote = url && (await sendCall('clientOptions', {}, io)).properties;
@@ -46,7 +49,7 @@ export async function withLocalSession<T>(io: CommandContext, work: (session: Se
   // The brokers of OTTLA_URL may be down for a while.
   if (url === undefined) await checkReachable(bootstrapServers, io);
   const properties = settings.set('bootstrap.servers', bootstrapServers);
-  const session: Session = new Session({
+  const session: TestApiSession = new TestApiSession({
     kind: 'cluster',
     connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => properties,

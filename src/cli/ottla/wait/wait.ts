@@ -6,7 +6,7 @@ import { toGroupWaitJson } from '../../../services/test-api/groups/status.ts';
 import { waitForGroup } from '../../../services/test-api/groups/wait.ts';
 import { type StoredRecordJson, streamedRecordList } from '../../../services/test-api/records/json.ts';
 import { readRecordChunks, waitAndCount } from '../../../services/test-api/records/read.ts';
-import type { Session } from '../../../services/test-api/session.ts';
+import type { TestApiSession } from '../../../services/test-api/session.ts';
 import { timeoutOf } from '../../../services/test-api/waiting.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
@@ -14,7 +14,7 @@ import { type CommandResult, printResult } from '../../framework/render.ts';
 import { sendCall } from '../test-api/send-call.ts';
 import { withLocalSession } from './local-session.ts';
 
-export interface WaitOptions {
+export interface WaitCommandOptions {
   readonly topic?: string;
   readonly count?: number;
   readonly group?: string;
@@ -28,7 +28,7 @@ export interface WaitOptions {
 
 export type WaitJson = { records: StoredRecordJson[] } | ReturnType<typeof toGroupWaitJson> | ResultOf<'waitForHits'>;
 
-async function groupResult(session: Session, options: WaitOptions): Promise<CommandResult<WaitJson>> {
+async function groupResult(session: TestApiSession, options: WaitCommandOptions): Promise<CommandResult<WaitJson>> {
   const { group = '', members, lag, timeout: timeoutMs } = options;
   checkFields('waitForGroup', CALLS.waitForGroup.fields, { group, members, lag, timeoutMs });
   const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
@@ -39,7 +39,7 @@ async function groupResult(session: Session, options: WaitOptions): Promise<Comm
   return { json: toGroupWaitJson(snapshot), text: omissions.length === 0 ? state : `${state}. ${omissions.join(' ')}` };
 }
 
-export async function wait(options: WaitOptions, io: CommandContext): Promise<CommandResult<WaitJson>> {
+export async function wait(options: WaitCommandOptions, io: CommandContext): Promise<CommandResult<WaitJson>> {
   const { topic, count = 1, group, fault: id, hits = 1, timeout: timeoutMs } = options;
   if (group !== undefined) return withLocalSession(io, (session) => groupResult(session, options));
   if (id !== undefined) {

@@ -22,7 +22,7 @@ import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Result, Results } from '../../types.ts';
 
-export interface GroupMember {
+export interface MemberDescription {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly rackId: string | null;
@@ -48,7 +48,7 @@ export interface GroupDescription {
   readonly isSimpleConsumerGroup: boolean;
   readonly partitionAssignor: string;
   readonly coordinator: Node;
-  readonly members: readonly GroupMember[];
+  readonly members: readonly MemberDescription[];
   readonly groupEpoch: number | undefined;
   readonly targetAssignmentEpoch: number | undefined;
   /** The bits of the operations that the user may do (KIP-430). Only `includeAuthorizedOperations` sets it. */

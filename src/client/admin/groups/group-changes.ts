@@ -4,7 +4,7 @@ import { deleteGroupsRequest, deleteGroupsResponse } from '../../../common/proto
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { ChangeOptions, Results } from '../../types.ts';
-import type { GroupMember } from './describe-groups.ts';
+import type { MemberDescription } from './describe-groups.ts';
 import { groupCall } from './group-call.ts';
 
 /** Deletes groups of any type; success is undefined. */
@@ -32,7 +32,7 @@ export function deleteGroups(
 export function removeGroupMembers(
   client: KafkaClient,
   groupId: string,
-  removed: readonly GroupMember[],
+  removed: readonly MemberDescription[],
 ): Promise<Results<string, undefined>> {
   const reason = 'member was removed by an admin';
   const members = removed.map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId, reason }));

@@ -36,7 +36,7 @@ interface ListGroupsOptions extends CallOptions {
 export async function listGroups(client: KafkaClient, options: ListGroupsOptions = {}): Promise<ListedGroups> {
   const nowMs = client.environment.clock.nowMs();
   await client
-    .assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers')
+    .assignNode('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers')
     .catch((error: unknown) => {
       const isTimeout = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
       throw isTimeout ? withReason(error, 'no-broker-to-list') : error;

@@ -10,17 +10,19 @@ import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Results } from '../../types.ts';
 
-export type StreamsGroupDescription = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
-export type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
+export type DescribedStreamsGroup = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
+export type SubtopologyDescription = NonNullable<
+  NonNullable<DescribedStreamsGroup['topology']>['subtopologies']
+>[number];
 
 /** Describes streams groups (KIP-1071); results by group id. Their offsets use the calls for consumer groups. */
 export function describeStreamsGroups(
   client: KafkaClient,
   groupIds: readonly string[],
   options: CallOptions & { readonly includeTopologyDescription?: boolean } = {},
-): Promise<Results<string, StreamsGroupDescription>> {
+): Promise<Results<string, DescribedStreamsGroup>> {
   const { includeTopologyDescription = false } = options;
-  return callCoordinators<StreamsGroupDescription>(client, 'GROUP', groupIds, {
+  return callCoordinators<DescribedStreamsGroup>(client, 'GROUP', groupIds, {
     name: 'describeStreamsGroups',
     api: 'STREAMS_GROUP_DESCRIBE',
     timeoutMs: options.timeoutMs,
@@ -39,19 +41,19 @@ export function describeStreamsGroups(
   });
 }
 
-export function subtopologiesOf(group: StreamsGroupDescription): readonly Subtopology[] {
+export function subtopologiesOf(group: DescribedStreamsGroup): readonly SubtopologyDescription[] {
   return group.topology?.subtopologies ?? [];
 }
 
 /** The source and repartition topics that a subtopology reads. */
-export function topicsReadBy({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
+export function topicsReadBy({ sourceTopics, repartitionSourceTopics }: SubtopologyDescription): string[] {
   return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
 }
 
 /** The partitions that a member's active tasks read. Some may not exist: the topics of a subtopology can have different sizes. */
 export function activePartitionsOf(
-  group: StreamsGroupDescription,
-  { activeTasks }: StreamsGroupDescription['members'][number]['assignment'],
+  group: DescribedStreamsGroup,
+  { activeTasks }: DescribedStreamsGroup['members'][number]['assignment'],
 ): TopicPartition[] {
   return activeTasks.flatMap(({ subtopologyId, partitions }) =>
     subtopologiesOf(group)

@@ -30,7 +30,7 @@ const FIRST_VERSION_WITH_ISOLATION_LEVEL = 2;
 export type ListOffsetsOptions = CallOptions & {
   readonly readCommitted?: boolean;
   /** True when an unknown topic is an error at once, as for Kafka's Admin client. */
-  readonly needsTopics?: boolean;
+  readonly failOnUnknownTopic?: boolean;
   /** Gets each partition's result as soon as it is known. */
   readonly onResult?: (name: string, result: Result<OffsetAndTimestamp>) => void;
 };
@@ -57,7 +57,7 @@ export function listOffsets(
   return callLeaders(client, partitions, {
     name: 'listOffsets',
     api: 'LIST_OFFSETS',
-    needsTopics: options.needsTopics,
+    failOnUnknownTopic: options.failOnUnknownTopic,
     onResult: options.onResult,
     timeoutMs: options.timeoutMs,
     attempt: async (connection, brokerPartitions, timeoutMs) => {

@@ -12,7 +12,7 @@ export interface AssignorMember {
 }
 
 /** Distributes partitions to members. The leader of a classic group runs it. */
-export interface Assignor {
+export interface ConsumerPartitionAssignor {
   /** Kafka's name of the assignor. The members of a group must agree on one. */
   readonly name: string;
   /** Returns member id -> partitions. @param partitionCounts the number of partitions of every existing topic */
@@ -39,7 +39,7 @@ function topicsOf(members: readonly AssignorMember[]): string[] {
 }
 
 /** Kafka's RangeAssignor: every member gets one range of partitions of each topic; the first members may get one more. */
-const rangeAssignor: Assignor = {
+const rangeAssignor: ConsumerPartitionAssignor = {
   name: 'range',
   assign(members, partitionCounts) {
     const assignment = emptyAssignment(members);
@@ -60,7 +60,7 @@ const rangeAssignor: Assignor = {
 };
 
 /** Kafka's RoundRobinAssignor: distributes all partitions in turn and skips members that do not subscribe to the topic. */
-const roundRobinAssignor: Assignor = {
+const roundRobinAssignor: ConsumerPartitionAssignor = {
   name: 'roundrobin',
   assign(members, partitionCounts) {
     const assignment = emptyAssignment(members);
@@ -81,7 +81,7 @@ const roundRobinAssignor: Assignor = {
  * Balances the partitions; members keep their partitions if the balance allows it. With the cooperative protocol
  * (KIP-429) a partition that moves is not assigned until its owner has revoked it.
  */
-function stickyAssignor(name: string, isCooperative: boolean): Assignor {
+function stickyAssignor(name: string, isCooperative: boolean): ConsumerPartitionAssignor {
   return {
     name,
     assign(members, partitionCounts) {
@@ -159,7 +159,7 @@ function removeTransferringPartitions(
   }
 }
 
-const ASSIGNORS: Readonly<Record<string, Assignor>> = {
+const ASSIGNORS: Readonly<Record<string, ConsumerPartitionAssignor>> = {
   RangeAssignor: rangeAssignor,
   RoundRobinAssignor: roundRobinAssignor,
   StickyAssignor: stickyAssignor('sticky', false),
@@ -168,7 +168,7 @@ const ASSIGNORS: Readonly<Record<string, Assignor>> = {
 const PACKAGE = 'org.apache.kafka.clients.consumer.';
 
 /** The assignor for a Java class name in partition.assignment.strategy; undefined when there is none. */
-export function findAssignor(className: string): Assignor | undefined {
+export function findAssignor(className: string): ConsumerPartitionAssignor | undefined {
   const name = className.startsWith(PACKAGE) ? className.slice(PACKAGE.length) : className;
   return Object.hasOwn(ASSIGNORS, name) ? ASSIGNORS[name] : undefined;
 }

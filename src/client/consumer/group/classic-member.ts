@@ -13,12 +13,12 @@ import { leaveGroupRequest, leaveGroupResponse } from '../../../common/protocol/
 import { syncGroupRequest, syncGroupResponse } from '../../../common/protocol/messages/14-sync-group.ts';
 import type { KafkaClient } from '../../client.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import { type Assignor, findAssignor } from './assignors.ts';
+import { type ConsumerPartitionAssignor, findAssignor } from './assignors.ts';
 import { assignPartitions, decodeAssignment, encodeSubscription } from './classic-protocol.ts';
 import type { Coordinator } from './coordinator.ts';
 import type { Membership, MembershipListener, MembershipSettings } from './membership.ts';
 import type { Generation } from './offsets.ts';
-import type { Subscription } from './subscription.ts';
+import type { TopicSubscription } from './subscription.ts';
 
 const FIRST_VERSION_WITH_MEMBER_LIST = 3;
 
@@ -36,10 +36,10 @@ const MISSING_TOPIC_REFRESH_MS = 500;
 export class ClassicMember implements Membership {
   readonly #client: KafkaClient;
   readonly #coordinator: Coordinator;
-  readonly #subscription: Subscription;
+  readonly #subscription: TopicSubscription;
   readonly #settings: MembershipSettings;
   readonly #listener: MembershipListener;
-  readonly #assignors: readonly Assignor[];
+  readonly #assignors: readonly ConsumerPartitionAssignor[];
   readonly #sleeper: InterruptibleSleep;
   #memberId = '';
   #generationId = NO_GENERATION;
@@ -55,7 +55,7 @@ export class ClassicMember implements Membership {
   constructor(
     client: KafkaClient,
     coordinator: Coordinator,
-    subscription: Subscription,
+    subscription: TopicSubscription,
     settings: MembershipSettings,
     listener: MembershipListener,
   ) {

@@ -7,17 +7,17 @@ import { Reader } from '../../../common/protocol/reader.ts';
 import { Writer } from '../../../common/protocol/writer.ts';
 import { partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
-import type { Assignor, AssignorMember } from './assignors.ts';
+import type { AssignorMember, ConsumerPartitionAssignor } from './assignors.ts';
 
 // Both structures start with their version. Older readers ignore the fields that later versions append.
 const SUBSCRIPTION_VERSION = 3;
 const ASSIGNMENT_VERSION = 3;
 
-function grouped(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
+function groupByTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
   return partitionsByTopic(partitions).map(([topic, numbers]) => ({ topic, partitions: numbers }));
 }
 
-function flat(topics: readonly { topic: string; partitions: readonly number[] }[]): TopicPartition[] {
+function flattenTopics(topics: readonly { topic: string; partitions: readonly number[] }[]): TopicPartition[] {
   return topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 }
 
@@ -30,7 +30,7 @@ export function encodeSubscription(
 ): Buffer {
   const writer = new Writer();
   writer.int16(SUBSCRIPTION_VERSION);
-  const body = { topics: topics.toSorted(), ownedPartitions: grouped(owned), generationId, rackId };
+  const body = { topics: topics.toSorted(), ownedPartitions: groupByTopic(owned), generationId, rackId };
   consumerProtocolSubscription.encode(writer, SUBSCRIPTION_VERSION, body);
   return writer.toBuffer();
 }
@@ -46,13 +46,13 @@ export function decodeAssignment(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
   const reader = new Reader(assignment);
   const version = Math.min(reader.int16(), ASSIGNMENT_VERSION);
-  return flat(consumerProtocolAssignment.decode(reader, version).assignedPartitions);
+  return flattenTopics(consumerProtocolAssignment.decode(reader, version).assignedPartitions);
 }
 
 function encodeAssignment(partitions: readonly TopicPartition[]): Buffer {
   const writer = new Writer();
   writer.int16(ASSIGNMENT_VERSION);
-  consumerProtocolAssignment.encode(writer, ASSIGNMENT_VERSION, { assignedPartitions: grouped(partitions) });
+  consumerProtocolAssignment.encode(writer, ASSIGNMENT_VERSION, { assignedPartitions: groupByTopic(partitions) });
   return writer.toBuffer();
 }
 
@@ -63,10 +63,14 @@ interface JoinedMember {
 }
 
 /** Computes the assignment of every member for SyncGroup. Only the leader of a group does this. */
-export async function assignPartitions(client: KafkaClient, assignor: Assignor, joined: readonly JoinedMember[]) {
+export async function assignPartitions(
+  client: KafkaClient,
+  assignor: ConsumerPartitionAssignor,
+  joined: readonly JoinedMember[],
+) {
   const members = joined.map(({ memberId, groupInstanceId, metadata }): AssignorMember => {
     const { topics, ownedPartitions, generationId } = decodeSubscription(metadata);
-    return { memberId, groupInstanceId, topics, ownedPartitions: flat(ownedPartitions), generationId };
+    return { memberId, groupInstanceId, topics, ownedPartitions: flattenTopics(ownedPartitions), generationId };
   });
   const topics = [...new Set(members.flatMap((member) => member.topics))];
   const { clock } = client.environment;

@@ -15,7 +15,7 @@ import { InterruptibleSleep } from '../../timers.ts';
 import type { Coordinator } from './coordinator.ts';
 import { type Membership, type MembershipListener, type MembershipSettings, subtractPartitions } from './membership.ts';
 import { type Generation, isFenced } from './offsets.ts';
-import type { Subscription } from './subscription.ts';
+import type { TopicSubscription } from './subscription.ts';
 
 const JOIN_EPOCH = 0;
 const LEAVE_EPOCH = -1;
@@ -50,7 +50,7 @@ type Settings = Omit<MembershipSettings, 'sessionTimeoutMs' | 'heartbeatInterval
 export class ConsumerMember implements Membership {
   readonly #client: KafkaClient;
   readonly #coordinator: Coordinator;
-  readonly #subscription: Subscription;
+  readonly #subscription: TopicSubscription;
   readonly #settings: Settings;
   readonly #protocol: HeartbeatProtocol;
   readonly #listener: MembershipListener;
@@ -69,7 +69,7 @@ export class ConsumerMember implements Membership {
   constructor(
     client: KafkaClient,
     coordinator: Coordinator,
-    subscription: Subscription,
+    subscription: TopicSubscription,
     settings: Settings,
     listener: MembershipListener,
     protocol = CONSUMER_PROTOCOL,

@@ -19,7 +19,7 @@ import {
   FIRST_VERSION_WITH_KEY_TYPE,
   FIRST_VERSION_WITH_SEVERAL_KEYS,
 } from '../../lookups.ts';
-import type { Wait } from '../../waits.ts';
+import type { OperationWait } from '../../waits.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */
 const COORDINATOR_ID_BASE = 0x7fffffff;
@@ -95,11 +95,11 @@ export class Coordinator {
     return this.#trackWait((wait) => this.#retry(timeoutMs, attempt, wait));
   }
 
-  #trackWait<T>(work: (wait: Wait) => Promise<T>): Promise<T> {
+  #trackWait<T>(work: (wait: OperationWait) => Promise<T>): Promise<T> {
     return this.#client.waits.track(coordinatedSubject(this.#keyType, this.key), work);
   }
 
-  async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: Wait): Promise<void> {
+  async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: OperationWait): Promise<void> {
     const { clock } = this.#client.environment;
     const deadlineMs = clock.nowMs() + timeoutMs;
     for (let tries = 0; ; tries++) {
@@ -146,7 +146,7 @@ export class Coordinator {
     }
   }
 
-  async #find(deadlineMs: number, wait: Wait): Promise<Node> {
+  async #find(deadlineMs: number, wait: OperationWait): Promise<Node> {
     const remainingMs = () => deadlineMs - this.#client.environment.clock.nowMs();
     for (let tries = 0; ; tries++) {
       try {

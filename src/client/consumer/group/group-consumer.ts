@@ -23,8 +23,8 @@ import {
   type MembershipSettings,
   subtractPartitions,
 } from './membership.ts';
-import { GroupOffsets, type PartitionOffset } from './offsets.ts';
-import { Subscription, type SubscriptionRequest } from './subscription.ts';
+import { type ConsumerOffset, GroupOffsets } from './offsets.ts';
+import { type SubscriptionRequest, TopicSubscription } from './subscription.ts';
 
 const MAX_CONFIRMATION_MS = 5000;
 const CONFIRMATION_POLL_MS = 10;
@@ -72,7 +72,7 @@ export class GroupConsumer {
   readonly #autoCommit: boolean;
   readonly #options: GroupConsumerOptions;
   /** The positions before the records that wait for their confirmation, by partition name. */
-  readonly #unconfirmed: Map<string, PartitionOffset>;
+  readonly #unconfirmed: Map<string, ConsumerOffset>;
   /** The time for which a rebalance waits for a confirmation. No heartbeat is sent meanwhile. */
   readonly #confirmationTimeoutMs: number;
   readonly #autoCommitIntervalMs: number;
@@ -107,8 +107,8 @@ export class GroupConsumer {
       );
     }
     checkHeartbeat(values);
-    const unconfirmed = new Map<string, PartitionOffset>();
-    const beforeDelivery = (position: PartitionOffset): void =>
+    const unconfirmed = new Map<string, ConsumerOffset>();
+    const beforeDelivery = (position: ConsumerOffset): void =>
       void getOrInsert(unconfirmed, nameOfPartition(position), () => position);
     const fetcher = await Fetcher.create(
       properties,
@@ -127,7 +127,7 @@ export class GroupConsumer {
     values: ConfigValues,
     request: SubscriptionRequest,
     options: GroupConsumerOptions,
-    unconfirmed: Map<string, PartitionOffset>,
+    unconfirmed: Map<string, ConsumerOffset>,
   ) {
     this.#fetcher = fetcher;
     this.#client = fetcher.client;
@@ -142,7 +142,7 @@ export class GroupConsumer {
     const coordinator = new Coordinator(this.#client, values.string('group.id'));
     this.#coordinator = coordinator;
     this.#offsets = new GroupOffsets(this.#client, coordinator);
-    const subscription = new Subscription(this.#client, request, values.boolean('allow.auto.create.topics'));
+    const subscription = new TopicSubscription(this.#client, request, values.boolean('allow.auto.create.topics'));
     const settings = membershipSettings(values, this.#client.config.metadataMaxAgeMs);
     const isConsumerProtocol = values.string('group.protocol').toLowerCase() === 'consumer';
     const Member = isConsumerProtocol ? ConsumerMember : ClassicMember;
@@ -212,7 +212,7 @@ export class GroupConsumer {
   /**
    * Marks the delivered records as processed, so that they may be committed. The last one may still be `unfinished`.
    */
-  confirm(unfinished?: PartitionOffset): void {
+  confirm(unfinished?: ConsumerOffset): void {
     this.#confirmedCount = this.#deliveredCount - (unfinished === undefined ? 0 : 1);
     this.#unconfirmed.clear();
     if (unfinished === undefined) return;
@@ -221,7 +221,7 @@ export class GroupConsumer {
   }
 
   /** Pauses a partition until the next rebalance. The record at `offset` counts as unread, also when it is being visited. */
-  stopAt({ topic, partition, offset }: PartitionOffset): void {
+  stopAt({ topic, partition, offset }: ConsumerOffset): void {
     this.#fetcher.seek(topic, partition, offset);
     this.#fetcher.pause([{ topic, partition }]);
   }
@@ -237,7 +237,7 @@ export class GroupConsumer {
   }
 
   /** Commits the current positions or the given offsets. Rejects with KafkaError. */
-  async commit(offsets: readonly PartitionOffset[] = this.#positions(this.#owned)): Promise<void> {
+  async commit(offsets: readonly ConsumerOffset[] = this.#positions(this.#owned)): Promise<void> {
     await this.#offsets.commit(offsets, this.#membership.generation, this.#client.config.defaultApiTimeoutMs);
   }
 
@@ -332,8 +332,8 @@ export class GroupConsumer {
     this.#fetcher.assign(partitions);
   }
 
-  #positions(partitions: readonly TopicPartition[]): PartitionOffset[] {
-    return partitions.flatMap(({ topic, partition }): PartitionOffset[] => {
+  #positions(partitions: readonly TopicPartition[]): ConsumerOffset[] {
+    return partitions.flatMap(({ topic, partition }): ConsumerOffset[] => {
       const confirmed = this.#unconfirmed.get(partitionName(topic, partition));
       if (confirmed !== undefined) return [confirmed];
       const offset = this.#fetcher.position(topic, partition);
@@ -380,7 +380,7 @@ export class GroupConsumer {
 }
 
 /** An offset as Java prints it. */
-function offsetText({ topic, partition, offset, leaderEpoch = -1 }: PartitionOffset): string {
+function offsetText({ topic, partition, offset, leaderEpoch = -1 }: ConsumerOffset): string {
   const fields = `offset=${offset}, leaderEpoch=${leaderEpoch < 0 ? null : leaderEpoch}, metadata=''`;
   return `${partitionName(topic, partition)}=OffsetAndMetadata{${fields}}`;
 }

@@ -17,7 +17,7 @@ export interface Generation {
   readonly groupInstanceId: string | null;
 }
 
-export type PartitionOffset = TopicPartition & {
+export type ConsumerOffset = TopicPartition & {
   readonly offset: number;
   /** The leader epoch of the last record before the offset (KIP-320); missing or -1 when not known. */
   readonly leaderEpoch?: number;
@@ -44,7 +44,7 @@ export class GroupOffsets {
    * @param skipsDeleted true to leave out deleted topics, whose retries would hold up a rebalance
    */
   async commit(
-    offsets: readonly PartitionOffset[],
+    offsets: readonly ConsumerOffset[],
     generation: Generation,
     timeoutMs: number,
     skipsDeleted = false,
@@ -90,11 +90,8 @@ export class GroupOffsets {
   }
 
   /** The committed offsets by `topic-partition`; partitions without an offset are missing. */
-  async committed(
-    partitions: readonly TopicPartition[],
-    generation: Generation,
-  ): Promise<Map<string, PartitionOffset>> {
-    const committed = new Map<string, PartitionOffset>();
+  async committed(partitions: readonly TopicPartition[], generation: Generation): Promise<Map<string, ConsumerOffset>> {
+    const committed = new Map<string, ConsumerOffset>();
     if (partitions.length === 0) return committed;
     const topics = partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
     await this.#coordinator.retry(this.#client.config.defaultApiTimeoutMs, async () => {

@@ -10,7 +10,7 @@ export type SubscriptionRequest =
   | { readonly pattern: Pick<RegExp, 'test'>; readonly excludeInternal: boolean };
 
 /** The current topics of a subscription. The request for their metadata may create them, as in Kafka. */
-export class Subscription {
+export class TopicSubscription {
   readonly #client: KafkaClient;
   readonly #request: SubscriptionRequest;
   readonly #allowAutoCreate: boolean;

@@ -8,7 +8,7 @@ import { checkBatch } from '../fetch-partition.ts';
 export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const;
 export type AcknowledgeType = keyof typeof AcknowledgeType;
 
-export interface SharePartition extends TopicPartition {
+export interface AssignedSharePartition extends TopicPartition {
   readonly topicId: Uuid;
 }
 
@@ -19,7 +19,7 @@ interface AcquiredRange {
 }
 
 /** A range of offsets with the same acknowledge type. */
-export interface Acknowledgement extends AcquiredRange {
+export interface AcknowledgedRange extends AcquiredRange {
   lastOffset: number;
   readonly type: AcknowledgeType;
 }
@@ -28,12 +28,12 @@ export interface Acknowledgement extends AcquiredRange {
  * The records of one partition that a response has locked for this member. The response has whole batches, so it may contain
  * records of other members, and the locked offsets may include markers and records that compaction has removed.
  */
-export class AcquiredRecords {
-  readonly partition: SharePartition;
+export class ShareCompletedFetch {
+  readonly partition: AssignedSharePartition;
   /** The current record, after {@link next} has returned true. */
   readonly cursor = new RecordCursor();
   /** The acknowledgements that were not sent yet, in the order of their offsets. */
-  readonly acknowledgements: Acknowledgement[] = [];
+  readonly acknowledgements: AcknowledgedRange[] = [];
   /** The number of times that the group has delivered the current record, including this time. */
   deliveryCount = 0;
   readonly #records: Buffer;
@@ -45,7 +45,12 @@ export class AcquiredRecords {
   #at = 0;
   #isInBatch = false;
 
-  constructor(partition: SharePartition, records: Buffer, ranges: readonly AcquiredRange[], checkCrcs: boolean) {
+  constructor(
+    partition: AssignedSharePartition,
+    records: Buffer,
+    ranges: readonly AcquiredRange[],
+    checkCrcs: boolean,
+  ) {
     this.partition = partition;
     this.#records = records;
     this.#ranges = ranges.toSorted((a, b) => a.firstOffset - b.firstOffset);
@@ -81,8 +86,8 @@ export class AcquiredRecords {
   }
 
   /** Some of these records, to be delivered again. */
-  subset(ranges: readonly AcquiredRange[]): AcquiredRecords {
-    return new AcquiredRecords(this.partition, this.#records, ranges, false);
+  subset(ranges: readonly AcquiredRange[]): ShareCompletedFetch {
+    return new ShareCompletedFetch(this.partition, this.#records, ranges, false);
   }
 
   #add(firstOffset: number, lastOffset: number, type: AcknowledgeType): void {

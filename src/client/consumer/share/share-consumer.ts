@@ -14,12 +14,12 @@ import { InterruptibleSleep } from '../../timers.ts';
 import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
 import { Coordinator } from '../group/coordinator.ts';
 import { CLOSE_TIMEOUT_MS, type MembershipListener, subtractPartitions } from '../group/membership.ts';
-import { Subscription } from '../group/subscription.ts';
-import type { AcknowledgeType, AcquiredRecords, SharePartition } from './acquired-records.ts';
+import { TopicSubscription } from '../group/subscription.ts';
+import type { AcknowledgeType, AssignedSharePartition, ShareCompletedFetch } from './acquired-records.ts';
 import { type ShareConfig, shareConfig } from './share-config.ts';
-import { type AcknowledgeResult, type SessionOwner, ShareSession } from './share-session.ts';
+import { type AcknowledgeCommitResult, type SessionOwner, ShareSessionHandler } from './share-session.ts';
 
-export type { AcknowledgeResult, AcknowledgeType };
+export type { AcknowledgeCommitResult, AcknowledgeType };
 
 /** Called for each record; the result false stops the poll after it. */
 export type DeliveryVisitor = (
@@ -34,7 +34,7 @@ export interface ShareConsumerOptions {
   /** Called with all partitions of the member, when it has joined and when they change. */
   readonly onAssigned?: (partitions: readonly TopicPartition[]) => void;
   /** Called once for every acknowledgement, also when it could not be sent. */
-  readonly onAcknowledged?: (result: AcknowledgeResult) => void;
+  readonly onAcknowledged?: (result: AcknowledgeCommitResult) => void;
 }
 
 const FIRST_HEARTBEAT_INTERVAL_MS = 50;
@@ -73,14 +73,14 @@ function shareProtocol(): HeartbeatProtocol {
  */
 export class ShareConsumer {
   readonly client: KafkaClient;
-  readonly #subscription: Subscription;
+  readonly #subscription: TopicSubscription;
   readonly #member: ConsumerMember;
   readonly #sessionOwner: SessionOwner;
-  readonly #sessions = new Map<number, ShareSession>();
+  readonly #sessions = new Map<number, ShareSessionHandler>();
   readonly #wakeup: InterruptibleSleep;
   #assigned: readonly TopicPartition[] = [];
   /** The records whose current one is being visited and has no acknowledgement yet. */
-  #visited: AcquiredRecords | undefined;
+  #visited: ShareCompletedFetch | undefined;
   #isRefreshing = false;
   #failure: { readonly error: unknown } | undefined;
   #closing: Promise<void> | undefined;
@@ -105,7 +105,7 @@ export class ShareConsumer {
   ) {
     this.client = client;
     this.#wakeup = new InterruptibleSleep(client.environment.clock);
-    this.#subscription = new Subscription(client, { topics }, config.allowAutoCreateTopics);
+    this.#subscription = new TopicSubscription(client, { topics }, config.allowAutoCreateTopics);
     const settings = {
       clientRack: config.clientRack,
       metadataMaxAgeMs: client.config.metadataMaxAgeMs,
@@ -204,7 +204,7 @@ export class ShareConsumer {
 
   #advanceSessions(): void {
     const { metadata } = this.client;
-    const bySession = new Map<ShareSession, SharePartition[]>();
+    const bySession = new Map<ShareSessionHandler, AssignedSharePartition[]>();
     for (const { topic, partition } of this.#assigned) {
       const leader = metadata.leader(topic, partition);
       const topicId = metadata.topics.get(topic)?.topicId;
@@ -212,7 +212,7 @@ export class ShareConsumer {
         void this.#refreshMetadata();
         continue;
       }
-      const session = getOrInsert(this.#sessions, leader.id, () => new ShareSession(this.#sessionOwner, leader));
+      const session = getOrInsert(this.#sessions, leader.id, () => new ShareSessionHandler(this.#sessionOwner, leader));
       getOrInsert(bySession, session, () => []).push({ topic, topicId, partition });
     }
     for (const session of this.#sessions.values()) session.advance(bySession.get(session) ?? []);
@@ -233,7 +233,7 @@ export class ShareConsumer {
     return count;
   }
 
-  #next(records: AcquiredRecords): boolean {
+  #next(records: ShareCompletedFetch): boolean {
     try {
       return records.next();
     } catch (error) {

@@ -13,7 +13,12 @@ import {
 } from '../../../common/protocol/messages/79-share-acknowledge.ts';
 import type { KafkaClient } from '../../client.ts';
 import { withDeniedGroup, withDeniedTopic } from '../../diagnostics/authorization-errors.ts';
-import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
+import {
+  type AcknowledgedRange,
+  AcknowledgeType,
+  type AssignedSharePartition,
+  ShareCompletedFetch,
+} from './acquired-records.ts';
 import type { ShareConfig } from './share-config.ts';
 
 const OPEN_EPOCH = 0;
@@ -21,8 +26,8 @@ const CLOSE_EPOCH = -1;
 const MAX_EPOCH = 0x7fffffff;
 
 /** A broker's response to the acknowledgements of one partition. */
-export interface AcknowledgeResult extends TopicPartition {
-  readonly acknowledgements: readonly Acknowledgement[];
+export interface AcknowledgeCommitResult extends TopicPartition {
+  readonly acknowledgements: readonly AcknowledgedRange[];
   /** With an error the records may be delivered again. */
   readonly error: KafkaError | undefined;
 }
@@ -32,7 +37,7 @@ export interface SessionOwner {
   readonly client: KafkaClient;
   readonly config: ShareConfig;
   readonly memberId: string;
-  acknowledged(result: AcknowledgeResult): void;
+  acknowledged(result: AcknowledgeCommitResult): void;
   /** A request or one of its partitions has failed. */
   failed(error: KafkaError): void;
   /** The session is ready for its next request. */
@@ -42,41 +47,41 @@ export interface SessionOwner {
 type PartitionResponse = { readonly partitionIndex: number };
 type TopicResponses<P> = readonly { readonly topicId: Uuid; readonly partitions: readonly P[] }[];
 
-function keyOf({ topicId, partition }: SharePartition): string {
+function keyOf({ topicId, partition }: AssignedSharePartition): string {
   return `${topicId}:${partition}`;
 }
 
 function responseOf<P extends PartitionResponse>(
   responses: TopicResponses<P>,
-  { topicId, partition }: SharePartition,
+  { topicId, partition }: AssignedSharePartition,
 ): P | undefined {
   return responses
     .find((topic) => topic.topicId === topicId)
     ?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
 }
 
-function byTopicId<T>(partitions: Iterable<SharePartition>, entryOf: (partition: SharePartition) => T) {
+function byTopicId<T>(partitions: Iterable<AssignedSharePartition>, entryOf: (partition: AssignedSharePartition) => T) {
   const topics = new Map<Uuid, T[]>();
   for (const partition of partitions) getOrInsert(topics, partition.topicId, () => []).push(entryOf(partition));
   return [...topics].map(([topicId, entries]) => ({ topicId, partitions: entries }));
 }
 
-const isRenewal = ({ type }: Acknowledgement): boolean => type === 'RENEW';
+const isRenewal = ({ type }: AcknowledgedRange): boolean => type === 'RENEW';
 
 /**
  * The share session with one broker. It has one request at a time. Locks belong to the session: when it is lost, its records
  * cannot be acknowledged any more, and the broker delivers them again.
  */
-export class ShareSession {
+export class ShareSessionHandler {
   /** Records that are not delivered or whose acknowledgements are not sent. */
-  acquired: AcquiredRecords[] = [];
+  acquired: ShareCompletedFetch[] = [];
   readonly #owner: SessionOwner;
   readonly #node: Node;
   #epoch = OPEN_EPOCH;
   /** The partitions that the broker has in the session. */
-  #partitions = new Map<string, SharePartition>();
+  #partitions = new Map<string, AssignedSharePartition>();
   /** The acknowledgements of the running request. */
-  readonly #sent = new Map<AcquiredRecords, Acknowledgement[]>();
+  readonly #sent = new Map<ShareCompletedFetch, AcknowledgedRange[]>();
   #running: Promise<void> | undefined;
   #isBackingOff = false;
 
@@ -89,7 +94,7 @@ export class ShareSession {
    * Sends the next request, if one is needed. Nothing is fetched ahead: locks would run out, and other members could do the work.
    * @param partitions the assigned partitions that this broker leads
    */
-  advance(partitions: readonly SharePartition[]): void {
+  advance(partitions: readonly AssignedSharePartition[]): void {
     if (this.#running !== undefined || this.#isBackingOff) return;
     const assigned = new Map(partitions.map((partition) => [keyOf(partition), partition]));
     // A fetch cannot renew locks, and it would read from each partition that it acknowledges.
@@ -149,9 +154,9 @@ export class ShareSession {
   }
 
   /** The fields that both requests have. The topics are those with acknowledgements and those of `added`. */
-  #body(shareSessionEpoch: number, added: readonly SharePartition[]) {
+  #body(shareSessionEpoch: number, added: readonly AssignedSharePartition[]) {
     const partitions = new Map(added.map((partition) => [keyOf(partition), partition]));
-    const batches = new Map<string, Acknowledgement[]>();
+    const batches = new Map<string, AcknowledgedRange[]>();
     for (const [{ partition }, acknowledgements] of this.#sent) {
       const key = keyOf(partition);
       partitions.set(key, partition);
@@ -170,7 +175,7 @@ export class ShareSession {
     return { groupId: this.#owner.config.groupId, memberId: this.#owner.memberId, shareSessionEpoch, topics };
   }
 
-  async #fetch(connection: Connection, assigned: Map<string, SharePartition>): Promise<void> {
+  async #fetch(connection: Connection, assigned: Map<string, AssignedSharePartition>): Promise<void> {
     const { client, config } = this.#owner;
     const added = [...assigned.values()].filter((partition) => !this.#partitions.has(keyOf(partition)));
     const removed = [...this.#partitions.values()].filter((partition) => !assigned.has(keyOf(partition)));
@@ -191,7 +196,7 @@ export class ShareSession {
         this.#backOff(withDeniedTopic(serverError(data.errorCode, data.errorMessage), partition.topic));
       } else if (data.acquiredRecords.length > 0) {
         this.acquired.push(
-          new AcquiredRecords(partition, data.records ?? EMPTY_BUFFER, data.acquiredRecords, config.checkCrcs),
+          new ShareCompletedFetch(partition, data.records ?? EMPTY_BUFFER, data.acquiredRecords, config.checkCrcs),
         );
       }
     }
@@ -217,7 +222,7 @@ export class ShareSession {
     this.#epoch = (this.#epoch % MAX_EPOCH) + 1;
   }
 
-  #reportSent(errorFor: (partition: SharePartition) => KafkaError | undefined): void {
+  #reportSent(errorFor: (partition: AssignedSharePartition) => KafkaError | undefined): void {
     for (const [records, acknowledgements] of this.#sent) {
       this.#sent.delete(records);
       const { topic, partition } = records.partition;

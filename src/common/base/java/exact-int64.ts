@@ -9,6 +9,6 @@ export function toExactInt64(value: bigint): ExactInt64 {
 }
 
 /** For code whose own ids are safe integers: any other id becomes ±Infinity, which equals none of them. */
-export function saturated(value: ExactInt64): number {
+export function toSaturatedNumber(value: ExactInt64): number {
   return typeof value === 'number' ? value : Number(value) * Number.POSITIVE_INFINITY;
 }

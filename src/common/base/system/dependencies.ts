@@ -24,23 +24,23 @@ export function dependencyPath(name: string): string {
 }
 
 /** True while a package that was installed at {@link locateDependencies} is absent. */
-export function isRemoved(name: string): boolean {
+export function isDependencyRemoved(name: string): boolean {
   const path = locations.get(name);
   return path !== undefined && !existsSync(path);
 }
 
 /** The error for a package that cannot be loaded. `errorName` must be one that clients retry. */
-export function missingDependency(name: string, cause: unknown, errorName = 'KAFKA_STORAGE_ERROR'): KafkaError {
+export function missingDependencyError(name: string, cause: unknown, errorName = 'KAFKA_STORAGE_ERROR'): KafkaError {
   const [reason] = messageOf(cause).split('\n');
   return new KafkaError(errorName, `the package ${name} cannot be loaded; reinstall ottla, or restart it (${reason})`);
 }
 
-/** Returns the exports of a package. Throws a {@link missingDependency}. */
+/** Returns the exports of a package. Throws a {@link missingDependencyError}. */
 export function loadDependency<Exports>(name: string, errorName?: string): Exports {
   try {
     return createRequire(import.meta.url)(locations.get(name) ?? name);
   } catch (error) {
-    throw missingDependency(name, error, errorName);
+    throw missingDependencyError(name, error, errorName);
   }
 }
 

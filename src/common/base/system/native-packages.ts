@@ -1,4 +1,4 @@
-import { isRemoved, loadDependency } from './dependencies.ts';
+import { isDependencyRemoved, loadDependency } from './dependencies.ts';
 
 /**
  * Native packages only make ottla faster. They are missing after `--omit=optional` and on rare processors, and Windows cannot
@@ -25,7 +25,7 @@ export function nativeOr<Exports>(name: string, portable: Exports): () => Export
   let loaded: Exports | undefined;
   return () => {
     // A package that is being reinstalled is tried again later.
-    if (loaded === undefined && !isRemoved(name)) loaded = loadNative<Exports>(name) ?? portable;
+    if (loaded === undefined && !isDependencyRemoved(name)) loaded = loadNative<Exports>(name) ?? portable;
     return loaded ?? portable;
   };
 }

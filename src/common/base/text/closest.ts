@@ -25,7 +25,7 @@ function editCost(from: string, to: string): number {
 }
 
 /** The names most similar to `word`, sorted; empty when none is similar. */
-export function closest(word: string, names: readonly string[]): string[] {
+export function closestNames(word: string, names: readonly string[]): string[] {
   const costs = names.map((name) => ({ name, cost: name.startsWith(word) ? 0 : editCost(word, name) }));
   const lowest = Math.min(...costs.map(({ cost }) => cost));
   if (!(lowest < DISSIMILAR_COST)) return [];
@@ -39,7 +39,7 @@ export function closest(word: string, names: readonly string[]): string[] {
 export function closestName(word: string, names: readonly string[]): string | undefined {
   const isTypo = (name: string, cost = editCost(word, name)): boolean =>
     2 * cost <= word.length || (cost < word.length && differentLength(word, name) <= 2);
-  return closest(word, names).find((name) => name.startsWith(word) || isTypo(name));
+  return closestNames(word, names).find((name) => name.startsWith(word) || isTypo(name));
 }
 
 /** The longest part that may differ between a misspelled name and the right one. */

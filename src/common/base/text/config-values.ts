@@ -7,13 +7,14 @@ const DURATION = {
   parse: parseDuration,
   text: fullDurationText,
   warning: durationWarning,
-  forms: (text: string) => `a whole number of milliseconds, or a duration such as 90s, 12h or 7d${calendarHint(text)}`,
+  expectedFormats: (text: string) =>
+    `a whole number of milliseconds, or a duration such as 90s, 12h or 7d${calendarHint(text)}`,
 };
 const SIZE = {
   parse: parseSize,
   text: fullSizeText,
   warning: sizeWarning,
-  forms: () => 'a whole number of bytes, or a size such as 500KB, 100MB or 1GiB',
+  expectedFormats: () => 'a whole number of bytes, or a size such as 500KB, 100MB or 1GiB',
 };
 const INTEGER = /^\s*[-+]?\d+\s*$/;
 
@@ -34,7 +35,7 @@ export function normalizeConfigValue(name: string, text: string): string {
 export function validateConfigValue(name: string, input: string): string | undefined {
   const kind = kindOf(name);
   if (kind === undefined || INTEGER.test(input) || kind.parse(input) !== undefined) return undefined;
-  return `${name} must be ${kind.forms(input)}`;
+  return `${name} must be ${kind.expectedFormats(input)}`;
 }
 
 /**

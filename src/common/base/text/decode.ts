@@ -38,7 +38,7 @@ export interface DecodeOptions {
   readonly invalidUtf8?: 'reject' | 'latin1' | undefined;
 }
 
-export interface ReadOptions extends DecodeOptions {
+export interface ReadFileOptions extends DecodeOptions {
   /** {@link MAX_TEXT_FILE_BYTES} by default. */
   readonly maxBytes?: number | undefined;
   /** The directory that a relative path starts from. Errors show the path as it was given. */
@@ -179,7 +179,7 @@ function unreadable(name: string, error: unknown): TextError {
 }
 
 /** Reads the bytes of a user's file, pipe or device, and never more than the limit. Throws TextError. */
-export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
+export function readUserFile(path: string, options: ReadFileOptions = {}): Buffer {
   const { name = path, maxBytes = MAX_TEXT_FILE_BYTES, cwd, fileSystem = nodeFileSystem } = options;
   const resolvedPath = cwd === undefined || path === '/dev/stdin' ? path : resolve(cwd, path);
   let isDirectory: boolean;
@@ -199,7 +199,7 @@ export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
 }
 
 /** True for a file that can be read in chunks and repeatedly; false for a pipe or a device. Throws TextError. */
-export function isRegularFile(path: string, { name = path, cwd = '' }: ReadOptions): boolean {
+export function isRegularFile(path: string, { name = path, cwd = '' }: ReadFileOptions): boolean {
   const resolvedPath = resolve(cwd, path);
   try {
     if (path === '/dev/stdin' || isPipeOrDevice(resolvedPath)) return false;
@@ -214,7 +214,7 @@ export function isRegularFile(path: string, { name = path, cwd = '' }: ReadOptio
 }
 
 /** Reads a user's file as text: {@link readUserFile}, then {@link decodeText}. Throws TextError. */
-export function readTextFile(path: string, options: ReadOptions = {}): string {
+export function readTextFile(path: string, options: ReadFileOptions = {}): string {
   return decodeText(readUserFile(path, options), { ...options, name: options.name ?? path });
 }
 

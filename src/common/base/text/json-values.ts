@@ -1,8 +1,8 @@
 /** JSON values that keep what `JSON.parse` changes: all digits of numbers, and the order of names that look like numbers. */
 import { type JsonReader, unquoted } from './json-reader.ts';
 
-export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
-export type JsonObject = Map<string, Json>;
+export type LosslessJson = null | boolean | string | JsonNumber | LosslessJson[] | LosslessJsonObject;
+export type LosslessJsonObject = Map<string, LosslessJson>;
 
 /** A number with its digits as they were written. */
 export class JsonNumber {
@@ -13,15 +13,15 @@ export class JsonNumber {
 }
 
 /** Reads the next value. The last one of several members with the same name counts. Throws JsonError. */
-export function readJson(reader: JsonReader, onRepeatedName?: (name: string) => void): Json {
+export function readJson(reader: JsonReader, onRepeatedName?: (name: string) => void): LosslessJson {
   const kind = reader.enter();
   if (kind === undefined) return scalarOf(reader.scalar());
   if (kind === 'array') {
-    const items: Json[] = [];
+    const items: LosslessJson[] = [];
     while (reader.hasMember()) items.push(readJson(reader, onRepeatedName));
     return items;
   }
-  const members: JsonObject = new Map();
+  const members: LosslessJsonObject = new Map();
   while (reader.hasMember()) {
     const name = unquoted(reader.name());
     if (members.has(name)) onRepeatedName?.(name);
@@ -30,23 +30,23 @@ export function readJson(reader: JsonReader, onRepeatedName?: (name: string) => 
   return members;
 }
 
-function scalarOf(text: string): Json {
+function scalarOf(text: string): LosslessJson {
   if (text[0] === '"') return unquoted(text);
   if (text === 'true' || text === 'false') return text === 'true';
   return text === 'null' ? null : new JsonNumber(text);
 }
 
-export interface JsonStyle {
+export interface JsonPrintOptions {
   /** Writes a number from its text. */
   readonly number: (text: string) => string;
   /** Sorts the keys of objects like Java's String.compareTo. */
   readonly sorted?: boolean;
 }
 
-export const AS_WRITTEN: JsonStyle = { number: (text) => text };
+export const AS_WRITTEN: JsonPrintOptions = { number: (text) => text };
 
 /** Writes JSON without spaces. */
-export function printJson(value: Json, style: JsonStyle): string {
+export function printJson(value: LosslessJson, style: JsonPrintOptions): string {
   if (value === null || typeof value === 'boolean') return String(value);
   if (typeof value === 'string') return printString(value);
   if (value instanceof JsonNumber) return style.number(value.text);

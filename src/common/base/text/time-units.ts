@@ -17,7 +17,7 @@ export function guessTimestampUnit(digits: string): string | undefined {
 }
 
 /** A suffix for an error about a timestamp; empty unless it seems to have another unit. */
-export function unitHint(digits: string): string {
+export function timestampUnitHint(digits: string): string {
   const unit = guessTimestampUnit(digits);
   return unit === undefined
     ? ''

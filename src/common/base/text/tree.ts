@@ -14,7 +14,7 @@ interface NodeProps {
   readonly anchor?: string | undefined;
 }
 
-export interface Scalar extends NodeProps {
+export interface ScalarTree extends NodeProps {
   /** `plain` has no quotes, so it may be a number, a boolean or null. The text of `binary` is base64. */
   readonly kind: 'plain' | 'quoted' | 'binary';
   readonly text: string;
@@ -22,9 +22,9 @@ export interface Scalar extends NodeProps {
   readonly json?: string;
 }
 
-export interface Member {
-  readonly key: Scalar;
-  readonly value: Tree;
+export interface MapTreeEntry {
+  readonly key: ScalarTree;
+  readonly value: DocumentTree;
   /** The maps that the merge key `<<` names. */
   readonly merged?: readonly MapTree[];
 }
@@ -32,14 +32,17 @@ export interface Member {
 export interface MapTree extends NodeProps {
   readonly kind: 'map';
   /** The members, with those of merged maps in the place of `<<`. */
-  readonly members: ReadonlyMap<string, Member>;
+  readonly members: ReadonlyMap<string, MapTreeEntry>;
   /** The members as they are written in YAML. */
-  readonly sourceMembers?: readonly Member[];
+  readonly sourceMembers?: readonly MapTreeEntry[];
 }
 
-export type Tree = Scalar | MapTree | (NodeProps & { readonly kind: 'list'; readonly items: readonly Tree[] });
+export type DocumentTree =
+  | ScalarTree
+  | MapTree
+  | (NodeProps & { readonly kind: 'list'; readonly items: readonly DocumentTree[] });
 
-export function isNull(tree: Tree): boolean {
+export function isNull(tree: DocumentTree): boolean {
   return tree.kind === 'plain' && /^(?:null|Null|NULL|~|)$/.test(tree.text);
 }
 
@@ -50,18 +53,18 @@ export function tooDeepError(name: string): TextError {
 }
 
 /** Reads JSON with comments and trailing commas, many times faster than YAML. Throws JsonError and TextError. */
-export function* jsonTree(text: string, name: string): Steps<Tree> {
+export function* jsonTree(text: string, name: string): Steps<DocumentTree> {
   const budget = new StepBudget(VALUES_PER_STEP);
   const reader = new JsonReader(text, { isJsonc: true });
-  const scalarOf = (json: string): Scalar =>
+  const scalarOf = (json: string): ScalarTree =>
     json[0] === '"'
       ? { kind: 'quoted', line: reader.line, text: unquoted(json), json }
       : { kind: 'plain', line: reader.line, text: json };
-  function* readCollection(kind: 'object' | 'array', depth: number): Steps<Tree> {
+  function* readCollection(kind: 'object' | 'array', depth: number): Steps<DocumentTree> {
     if (depth > MAX_DEPTH) throw tooDeepError(name);
     const { line } = reader;
-    const items: Tree[] = [];
-    const members = new Map<string, Member>();
+    const items: DocumentTree[] = [];
+    const members = new Map<string, MapTreeEntry>();
     while (reader.hasMember()) {
       const key = kind === 'object' ? scalarOf(reader.name()) : undefined;
       if (key && members.has(key.text))

@@ -2,14 +2,14 @@
 
 import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type YAMLMap, type YAMLSeq } from 'yaml';
 import { StepBudget, type Steps } from '../async/steps.ts';
-import { isNull, MAX_DEPTH, type MapTree, type Member, type Tree, tooDeepError } from './tree.ts';
+import { type DocumentTree, isNull, MAX_DEPTH, type MapTree, type MapTreeEntry, tooDeepError } from './tree.ts';
 import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, type ParsedYaml, parseYaml, tooLarge } from './yaml-syntax.ts';
 
 const VALUES_PER_STEP = 1000;
 
 /** The value of an anchor, and all that a copy of it costs. */
 interface Anchored {
-  readonly tree: Tree;
+  readonly tree: DocumentTree;
   readonly values: number;
   readonly characters: number;
   readonly depth: number;
@@ -24,12 +24,12 @@ interface Anchored {
 export function* yamlTrees(
   text: string,
   name: string,
-  check: (tree: Tree) => void = () => {},
+  check: (tree: DocumentTree) => void = () => {},
   chunkLength?: number,
-): Steps<Tree[]> {
+): Steps<DocumentTree[]> {
   const parsed = yield* parseYaml(text, name, chunkLength);
   const builder = new TreeBuilder(name, parsed, check);
-  const trees: Tree[] = [];
+  const trees: DocumentTree[] = [];
   for (const { contents } of parsed.documents) trees.push(yield* builder.treeOf(contents, 0, 1));
   return trees;
 }
@@ -38,7 +38,7 @@ class TreeBuilder {
   readonly #name: string;
   readonly #parsed: ParsedYaml;
   readonly #budget = new StepBudget(VALUES_PER_STEP);
-  readonly #check: (tree: Tree) => void;
+  readonly #check: (tree: DocumentTree) => void;
   /** An anchor is undefined while its own value is read. */
   readonly #anchors = new Map<string, Anchored | undefined>();
   #values = 0;
@@ -46,14 +46,14 @@ class TreeBuilder {
   /** The deepest level that was reached within the innermost open anchor. */
   #deepest = 0;
 
-  constructor(name: string, parsed: ParsedYaml, check: (tree: Tree) => void) {
+  constructor(name: string, parsed: ParsedYaml, check: (tree: DocumentTree) => void) {
     this.#name = name;
     this.#parsed = parsed;
     this.#check = check;
   }
 
   /** @param outerLine the line of a value that is left out */
-  *treeOf(node: unknown, depth: number, outerLine: number): Steps<Tree> {
+  *treeOf(node: unknown, depth: number, outerLine: number): Steps<DocumentTree> {
     if (this.#budget.shouldYield()) yield;
     if (!isNode(node)) return { kind: 'plain', line: outerLine, text: '' };
     const line = this.#parsed.lineOf(node.range?.[0] ?? 0);
@@ -71,7 +71,7 @@ class TreeBuilder {
     return tree;
   }
 
-  #aliasedTree(anchor: string, depth: number, line: number): Tree {
+  #aliasedTree(anchor: string, depth: number, line: number): DocumentTree {
     const anchored = this.#anchors.get(anchor);
     if (!this.#anchors.has(anchor))
       throw invalidYaml(this.#name, line, `no anchor &${anchor} stands before this alias`);
@@ -89,12 +89,12 @@ class TreeBuilder {
     if (this.#characters > MAX_CHARACTERS) throw tooLarge(this.#name, 'characters');
   }
 
-  *#buildTree(node: Node, depth: number, line: number): Steps<Tree> {
+  *#buildTree(node: Node, depth: number, line: number): Steps<DocumentTree> {
     const text = isScalar(node) ? (node.source ?? '') : '';
     this.#count(1, text.length, depth);
     const props = { line, tag: node.tag?.replace('tag:yaml.org,2002:', '!!'), anchor: node.anchor };
     const isPlain = props.tag === undefined && isScalar(node) && node.type === 'PLAIN';
-    const tree: Tree = isMap(node)
+    const tree: DocumentTree = isMap(node)
       ? { kind: 'map', ...props, ...(yield* this.#membersOf(node, depth + 1, line)) }
       : isSeq(node)
         ? { kind: 'list', ...props, items: yield* this.#itemsOf(node, depth + 1, line) }
@@ -103,8 +103,8 @@ class TreeBuilder {
     return tree;
   }
 
-  *#itemsOf(list: YAMLSeq, depth: number, line: number): Steps<Tree[]> {
-    const trees: Tree[] = [];
+  *#itemsOf(list: YAMLSeq, depth: number, line: number): Steps<DocumentTree[]> {
+    const trees: DocumentTree[] = [];
     for (const { items } of this.#parsed.chunksOf(list))
       for (const item of items) trees.push(yield* this.treeOf(item, depth, line));
     return trees;
@@ -112,9 +112,9 @@ class TreeBuilder {
 
   /** The map's own keys win, then those of the first merged map. */
   *#membersOf(map: YAMLMap, depth: number, line: number): Steps<Pick<MapTree, 'members' | 'sourceMembers'>> {
-    const members = new Map<string, Member>();
+    const members = new Map<string, MapTreeEntry>();
     const ownKeys = new Set<string>();
-    const sourceMembers: Member[] = [];
+    const sourceMembers: MapTreeEntry[] = [];
     for (const { items } of this.#parsed.chunksOf(map)) {
       for (const item of items) {
         // A key does not count as a value.
@@ -131,7 +131,7 @@ class TreeBuilder {
   }
 
   /** Returns the member as it is written. */
-  #add(member: Member, members: Map<string, Member>, ownKeys: Set<string>): Member {
+  #add(member: MapTreeEntry, members: Map<string, MapTreeEntry>, ownKeys: Set<string>): MapTreeEntry {
     const { key, value } = member;
     if (key.text === '<<' && (key.kind === 'plain' || key.tag === '!!merge')) {
       const merged = this.#mapsIn(value, key.line);
@@ -145,7 +145,7 @@ class TreeBuilder {
     return member;
   }
 
-  #mapsIn(tree: Tree, line: number): MapTree[] {
+  #mapsIn(tree: DocumentTree, line: number): MapTree[] {
     if (tree.kind === 'list') return tree.items.flatMap((item) => this.#mapsIn(item, line));
     if (tree.kind === 'map') return [tree];
     if (isNull(tree)) return [];

@@ -5,7 +5,7 @@ import { parseObject } from '../../base/json-object.ts';
 import { parseJwt } from '../../security/sasl/jwt.ts';
 import { unsecuredToken } from '../../security/sasl/unsecured-tokens.ts';
 import { configError, namedError, withReason } from '../errors.ts';
-import type { Settings } from '../settings.ts';
+import type { SettingsReader } from '../settings.ts';
 import { fetchFromProvider, providerUrl } from './identity-provider.ts';
 
 type Options = ReadonlyMap<string, string>;
@@ -14,11 +14,11 @@ const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const DEFAULT_TIMEOUT_MS = 10_000;
 
 /** The cached token of each client or node, so that its connections do not each request one. */
-const tokens = new WeakMap<Settings, { readonly token: string; readonly staleAtMs: number }>();
+const tokens = new WeakMap<SettingsReader, { readonly token: string; readonly staleAtMs: number }>();
 
 /** The first SASL message, with the token and the SASL extensions (KIP-342). Rejects with KafkaError. */
 export async function bearerMessage(
-  settings: Settings,
+  settings: SettingsReader,
   options: Options,
   clock: Clock,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ export async function bearerMessage(
 
 /** The token of a client. Rejects with KafkaError. */
 export async function bearerToken(
-  settings: Settings,
+  settings: SettingsReader,
   options: Options,
   clock: Clock,
   signal: AbortSignal,
@@ -50,11 +50,16 @@ export async function bearerToken(
 }
 
 /** Makes the next authentication request a new token. */
-export function invalidateToken(settings: Settings): void {
+export function invalidateToken(settings: SettingsReader): void {
   tokens.delete(settings);
 }
 
-async function providerToken(settings: Settings, options: Options, clock: Clock, signal: AbortSignal): Promise<string> {
+async function providerToken(
+  settings: SettingsReader,
+  options: Options,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<string> {
   const cached = tokens.get(settings);
   if (cached !== undefined && clock.nowMs() < cached.staleAtMs) return cached.token;
   const url = providerUrl(ENDPOINT, settings.string(ENDPOINT));
@@ -95,7 +100,7 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
 /**
  * The token request for the `client_credentials` grant (RFC 6749, 4.4). The JAAS options are the legacy configuration.
  */
-function clientCredentials(settings: Settings, options: Options): { form: string; authorization: string } {
+function clientCredentials(settings: SettingsReader, options: Options): { form: string; authorization: string } {
   const encode = settings.string('sasl.oauthbearer.header.urlencode') === 'true' ? encodeURIComponent : String;
   const required = (name: string, option: string): string => {
     const value = settings.string(name) || options.get(option)?.trim();

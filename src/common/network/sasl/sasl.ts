@@ -27,7 +27,7 @@ import {
   throwIfError,
   withReason,
 } from '../errors.ts';
-import type { Settings } from '../settings.ts';
+import type { SettingsReader } from '../settings.ts';
 import { readJaasFile } from './jaas-file.ts';
 
 const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
@@ -44,12 +44,12 @@ interface SaslEnvironment {
 }
 
 /** The clients that have been warned about their JAAS file. Each connection reads it again. */
-const warned = new WeakSet<Settings>();
+const warned = new WeakSet<SettingsReader>();
 
 /** One authentication on a connection. */
 interface SaslAttempt extends SaslEnvironment {
   readonly connection: Connection;
-  readonly settings: Settings;
+  readonly settings: SettingsReader;
   /** The options of the login module. */
   readonly options: ReadonlyMap<string, string>;
   /** Sends a token and returns the token of the response. */
@@ -70,7 +70,7 @@ export function authenticate(...args: Parameters<typeof runSaslExchange>): Promi
 
 async function runSaslExchange(
   connection: Connection,
-  settings: Settings,
+  settings: SettingsReader,
   timeoutMs: number,
   environment: SaslEnvironment,
 ): Promise<void> {
@@ -118,7 +118,7 @@ async function runSaslExchange(
 
 /** The options of a client's login module. */
 export function loginOptions(
-  settings: Settings,
+  settings: SettingsReader,
   mechanism: string,
   javaOptions: string | undefined,
   warn?: (message: string) => void,
@@ -159,7 +159,7 @@ function required({ options }: SaslAttempt, option: string): string {
  * The cached SCRAM keys of each client or node. Deriving them takes milliseconds, and all brokers have the same salt
  * for a user.
  */
-const derivedKeys = new WeakMap<Settings, { readonly input: string; readonly keys: Promise<ScramKeys> }>();
+const derivedKeys = new WeakMap<SettingsReader, { readonly input: string; readonly keys: Promise<ScramKeys> }>();
 
 function keysOf(hash: ScramHash, attempt: SaslAttempt, salt: string, iterations: number): Promise<ScramKeys> {
   const password = required(attempt, 'password');

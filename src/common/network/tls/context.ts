@@ -3,7 +3,7 @@ import { createSecureContext, getCiphers, type SecureContext, type SecureVersion
 import { messageOf } from '../../base/errors.ts';
 import { configError } from '../../base/kafka-error.ts';
 import type { Stores } from '../../security/key-stores/stores.ts';
-import type { Settings } from '../settings.ts';
+import type { SettingsReader } from '../settings.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
 /** Old configs still list these. Java knows the names, and does not use the protocols either. */
@@ -32,7 +32,7 @@ const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_T
  */
 export function tlsContext(
   { identity, trusted }: Stores,
-  settings: Settings,
+  settings: SettingsReader,
   side: 'server' | 'client',
   openSslCiphers = '',
 ): SecureContext {
@@ -67,7 +67,7 @@ export function tlsContext(
 }
 
 function versionRange(
-  settings: Settings,
+  settings: SettingsReader,
   ciphers: readonly string[],
 ): Record<'minVersion' | 'maxVersion', SecureVersion> {
   const names = settings.list('ssl.enabled.protocols');
@@ -90,7 +90,7 @@ function versionRange(
 }
 
 /** `ssl.cipher.suites` with OpenSSL's names. */
-function cipherSuites(settings: Settings): string[] {
+function cipherSuites(settings: SettingsReader): string[] {
   const names = settings.list('ssl.cipher.suites').filter((name) => name !== 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV');
   return names.map((name) => {
     const cipher = openSslName(name);

@@ -6,7 +6,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { settingsOfError } from '../../base/setting-origins.ts';
 import { readStores } from '../../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
-import type { Settings } from '../settings.ts';
+import type { SettingsReader } from '../settings.ts';
 import { tlsContext, tlsReason } from './context.ts';
 
 /** The codes of a certificate that no trusted authority has signed. */
@@ -45,7 +45,7 @@ function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake fail
 export function startTls(
   socket: Socket,
   host: string,
-  settings: Settings,
+  settings: SettingsReader,
   timeoutMs: number,
   clock: Clock,
 ): Promise<TLSSocket> {
@@ -93,10 +93,10 @@ export function lateHandshakeError({ cause }: Error): ClientError | undefined {
 }
 
 /** A client reads its stores once, because checking their passwords is slow on purpose. */
-const contexts = new WeakMap<Settings, SecureContext>();
+const contexts = new WeakMap<SettingsReader, SecureContext>();
 
 /** The options for Node's TLS client. Throws ClientError (ConfigException). */
-export function tlsOptions(settings: Settings): ConnectionOptions {
+export function tlsOptions(settings: SettingsReader): ConnectionOptions {
   try {
     const context =
       contexts.get(settings) ??
@@ -114,7 +114,7 @@ export function tlsOptions(settings: Settings): ConnectionOptions {
   }
 }
 
-export function clientOptions(secureContext: SecureContext, settings: Settings): ConnectionOptions {
+export function clientOptions(secureContext: SecureContext, settings: SettingsReader): ConnectionOptions {
   const checksHostName = settings.string('ssl.endpoint.identification.algorithm') !== '';
   // Kafka's configs decide, not NODE_TLS_REJECT_UNAUTHORIZED.
   return {

@@ -5,9 +5,9 @@ import { describeSetting, mergeLayers, protocolOf } from './merging.ts';
 import { translateSaslSettings } from './sasl-settings.ts';
 import { storeSettings } from './tls-files.ts';
 
-type Settings = ReadonlyMap<string, Setting>;
+type SettingsByName = ReadonlyMap<string, Setting>;
 
-function checkTlsSwitch(settings: Settings): void {
+function checkTlsSwitch(settings: SettingsByName): void {
   const enabled = settings.get('tls.enabled');
   if (enabled === undefined) return;
   if (enabled.value !== 'true' && enabled.value !== 'false')
@@ -18,7 +18,7 @@ function checkTlsSwitch(settings: Settings): void {
 }
 
 /** librdkafka has one level for all codecs. Its -1 and lz4's 0 are the default. */
-function compressionLevel(settings: Settings): Record<string, string> {
+function compressionLevel(settings: SettingsByName): Record<string, string> {
   const [codec, level] = ['compression.type', 'compression.level'].map((name) => settings.get(name)?.value.trim());
   if (level === undefined || level === '-1' || !/^(?:gzip|lz4|zstd)$/.test(codec ?? '')) return {};
   if (codec === 'lz4' && level === '0') return {};
@@ -29,7 +29,7 @@ function compressionLevel(settings: Settings): Record<string, string> {
  * librdkafka's `ssl.cipher.suites` is in OpenSSL's notation, such as `HIGH:!aNULL`. Java's names have no such
  * characters.
  */
-function openSslCiphers(settings: Settings): Record<string, string | undefined> {
+function openSslCiphers(settings: SettingsByName): Record<string, string | undefined> {
   const suites = settings.get('ssl.cipher.suites')?.value.trim() ?? '';
   if (!/[-:!@+]|^(?:ALL|DEFAULT|HIGH)$/.test(suites)) return {};
   return { 'ssl.cipher.suites': undefined, 'ottla.openssl.ciphers': suites };

@@ -4,7 +4,7 @@ import { jaasConfigText, OAUTH_BEARER_MODULE, PLAIN_MODULE, parseJaasConfig, SCR
 import { isRpkName, type Setting } from './aliases.ts';
 import { describeSetting } from './merging.ts';
 
-type Settings = ReadonlyMap<string, Setting>;
+type SettingsByName = ReadonlyMap<string, Setting>;
 
 const RPK_MECHANISM = 'SCRAM-SHA-256';
 
@@ -13,12 +13,12 @@ function invalid(setting: Setting, problem: string): KafkaError {
 }
 
 /** The options of a `sasl.jaas.config` from a source of lower precedence. */
-function inheritedJaasOptions(settings: Settings): Map<string, string> {
+function inheritedJaasOptions(settings: SettingsByName): Map<string, string> {
   const line = settings.get('sasl.jaas.config');
   return new Map(line?.value.trim() ? parseJaasConfig(line.value, describeSetting(line)).options : []);
 }
 
-function passwordSaslSettings(settings: Settings): Record<string, string> {
+function passwordSaslSettings(settings: SettingsByName): Record<string, string> {
   const [user, password] = [settings.get('sasl.username'), settings.get('sasl.password')];
   const credential = user ?? password;
   if (credential === undefined) return {};
@@ -67,7 +67,7 @@ function unsecuredOptions(config: Setting): [string, string][] {
   });
 }
 
-function oauthBearerSettings(settings: Settings): Record<string, string> {
+function oauthBearerSettings(settings: SettingsByName): Record<string, string> {
   const [method, config] = [settings.get('sasl.oauthbearer.method'), settings.get('sasl.oauthbearer.config')];
   const extensions = settings.get('sasl.oauthbearer.extensions');
   const client = settings.get('sasl.oauthbearer.client.credentials.client.id');
@@ -88,7 +88,7 @@ function oauthBearerSettings(settings: Settings): Record<string, string> {
  * Kafka's settings for credentials given as separate properties; empty if they are in Kafka's form. Throws KafkaError
  * INVALID_CONFIG.
  */
-export function translateSaslSettings(settings: Settings): Record<string, string> {
+export function translateSaslSettings(settings: SettingsByName): Record<string, string> {
   const hasToken = settings.get('sasl.mechanism')?.value.trim() === 'OAUTHBEARER';
   const translated = hasToken ? oauthBearerSettings(settings) : passwordSaslSettings(settings);
   const mechanism = settings.get('sasl.mechanism');

@@ -7,7 +7,7 @@ import { readTextFile, TextError } from '../../base/text/decode.ts';
 import { isRpkName, type Setting } from './aliases.ts';
 import { describeSetting } from './merging.ts';
 
-type Settings = ReadonlyMap<string, Setting>;
+type SettingsByName = ReadonlyMap<string, Setting>;
 type Changes = Record<string, string | undefined>;
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -18,7 +18,7 @@ function invalid(setting: Setting, problem: string): KafkaError {
 }
 
 /** The first of some settings that has a value. */
-function firstOf(settings: Settings, ...names: string[]): Setting | undefined {
+function firstOf(settings: SettingsByName, ...names: string[]): Setting | undefined {
   return names.map((name) => settings.get(name)).find((setting) => setting?.value.trim());
 }
 
@@ -61,7 +61,7 @@ function certificatesOf(setting: Setting, cwd: string): string {
   return text;
 }
 
-function trustStore(settings: Settings, cwd: string): Changes {
+function trustStore(settings: SettingsByName, cwd: string): Changes {
   const ca = firstOf(settings, 'ssl.ca.pem', 'ssl.ca.location');
   if (ca === undefined) return {};
   const cleared = { 'ssl.truststore.password': undefined, 'ssl.truststore.location': undefined };
@@ -92,7 +92,7 @@ function readPrivateKey(setting: Setting, password: Setting | undefined, cwd: st
   }
 }
 
-function keyStore(settings: Settings, cwd: string): Changes {
+function keyStore(settings: SettingsByName, cwd: string): Changes {
   const key = firstOf(settings, 'ssl.key.pem', 'ssl.key.location');
   const certificate = firstOf(settings, 'ssl.certificate.pem', 'ssl.certificate.location');
   const configured = key ?? certificate;
@@ -112,6 +112,6 @@ function keyStore(settings: Settings, cwd: string): Changes {
 }
 
 /** Throws KafkaError INVALID_CONFIG. */
-export function storeSettings(settings: Settings, cwd: string): Changes {
+export function storeSettings(settings: SettingsByName, cwd: string): Changes {
   return { ...trustStore(settings, cwd), ...keyStore(settings, cwd) };
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { Usage } from './rates.ts';
+import type { QuotaUsage } from './rates.ts';
 
 export type QuotaKey =
   | 'producer_byte_rate'
@@ -38,7 +38,7 @@ export interface QuotaWithStats extends Quota {
 /** The quota of a client, and the combined usage of all clients that share it. */
 export interface QuotaSensor {
   readonly quota: QuotaWithStats;
-  readonly usage: Usage;
+  readonly usage: QuotaUsage;
 }
 
 /** Clients choose their ids, so a table keeps at most twice this number of usages. */
@@ -47,14 +47,14 @@ const MAX_KEY_LENGTH = 200;
 
 /** The quotas of one type, and their usage. */
 export class QuotaTable {
-  readonly #newUsage: () => Usage;
+  readonly #newUsage: () => QuotaUsage;
   /** Quotas by user or address, and then by client id. */
   #quotas = new Map<EntityName, Map<EntityName, QuotaWithStats>>();
-  #usages = new Map<string, Usage>();
+  #usages = new Map<string, QuotaUsage>();
   /** A usage moves back from here when it is needed. The others are dropped when `#usages` is full again. */
-  #olderUsages = new Map<string, Usage>();
+  #olderUsages = new Map<string, QuotaUsage>();
 
-  constructor(newUsage: () => Usage) {
+  constructor(newUsage: () => QuotaUsage) {
     this.#newUsage = newUsage;
   }
 
@@ -109,7 +109,7 @@ export class QuotaTable {
     return specific ?? byClientId?.get(undefined);
   }
 
-  #usageOf(key: string): Usage {
+  #usageOf(key: string): QuotaUsage {
     const recent = this.#usages.get(key);
     if (recent !== undefined) return recent;
     const usage = this.#olderUsages.get(key) ?? this.#newUsage();

@@ -7,7 +7,7 @@ export interface QuotaWindows {
 }
 
 /** The combined usage of the clients that share a quota. Limits are amounts per second. */
-export interface Usage {
+export interface QuotaUsage {
   /** A negative amount unrecords an earlier one. */
   record(amount: number, limit: number, nowMs: number): void;
   /** The delay after which the usage is within the limit again; 0 when it already is. */
@@ -21,7 +21,7 @@ interface Sample {
 }
 
 /** The average over the last windows, like Kafka's Rate. */
-export class SampledRate implements Usage {
+export class SampledRate implements QuotaUsage {
   readonly #windows: QuotaWindows;
   readonly #samples: Sample[] = [];
 
@@ -57,7 +57,7 @@ export class SampledRate implements Usage {
 }
 
 /** A bucket that fills at the rate of the limit and holds the amount of all windows (KIP-599). It can be overdrawn. */
-export class TokenBucket implements Usage {
+export class TokenBucket implements QuotaUsage {
   readonly #windows: QuotaWindows;
   #tokens = Number.POSITIVE_INFINITY;
   #filledMs = 0;

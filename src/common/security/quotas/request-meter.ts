@@ -13,7 +13,7 @@ const MAX_THROTTLE_TIME_MS = 0x7fffffff;
 /** 10 ms of work in a second are one percent. */
 const MS_PER_PERCENT = 10;
 
-export interface Throttle {
+export interface QuotaThrottle {
   readonly timeMs: number;
   readonly quota: QuotaWithStats;
   /** True when the records of a fetch are larger than the quota allows in all windows: waiting does not help. */
@@ -31,7 +31,7 @@ export class RequestMeter {
   #processingSinceMs: number | undefined;
   /** The processing time that is not recorded yet. */
   #processingTimeMs = 0;
-  #throttle: Throttle | undefined;
+  #throttle: QuotaThrottle | undefined;
   #throttledAtMs = 0;
   #isFetchAllowed = false;
 
@@ -110,7 +110,7 @@ export class RequestMeter {
   }
 
   /** Called before the response is encoded. Returns the throttle to apply, if any. */
-  computeThrottle(): Throttle | undefined {
+  computeThrottle(): QuotaThrottle | undefined {
     this.resume();
     const earlier = this.#throttle;
     if (earlier?.quota.key === 'controller_mutation_rate') {

@@ -36,16 +36,16 @@ export interface Challenge {
 export type TokenExchange = (token: Buffer, done: (result: Challenge | SaslFailure) => void) => void;
 
 /** The credentials of an HTTP request. */
-export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string };
+export type HttpCredentials = { readonly user: string; readonly password: string } | { readonly token: string };
 
 /** The broker's side of a SASL mechanism on one listener. */
-export interface Mechanism {
+export interface SaslServerMechanism {
   begin(): TokenExchange;
   /**
    * Checks credentials without SASL. `done` gets undefined when they are wrong or of another kind; it may be called
    * synchronously.
    */
-  check(credentials: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void;
+  check(credentials: HttpCredentials, done: (principal: KafkaPrincipal | undefined) => void): void;
 }
 
 export const NO_TOKEN = new Uint8Array(0);

@@ -1,4 +1,4 @@
-import { type AuthenticatedIdentity, type Mechanism, NO_TOKEN, SaslFailure } from './mechanism.ts';
+import { type AuthenticatedIdentity, NO_TOKEN, SaslFailure, type SaslServerMechanism } from './mechanism.ts';
 
 export class InvalidToken {
   /** The reason for the broker's log: `has expired`. It contains no part of the token. */
@@ -42,7 +42,7 @@ function errorText({ requiredScope }: InvalidToken): string {
 /**
  * SASL/OAUTHBEARER (RFC 7628, KIP-255). An invalid token gets a JSON error response, which the client must acknowledge.
  */
-export function oauthBearerMechanism(validate: TokenValidator): Mechanism {
+export function oauthBearerMechanism(validate: TokenValidator): SaslServerMechanism {
   return {
     begin() {
       let failure: SaslFailure | undefined;

@@ -3,9 +3,9 @@ import {
   AUTHORIZATION_ID_MISMATCH,
   type Challenge,
   constantTimeEquals,
-  type Mechanism,
   NO_TOKEN,
   SaslFailure,
+  type SaslServerMechanism,
   userPrincipal,
 } from './mechanism.ts';
 import { outdatedPasswordCheck, type ScramUsers } from './scram.ts';
@@ -30,7 +30,10 @@ type PasswordCheck = (user: string, password: string) => boolean;
  * Returns a check that is true when a user's PLAIN password no longer matches its SCRAM credentials; see
  * {@link FOLLOWS_SCRAM_OPTION}.
  */
-export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () => ScramUsers): PasswordCheck {
+export function outdatedJaasPasswordCheck(
+  modules: readonly LoginModule[],
+  scramUsers: () => ScramUsers,
+): PasswordCheck {
   const options = modules.find((module) => module.options.get(FOLLOWS_SCRAM_OPTION) === 'true')?.options;
   const isOutdated = outdatedPasswordCheck(scramUsers);
   return (user, password) => options !== undefined && user !== options.get('username') && isOutdated(user, password);
@@ -40,7 +43,10 @@ export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () =>
  * SASL/PLAIN (RFC 4616). The only token is `[authorization id] NUL user NUL password`.
  * @param isOutdated called only with the passwords in `users`
  */
-export function plainMechanism(users: ReadonlyMap<string, string>, isOutdated: PasswordCheck = () => false): Mechanism {
+export function plainMechanism(
+  users: ReadonlyMap<string, string>,
+  isOutdated: PasswordCheck = () => false,
+): SaslServerMechanism {
   // An unknown user takes as long as a wrong password.
   const passwordMatches = (user: string, password: string): boolean =>
     constantTimeEquals(users.get(user) ?? '', password) && password !== '';

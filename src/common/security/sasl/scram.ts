@@ -6,10 +6,10 @@ import {
   AUTHORIZATION_ID_MISMATCH,
   type AuthenticatedIdentity,
   type Challenge,
-  type Credentials,
   constantTimeEquals,
-  type Mechanism,
+  type HttpCredentials,
   SaslFailure,
+  type SaslServerMechanism,
   type TokenExchange,
   userPrincipal,
 } from './mechanism.ts';
@@ -96,7 +96,7 @@ const CLIENT_FIRST = new RegExp(`^n,(?:a=(${NAME}))?,((?:m=${VALUE},)?n=(${NAME}
 const CLIENT_FINAL = new RegExp(`^(c=${BASE64},r=(${NONCE})${EXTENSIONS}),p=(${BASE64})$`);
 
 /** SCRAM (RFC 5802, 7677) with the users of the metadata log, and with delegation tokens (KIP-48). */
-export class ScramMechanism implements Mechanism {
+export class ScramMechanism implements SaslServerMechanism {
   readonly #name: ScramName;
   readonly #hash: ScramHash;
   readonly #options: ScramOptions;
@@ -212,7 +212,7 @@ export class ScramMechanism implements Mechanism {
     return new SaslFailure(`sends a SASL message that is not valid for ${this.#name}; user names must be ASCII`);
   }
 
-  check(httpCredentials: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void {
+  check(httpCredentials: HttpCredentials, done: (principal: KafkaPrincipal | undefined) => void): void {
     if ('user' in httpCredentials) this.#checkPassword(httpCredentials, done);
     else done(undefined);
   }

@@ -2,11 +2,11 @@ import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type KafkaPrincipal, principalText } from '../principal.ts';
-import { type AuthenticatedIdentity, type Mechanism, SaslFailure, type TokenExchange } from './mechanism.ts';
+import { type AuthenticatedIdentity, SaslFailure, type SaslServerMechanism, type TokenExchange } from './mechanism.ts';
 
 /** A mechanism in `sasl.enabled.mechanisms` of a listener. */
 export interface EnabledMechanism {
-  readonly mechanism: Mechanism;
+  readonly mechanism: SaslServerMechanism;
   /** `connections.max.reauth.ms`; 0 = no limit. */
   readonly maxSessionMs: number;
 }

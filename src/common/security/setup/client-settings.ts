@@ -13,7 +13,7 @@ import { protocolName } from './node-properties.ts';
 import { jaasConfig, type User } from './security-options.ts';
 
 /** The credentials and the TLS settings that a client needs for a listener. */
-export interface ListenerSecurity {
+export interface ClientSecurityInfo {
   /** Empty when the listener has no authentication. */
   readonly users: readonly User[];
   readonly tls: boolean;
@@ -21,7 +21,7 @@ export interface ListenerSecurity {
   readonly caFile?: string | undefined;
 }
 
-export const UNSECURED_LISTENER: ListenerSecurity = { users: [], tls: false };
+export const UNSECURED_LISTENER: ClientSecurityInfo = { users: [], tls: false };
 
 /** The mechanism for Java clients and kafkajs. It never sends the password, so it is safe without TLS, too. */
 export const CLIENT_MECHANISM = 'SCRAM-SHA-512';
@@ -29,7 +29,7 @@ type Mechanism = typeof CLIENT_MECHANISM | 'PLAIN';
 
 /** The properties of a Java client or a tool that authenticates as the first user; none for an open listener. */
 export function clientProperties(
-  { users: [user], tls, caFile }: ListenerSecurity,
+  { users: [user], tls, caFile }: ClientSecurityInfo,
   mechanism: Mechanism = CLIENT_MECHANISM,
 ): Record<string, string> {
   if (user === undefined && !tls) return {};
@@ -51,7 +51,7 @@ export function clientProperties(
  * The same for librdkafka: kcat, confluent-kafka, node-rdkafka. It gets PLAIN, because its SCRAM sends a nonce that Kafka 4
  * rejects before version 2.6.1, and the kcat of most systems is older.
  */
-export function librdkafkaProperties({ users: [user], tls, caFile }: ListenerSecurity): Record<string, string> {
+export function librdkafkaProperties({ users: [user], tls, caFile }: ClientSecurityInfo): Record<string, string> {
   if (user === undefined && !tls) return {};
   return {
     'security.protocol': protocolName(user !== undefined, tls).toLowerCase(),
@@ -76,7 +76,7 @@ export function clientFilesIn(directory: string): ClientFiles {
  * listener does not need is undefined. The names do not begin with KAFKA_, because `ottla serve` reads such variables
  * as its properties.
  */
-export function clientVariables(security: ListenerSecurity, directory: string): Record<string, string | undefined> {
+export function clientVariables(security: ClientSecurityInfo, directory: string): Record<string, string | undefined> {
   const properties = librdkafkaProperties(security);
   const protocol = properties['security.protocol']?.toUpperCase();
   const files = protocol === undefined ? undefined : clientFilesIn(directory);
@@ -102,7 +102,7 @@ export function checkClientFiles(fileSystem: FileSystem, directory: string): voi
 export function writeClientFiles(
   fileSystem: FileSystem,
   directory: string,
-  security: ListenerSecurity & { readonly bootstrapServers: string; readonly mechanism?: Mechanism },
+  security: ClientSecurityInfo & { readonly bootstrapServers: string; readonly mechanism?: Mechanism },
 ): void {
   checkClientFiles(fileSystem, directory);
   const { commandConfig, kcatConfig } = clientFilesIn(directory);

@@ -62,7 +62,7 @@ export function withSuperUsers(superUsers: string | undefined, names: readonly s
   return [...new Set([...names.map((name) => `User:${name}`), ...configured])].join(';');
 }
 
-export interface NodeSecurity extends SecurityFlags {
+export interface NodeSecuritySetup extends SecurityFlags {
   readonly nodePassword: string;
   /** Undefined without `tls`. */
   readonly certificates: CertificateFiles | undefined;
@@ -72,7 +72,7 @@ export interface NodeSecurity extends SecurityFlags {
  * Secures all listeners of a node, including the controller's. A listener keeps any SASL or TLS that it already has.
  * Throws KafkaError INVALID_CONFIG when the properties have other users or another key store.
  */
-export function securedProperties(baseProperties: Properties, security: NodeSecurity): Map<string, string> {
+export function securedProperties(baseProperties: Properties, security: NodeSecuritySetup): Map<string, string> {
   const { users, nodePassword, certificates } = security;
   const properties = new Map(baseProperties);
   const names = secureListeners(properties, security);

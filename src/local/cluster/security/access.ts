@@ -9,8 +9,8 @@ import {
   ensureCertificates,
 } from '../../../common/security/certificates/generated-certificates.ts';
 import {
+  type ClientSecurityInfo,
   clientProperties,
-  type ListenerSecurity,
   UNSECURED_LISTENER,
   writeClientFiles,
 } from '../../../common/security/setup/client-settings.ts';
@@ -42,7 +42,7 @@ import { containerPortsOf } from '../spec/container-ports.ts';
 import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from '../spec/server-properties.ts';
 
 /** Rethrows a KafkaError, which means invalid user input here, as a ClusterError. */
-function asClusterError<T>(run: () => T): T {
+function withClusterErrors<T>(run: () => T): T {
   try {
     return run();
   } catch (error) {
@@ -64,7 +64,7 @@ export function applySecurityChanges(
     throw new ClusterError('the users and certificates of this cluster come from its compose file');
   const old = before ?? NO_SECURITY;
   const { users = old.users, tls = old.tls, acls = old.acls && users.length > 0 } = requested;
-  asClusterError(() => validateSecurityFlags({ users, tls, acls }));
+  withClusterErrors(() => validateSecurityFlags({ users, tls, acls }));
   const names = users.map(({ name }) => name);
   const oldNames = old.users.map(({ name }) => name);
   const isUnchanged = ({ name, password }: User): boolean =>
@@ -85,24 +85,28 @@ export function applySecurityChanges(
 }
 
 /** The credentials of `--user` and the CA to trust, for clients. */
-export function userAccess({ spec: { security }, layout }: Cluster): ListenerSecurity {
+export function clientSecurityOf({ spec: { security }, layout }: Cluster): ClientSecurityInfo {
   if (security === undefined || security.isInternal) return UNSECURED_LISTENER;
-  return accessOf(security.users, security.tls, layout);
+  return listenerSecurityOf(security.users, security.tls, layout);
 }
 
-function launcherAccess({ spec: { security }, layout }: Cluster): ListenerSecurity {
+function launcherSecurityOf({ spec: { security }, layout }: Cluster): ClientSecurityInfo {
   if (security === undefined) return UNSECURED_LISTENER;
   const { isInternal, users, tls, nodePassword } = security;
-  return accessOf(isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [], tls, layout);
+  return listenerSecurityOf(
+    isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [],
+    tls,
+    layout,
+  );
 }
 
-function accessOf(users: readonly User[], tls: boolean, { directory }: ClusterLayout): ListenerSecurity {
+function listenerSecurityOf(users: readonly User[], tls: boolean, { directory }: ClusterLayout): ClientSecurityInfo {
   return { users, tls, caFile: tls ? join(directory, SECURITY_FILE_NAMES.ca) : undefined };
 }
 
 /** The client properties with which the launcher reaches {@link launcherAddress} as a super user. */
 export function launcherProperties(cluster: Cluster): [string, string][] {
-  return Object.entries(clientProperties(launcherAccess(cluster), 'PLAIN'));
+  return Object.entries(clientProperties(launcherSecurityOf(cluster), 'PLAIN'));
 }
 
 /** `host:port,...` of the brokers, for the launcher. */
@@ -115,9 +119,9 @@ export function writeFilesForClients(cluster: Cluster): void {
   const { spec, layout } = cluster;
   if (spec.security === undefined) return;
   const access = spec.security.isInternal
-    ? { ...launcherAccess(cluster), mechanism: 'PLAIN' as const }
-    : userAccess(cluster);
-  asClusterError(() =>
+    ? { ...launcherSecurityOf(cluster), mechanism: 'PLAIN' as const }
+    : clientSecurityOf(cluster);
+  withClusterErrors(() =>
     writeClientFiles(layout.fileSystem, layout.directory, { ...access, bootstrapServers: launcherServers(spec) }),
   );
 }
@@ -131,7 +135,7 @@ export function certificatesOf(
   if (!spec.security?.tls) return undefined;
   const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
   if (containerPortsOf(spec.nodes).length > 0) hosts.push(...CONTAINER_HOSTS);
-  return asClusterError(() => ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
+  return withClusterErrors(() => ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
 }
 
 /** Adds the cluster's security settings to the properties of a node. Throws ClusterError. */
@@ -143,7 +147,9 @@ export function withSecurity(
   if (security === undefined || !isSecured(security)) return properties;
   if (!security.isInternal) {
     const baseProperties = new Map(Object.entries(properties));
-    return Object.fromEntries(asClusterError(() => securedProperties(baseProperties, { ...security, certificates })));
+    return Object.fromEntries(
+      withClusterErrors(() => securedProperties(baseProperties, { ...security, certificates })),
+    );
   }
   const listenerProperties = [
     ...(certificates === undefined ? [] : storeProperties(certificates)),

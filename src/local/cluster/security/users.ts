@@ -20,7 +20,7 @@ import type { Cluster } from '../cluster.ts';
 import { LAUNCHER_CLIENT, nodeAdminClient } from '../cluster-client.ts';
 import { reachableBrokers } from '../faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
-import { userAccess } from './access.ts';
+import { clientSecurityOf } from './access.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
@@ -31,7 +31,7 @@ export async function usersWithChangedPassword(cluster: Cluster, users: readonly
   if (broker === undefined) return [];
   const names: string[] = [];
   for (const user of users) {
-    const credentials = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
+    const credentials = Object.entries(clientProperties({ ...clientSecurityOf(cluster), users: [user] }, 'PLAIN'));
     const client = await KafkaClient.create(
       'admin',
       new Map([...credentials, LAUNCHER_CLIENT, ['bootstrap.servers', launcherAddress(broker)]]),

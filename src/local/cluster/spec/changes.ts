@@ -6,7 +6,7 @@ import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layo
 import { applySecurityChanges } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
 import { type ClusterPlan, checkOverrides, choosePorts, withFlags } from './plan.ts';
-import { isFree } from './ports.ts';
+import { isPortFree } from './ports.ts';
 
 /** A cluster's new spec, with a message for each change. */
 export interface ChangedSpec {
@@ -54,7 +54,8 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     changes.push(`${flag} is ${value === true ? 'on' : value === false ? 'off' : value}`);
   }
   const moved = await movedNodes(spec, plan.port);
-  if (moved !== spec.nodes) changes.push(`the brokers are on ${portsOf(moved)} (before: ${portsOf(spec.nodes)})`);
+  if (moved !== spec.nodes)
+    changes.push(`the brokers are on ${formatPorts(moved)} (before: ${formatPorts(spec.nodes)})`);
   const nodes = await withContainerPorts(moved, plan, movedPort(spec, plan.port));
   const containerPorts = containerPortsOf(nodes).join(', ');
   if (nodes !== moved)
@@ -74,7 +75,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
   };
 }
 
-function portsOf(nodes: readonly NodeSpec[]): string {
+function formatPorts(nodes: readonly NodeSpec[]): string {
   return nodes.flatMap(({ port }) => port ?? []).join(', ');
 }
 
@@ -99,7 +100,7 @@ async function movedNodes(spec: ClusterSpec, requestedPort: number | undefined):
   const brokers = nodes.filter(isBroker);
   // Port 0 keeps the ports as long as they are free.
   const areFree = async (): Promise<boolean> =>
-    (await Promise.all(brokers.map(({ port = 0 }) => isFree(port)))).every(Boolean);
+    (await Promise.all(brokers.map(({ port = 0 }) => isPortFree(port)))).every(Boolean);
   const port = requestedPort === 0 && !(await areFree()) ? 0 : movedPort(spec, requestedPort);
   if (port === undefined) return nodes;
   const controllers = nodes.filter((node) => node.controllerPort !== undefined);

@@ -4,7 +4,7 @@ import type { SecurityFlags } from '../../../common/security/setup/security-opti
 import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
-import { claimPorts, isFree } from './ports.ts';
+import { claimPorts, isPortFree } from './ports.ts';
 
 /** The user's settings for a cluster. They have the names of the start options. */
 export interface ClusterPlan extends ContainerPlan {
@@ -136,7 +136,7 @@ export async function choosePorts(first: number, brokers: number, controllers: n
   const firstController = above ? first + CONTROLLER_PORT_OFFSET : first - CONTROLLER_PORT_OFFSET;
   const requestedPorts = Array.from({ length: brokers }, (_, i) => first + i);
   for (let port = firstController; port < firstController + controllers; port++) {
-    requestedPorts.push((await isFree(port)) ? port : 0);
+    requestedPorts.push((await isPortFree(port)) ? port : 0);
   }
   const claimed = await claimPorts(requestedPorts);
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };

@@ -70,7 +70,7 @@ export async function claimPorts(requestedPorts: readonly number[]): Promise<num
   }
 }
 
-export async function isFree(port: number): Promise<boolean> {
+export async function isPortFree(port: number): Promise<boolean> {
   return claimPorts([port]).then(
     () => true,
     () => false,
@@ -79,7 +79,7 @@ export async function isFree(port: number): Promise<boolean> {
 
 /** The first free port from `first` on; 0 when the next ports are all in use. */
 export async function nextFreePort(first: number): Promise<number> {
-  for (let port = first; port < Math.min(first + MAX_TRIES, 65_536); port++) if (await isFree(port)) return port;
+  for (let port = first; port < Math.min(first + MAX_TRIES, 65_536); port++) if (await isPortFree(port)) return port;
   return 0;
 }
 
@@ -90,7 +90,7 @@ export async function withFreeControllerPorts(
 ): Promise<NodeSpec[] | undefined> {
   const moved = new Map<number, number>();
   for (const { id, controllerPort } of stopped) {
-    if (controllerPort === undefined || (await isFree(controllerPort))) continue;
+    if (controllerPort === undefined || (await isPortFree(controllerPort))) continue;
     const [free] = await claimPorts([0]);
     if (free !== undefined) moved.set(id, free);
   }

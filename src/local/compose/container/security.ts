@@ -28,7 +28,7 @@ export function hasSecurity({ securityProtocol }: Pick<ClientListener, 'security
   return /SSL|SASL/.test(securityProtocol);
 }
 
-export interface ListenerSecurity {
+export interface ComposeListenerSecurity {
   readonly properties: Readonly<Record<string, string>>;
   /** The reason for each SASL mechanism that is skipped. */
   readonly skipReasons: readonly string[];
@@ -39,7 +39,7 @@ export function listenerSecurityOf(
   container: Container,
   listener: ClientListener,
   servedName: string,
-): ListenerSecurity {
+): ComposeListenerSecurity {
   const { securityProtocol } = listener;
   if (!hasSecurity(listener)) return { properties: {}, skipReasons: [] };
   if (!/^(?:SSL|SASL_SSL|SASL_PLAINTEXT)$/.test(securityProtocol))

@@ -31,7 +31,7 @@ export function isVersion1Format(content: YamlMap): boolean {
 export function checkLayer({ path, content, anchored }: Layer, context: ParseContext): void {
   new SchemaValidator(path, context, anchored, false).validate(content, PROJECT, []);
   if (typeof content['version'] === 'string')
-    context.report({ readText: `${path}: version is obsolete, and Docker ignores it` });
+    context.report({ message: `${path}: version is obsolete, and Docker ignores it` });
 }
 
 export function checkMerged(document: YamlMap, fileName: string, context: ParseContext): void {
@@ -142,6 +142,6 @@ class SchemaValidator {
   #report(path: KeyPath, reason: string, isFatal: boolean): void {
     const location = path.length === 0 ? 'the top level' : path.join('.').replaceAll('.[', '[');
     const service = path[0] === 'services' ? path[1] : undefined;
-    this.#context.report({ readText: `${this.#fileName}: ${location} ${reason}`, service, isFatal });
+    this.#context.report({ message: `${this.#fileName}: ${location} ${reason}`, service, isFatal });
   }
 }

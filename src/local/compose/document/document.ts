@@ -74,8 +74,8 @@ export class DocumentReader {
 
   #remove(map: YamlMap, keyPath: KeyPath, path: string, displayPath = keyPath): void {
     if (removeAt(map, keyPath)) return;
-    const readText = `${path}: the tag at ${displayPath.join('.')} removes nothing, as in Docker, because the value below it is a list`;
-    this.#context.report({ readText });
+    const message = `${path}: the tag at ${displayPath.join('.')} removes nothing, as in Docker, because the value below it is a list`;
+    this.#context.report({ message });
   }
 
   /** Replaces the variables of a layer, and makes its paths absolute. */
@@ -84,7 +84,7 @@ export class DocumentReader {
     let { replaced } = layer;
     if (isVersion1Format(content)) {
       this.#context.report({
-        readText: `${layer.path} uses the version 1 format, which Docker rejects; add "services:"`,
+        message: `${layer.path} uses the version 1 format, which Docker rejects; add "services:"`,
       });
       for (const service of Object.values(content).filter(isMap)) {
         if ('net' in service) service['network_mode'] = service['net'];

@@ -39,7 +39,7 @@ export function readEnvFile(path: string, variables: Map<string, string>, option
   context.countCharacters(text.length, path);
   if (encoding !== 'UTF-8') {
     const reason = `${path} is read as ${encoding}, which Docker does not do; save it as UTF-8`;
-    context.report({ readText: reason, service, needsActiveService: true });
+    context.report({ message: reason, service, needsActiveService: true });
   }
   const parser = new EnvFileParser(text, path, variables, options);
   return options.isRaw === true ? parser.parseRaw() : parser.parse();

@@ -75,8 +75,8 @@ export class Interpolation {
   }
 
   #unset(name: string): string {
-    const readText = `${this.#path}: the variable ${name} is not set, so it is empty; a dollar sign is written $$`;
-    this.#context.report({ readText, service: this.#service, needsActiveService: true });
+    const message = `${this.#path}: the variable ${name} is not set, so it is empty; a dollar sign is written $$`;
+    this.#context.report({ message, service: this.#service, needsActiveService: true });
     return '';
   }
 
@@ -112,7 +112,7 @@ export class Interpolation {
     if (last < 0) throw this.#syntaxError(text.slice(dollar));
     if (!isInFirstLine)
       this.#context.report({
-        readText: `${this.#path}: Docker rejects a line break in ${excerpt(text.slice(dollar, last))}`,
+        message: `${this.#path}: Docker rejects a line break in ${excerpt(text.slice(dollar, last))}`,
       });
     return last;
   }

@@ -3,7 +3,7 @@ import { isAbsolute, join, posix, resolve } from 'node:path';
 import { booleanOf, isMap, textOf } from './yaml-values.ts';
 
 /** A directory, file or volume that is mounted at `target` in the container. */
-export interface Mount {
+export interface VolumeMount {
   /** A path on this machine, or the name of a volume; empty for a volume without a name. */
   readonly source: string;
   readonly target: string;
@@ -36,7 +36,7 @@ export function isVolumeName(source: string): boolean {
 }
 
 /** Reads `[source:]target[:mode]`, or a map with `target`. `volumes` are those of the whole file. */
-export function mountOf(volume: unknown, volumes: unknown = {}): Mount {
+export function mountOf(volume: unknown, volumes: unknown = {}): VolumeMount {
   const { source, target, mode, isPath } = partsOf(volume);
   const declared = isMap(volumes) ? volumes[source] : undefined;
   return {
@@ -62,7 +62,7 @@ export function withAbsoluteSource(volume: unknown, directory: string, home: str
 
 /** The host path of a container path; undefined when no directory or file is mounted there. */
 export function hostPathOf(
-  { mounts }: { readonly mounts: readonly Mount[] },
+  { mounts }: { readonly mounts: readonly VolumeMount[] },
   containerPath: string,
 ): string | undefined {
   const path = posix.normalize(containerPath);

@@ -14,7 +14,7 @@ const MAX_INCLUDED_FILES = 1000;
 
 /** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
 export interface ComposeProblem {
-  readonly readText: string;
+  readonly message: string;
   /** The service that has the problem; undefined for one of the whole project. */
   readonly service?: string | undefined;
   /** True when ignoring the problem would change the service. The start fails if ottla runs this service. */
@@ -52,7 +52,7 @@ export class ParseContext {
   }
 
   report(problem: ComposeProblem): void {
-    this.#problems.set(`${problem.service} ${problem.readText}`, problem);
+    this.#problems.set(`${problem.service} ${problem.message}`, problem);
   }
 
   /** Reads a file. Throws ClusterError whose cause is a TextError. */

@@ -3,7 +3,7 @@
  * `0123` is 83, `1_000` is 1000 and `1e8` is `1e+08`.
  */
 
-export type Scalar = string | number | boolean | null;
+export type PlainScalar = string | number | boolean | null;
 
 const INTEGER = /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*|0)$/i;
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i;
@@ -12,7 +12,7 @@ const TIMESTAMP = /^(\d{4})-(\d\d?)-(\d\d?)(?:([Tt]| +)(\d\d?):(\d\d?):(\d\d?)(?
 const MAX_NUMBER_LENGTH = 400;
 
 /** A number stays a string when JavaScript would print it differently from Go. */
-export function plainScalar(text: string): Scalar {
+export function plainScalar(text: string): PlainScalar {
   if (/^(?:~|null|Null|NULL|)$/.test(text)) return null;
   if (/^(?:true|True|TRUE)$/.test(text)) return true;
   if (/^(?:false|False|FALSE)$/.test(text)) return false;

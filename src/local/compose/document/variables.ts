@@ -65,9 +65,9 @@ export function projectVariables(
  * set.
  */
 export function reportBadLines(badLines: readonly BadLine[], context: ParseContext): void {
-  for (const { text: readText, words } of badLines)
+  for (const { text: message, words } of badLines)
     context.report({
-      readText,
+      message,
       isFatal: words.some((word) => context.usedVariables.has(word) || word.startsWith('COMPOSE_')),
     });
 }

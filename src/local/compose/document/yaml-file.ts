@@ -2,7 +2,7 @@
 
 import { runStepsSync } from '../../../common/base/async/steps.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
-import type { MapTree, Scalar, Tree } from '../../../common/base/text/tree.ts';
+import type { DocumentTree, MapTree, ScalarTree } from '../../../common/base/text/tree.ts';
 import { yamlTrees } from '../../../common/base/text/yaml-reader.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import type { ParseContext } from './parse-context.ts';
@@ -27,17 +27,17 @@ const REMOVED = Symbol('!reset');
 export function readLayers(path: string, context: ParseContext): Layer[] {
   const { text, encoding } = context.readText(path);
   if (encoding === 'Latin-1')
-    context.report({ readText: `${path} is not UTF-8, which Docker rejects; it is read as Latin-1` });
+    context.report({ message: `${path} is not UTF-8, which Docker rejects; it is read as Latin-1` });
   context.countCharacters(text.length, path);
-  const seenAnchors = new Set<Tree>();
+  const seenAnchors = new Set<DocumentTree>();
   return treesOf(text, path).flatMap((tree) => {
     const layer = layerOf(tree, path, context, seenAnchors);
-    if (layer === undefined) context.report({ readText: `${path} has an empty YAML document, which Docker rejects` });
+    if (layer === undefined) context.report({ message: `${path} has an empty YAML document, which Docker rejects` });
     return layer ?? [];
   });
 }
 
-function treesOf(text: string, path: string): Tree[] {
+function treesOf(text: string, path: string): DocumentTree[] {
   try {
     return runStepsSync(yamlTrees(text, path));
   } catch (error) {
@@ -46,12 +46,18 @@ function treesOf(text: string, path: string): Tree[] {
 }
 
 /** @param seenAnchors the values with an anchor that were read; a second visit comes from an alias */
-function layerOf(root: Tree, path: string, context: ParseContext, seenAnchors: Set<Tree>): Layer | undefined {
+function layerOf(
+  root: DocumentTree,
+  path: string,
+  context: ParseContext,
+  seenAnchors: Set<DocumentTree>,
+): Layer | undefined {
   const replaced: KeyPath[] = [];
   const anchored = new Set<string>();
-  const warn = ({ line }: Tree, text: string): void => context.report({ readText: `${path}, line ${line}: ${text}` });
+  const warn = ({ line }: DocumentTree, text: string): void =>
+    context.report({ message: `${path}, line ${line}: ${text}` });
 
-  const readValue = (tree: Tree, keyPath: KeyPath): unknown => {
+  const readValue = (tree: DocumentTree, keyPath: KeyPath): unknown => {
     const isReplacing = tree.tag === '!reset' || tree.tag === '!override';
     context.countValues(isReplacing ? 1 + keyPath.length : 1, path);
     if ('text' in tree) context.countCharacters(tree.text.length, path);
@@ -67,7 +73,7 @@ function layerOf(root: Tree, path: string, context: ParseContext, seenAnchors: S
     return tree.tag === '!reset' ? REMOVED : value;
   };
 
-  const readList = (items: readonly Tree[], keyPath: KeyPath): unknown[] =>
+  const readList = (items: readonly DocumentTree[], keyPath: KeyPath): unknown[] =>
     items.map((item, i) => readValue(item, [...keyPath, `[${i}]`])).filter((value) => value !== REMOVED);
 
   // Docker removes a member with !reset before it merges, so the members as they are written count.
@@ -93,7 +99,7 @@ function layerOf(root: Tree, path: string, context: ParseContext, seenAnchors: S
   return { path, content, replaced, anchored };
 }
 
-function scalarOf({ kind, tag = '', text }: Scalar): unknown {
+function scalarOf({ kind, tag = '', text }: ScalarTree): unknown {
   if (kind === 'binary') return Buffer.from(text, 'base64').toString();
   return kind === 'plain' || /^!(?:!(?:int|float|bool|null|timestamp))?$/.test(tag) ? plainScalar(text) : text;
 }

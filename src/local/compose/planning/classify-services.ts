@@ -13,7 +13,7 @@ export interface ClassifiedServices {
   /** Schema registries; brokers serve them. */
   readonly registries: readonly ComposeService[];
   /** The names of the services that ottla cannot run. */
-  readonly notRun: readonly string[];
+  readonly skippedServices: readonly string[];
   readonly notices: readonly string[];
 }
 
@@ -51,7 +51,7 @@ export function classifyServices(
     brokers: ofKind('broker'),
     commands,
     registries: ofKind('registry'),
-    notRun: others.map(({ name }) => name),
+    skippedServices: others.map(({ name }) => name),
     notices,
   };
 }

@@ -78,7 +78,7 @@ export interface ComposePlan<F extends ExistingCluster = ExistingCluster> {
   /** Messages about listeners that are disabled or incomplete, and about skipped commands. */
   readonly warnings: readonly string[];
   /** The names of the services that are not run. */
-  readonly notRun: readonly string[];
+  readonly skippedServices: readonly string[];
   /** Messages about services that are not run and settings without effect. */
   readonly notices: readonly string[];
 }
@@ -157,7 +157,7 @@ export async function planCompose<F extends ExistingCluster>(
       return files.script(path);
     });
   };
-  const { brokers, commands, registries, notRun, notices } = classifyServices(file, effectsOf);
+  const { brokers, commands, registries, skippedServices, notices } = classifyServices(file, effectsOf);
   const kafkaServices = await readKafkaServices(brokers, file, context, ports);
   const settingsOf = quorumSettings(context);
   const names = new Set(file.services.map(({ name }) => name));
@@ -209,7 +209,7 @@ export async function planCompose<F extends ExistingCluster>(
     grants: [...grants, ...results.flatMap((result) => result.grants)],
     grantServices: results.map(({ service }) => service),
     warnings: [...new Set([...warnings, ...kafkaServices.flatMap(({ container }) => [...container.warnings])])],
-    notRun,
+    skippedServices,
     notices: [...notices, ...kafkaServices.flatMap(proxyNotices), ...registryNotices(registries, served)],
   };
 }

@@ -1,5 +1,5 @@
 import { ClusterError, PortError } from '../../cluster/layout.ts';
-import { claimPorts, isFree } from '../../cluster/spec/ports.ts';
+import { claimPorts, isPortFree } from '../../cluster/spec/ports.ts';
 
 /** Assigns ports of this machine to the services of a file; no port is assigned twice. */
 export class PortAllocator {
@@ -40,6 +40,6 @@ export class PortAllocator {
   }
 
   async #isFree(port: number): Promise<boolean> {
-    return this.#held.has(port) || isFree(port);
+    return this.#held.has(port) || isPortFree(port);
   }
 }

@@ -82,7 +82,7 @@ export function readComposeFile(
   const project = normalizeProjectName(configuredName || basename(directory));
   if (explicitName && explicitName !== project)
     context.report({
-      readText: `Docker rejects the project name ${excerpt(explicitName)}; the project is called ${project}`,
+      message: `Docker rejects the project name ${excerpt(explicitName)}; the project is called ${project}`,
     });
   const lookup: VariableLookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? project : variables.lookup(name));
   const reader = new DocumentReader(context);

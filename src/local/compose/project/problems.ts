@@ -30,7 +30,7 @@ export function checkReferences(
     const { name, mounts, dependsOn, scale } = service;
     const content = contentOf(name);
     const report = (text: string): void =>
-      context.report({ readText: `${name}: ${text}`, service: name, needsActiveService: true });
+      context.report({ message: `${name}: ${text}`, service: name, needsActiveService: true });
     if (!hasImage(name)) {
       // An override file with a misspelt name would leave the real service without its settings.
       const suggestion = similarName(name, withImage);
@@ -42,7 +42,7 @@ export function checkReferences(
         serviceKindOf(intended) === 'broker' &&
         isActive(service, activeProfiles);
       if (losesSettings)
-        context.report({ readText: `${name} has no image; did you mean the service ${suggestion}?`, isFatal: true });
+        context.report({ message: `${name} has no image; did you mean the service ${suggestion}?`, isFatal: true });
       else report('it has neither an image nor a build');
     }
     for (const { source } of mounts)
@@ -68,11 +68,11 @@ export function checkReferences(
     else if (scale > 1 && serviceKindOf(service) === 'broker') report(`ottla runs one broker for it, not ${scale}`);
   }
   const cycle = findServiceBlockedByCycle(services.filter((service) => isActive(service, activeProfiles)));
-  if (cycle !== undefined) context.report({ readText: `depends_on has a cycle, starting at ${cycle}` });
+  if (cycle !== undefined) context.report({ message: `depends_on has a cycle, starting at ${cycle}` });
   for (const section of ['volumes', 'networks', 'secrets', 'configs'])
     for (const [name, value] of Object.entries(mapOf(document[section])))
       if (isMap(mapOf(value)['external']))
-        context.report({ readText: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
+        context.report({ message: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
 }
 
 /** Sorts the services topologically by `depends_on`. Returns one that a cycle keeps from starting. */
@@ -109,14 +109,16 @@ export class ComposeError extends ClusterError {
 /** Returns the warnings about a file. Throws ComposeError when a problem would change a service that ottla runs. */
 export function warningsOf({ services, problems, activeProfiles }: ComposeFile): string[] {
   const active = services.filter((service) => isActive(service, activeProfiles));
-  const run = active.filter(
+  const runnable = active.filter(
     (service) => service.scale !== 0 && !['other', 'zookeeper'].includes(serviceKindOf(service)),
   );
-  const [activeNames, runNames] = [active, run].map((list) => new Set(list.map(({ name }) => name)));
-  const fatal = problems.filter(({ service, isFatal }) => isFatal && (service === undefined || runNames?.has(service)));
-  if (fatal.length > 0) throw new ComposeError(limitMessages(fatal.map(({ readText }) => readText)));
+  const [activeNames, runnableNames] = [active, runnable].map((list) => new Set(list.map(({ name }) => name)));
+  const fatal = problems.filter(
+    ({ service, isFatal }) => isFatal && (service === undefined || runnableNames?.has(service)),
+  );
+  if (fatal.length > 0) throw new ComposeError(limitMessages(fatal.map(({ message }) => message)));
   const relevant = problems.filter(
     ({ service, needsActiveService }) => service === undefined || !needsActiveService || activeNames?.has(service),
   );
-  return limitMessages(relevant.map(({ readText }) => readText));
+  return limitMessages(relevant.map(({ message }) => message));
 }

@@ -4,7 +4,7 @@ import { TextError } from '../../../common/base/text/decode.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { readEnvFile } from '../document/env-file.ts';
 import type { VariableLookup } from '../document/interpolation.ts';
-import { type Mount, mountOf } from '../document/mounts.ts';
+import { mountOf, type VolumeMount } from '../document/mounts.ts';
 import { excerpt, type ParseContext } from '../document/parse-context.ts';
 import { type PublishedPort, readPorts } from '../document/ports.ts';
 import { isMap, itemsOf, mapOf, namesOf, textOf, variablesOf, type YamlMap } from '../document/yaml-values.ts';
@@ -21,7 +21,7 @@ export interface ComposeService {
   /** The host names of the service inside the compose network; the service name is the first. */
   readonly hostNames: readonly string[];
   /** The `volumes`, also those of `volumes_from`, and the files of `secrets` and `configs`. */
-  readonly mounts: readonly Mount[];
+  readonly mounts: readonly VolumeMount[];
   /** The service runs only when one of these profiles is active; without profiles it always runs. */
   readonly profiles: readonly string[];
   /** The words of `entrypoint` and `command`; empty when the image decides. */
@@ -82,7 +82,7 @@ export class ServiceReader {
   }
 
   #report(text: string, isFatal: boolean, needsActiveService = true): void {
-    this.#context.report({ readText: `${this.#name}: ${text}`, service: this.#name, isFatal, needsActiveService });
+    this.#context.report({ message: `${this.#name}: ${text}`, service: this.#name, isFatal, needsActiveService });
   }
 
   #ports(): PublishedPort[] {
@@ -103,9 +103,9 @@ export class ServiceReader {
     return [...new Set([this.#name, container, hostname, ...aliases].map(textOf).filter((name) => name !== ''))];
   }
 
-  #volumes(): Mount[] {
+  #volumes(): VolumeMount[] {
     const services = mapOf(this.#document['services']);
-    const byTarget = new Map<string, Mount>();
+    const byTarget = new Map<string, VolumeMount>();
     const sourceServices = itemsOf(this.#service['volumes_from']).map((item) => textOf(item).split(':'));
     for (const [sourceService = '', mode] of [...sourceServices, [this.#name]]) {
       for (const volume of itemsOf(mapOf(services[sourceService])['volumes'])) {
@@ -118,8 +118,8 @@ export class ServiceReader {
   }
 
   /** The mounts of `secrets` or `configs`. A relative target starts at `directory`. */
-  #files(section: 'secrets' | 'configs', directory: string): Mount[] {
-    return itemsOf(this.#service[section]).flatMap((item): Mount[] => {
+  #files(section: 'secrets' | 'configs', directory: string): VolumeMount[] {
+    return itemsOf(this.#service[section]).flatMap((item): VolumeMount[] => {
       const name = textOf(isMap(item) ? item['source'] : item);
       const label = `the ${section.slice(0, -1)} ${name}`;
       const defined = mapOf(this.#document[section])[name];

@@ -4,7 +4,7 @@
  * Everything else is UNKNOWN.
  */
 import { BUILTINS } from './builtins.ts';
-import { type Command, type Commands, type Input, parseScript, wordsOf } from './syntax.ts';
+import { type Command, type Commands, type InputRedirect, parseScript, wordsOf } from './syntax.ts';
 import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './words.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -170,7 +170,7 @@ class ShellInterpreter implements Scope {
     }
   }
 
-  #linesOf({ kind, text }: Input): InputLines {
+  #linesOf({ kind, text }: InputRedirect): InputLines {
     switch (kind) {
       case 'literal':
         return new InputLines(text);

@@ -3,17 +3,22 @@
  * an error: unexpected tokens are skipped.
  */
 
-export interface Input {
+export interface InputRedirect {
   /** `<<< word`, a here-document with or without variables, `< file`, or `< <(script)`. */
   readonly kind: 'word' | 'heredoc' | 'literal' | 'file' | 'script';
   text: string;
 }
 
 export type Command =
-  | { readonly kind: 'simple'; readonly words: readonly string[]; readonly input: Input | undefined }
+  | { readonly kind: 'simple'; readonly words: readonly string[]; readonly input: InputRedirect | undefined }
   | { readonly kind: 'for'; readonly variable: string; readonly words: readonly string[]; readonly body: Commands }
-  | { readonly kind: 'loop'; readonly condition: Commands; readonly body: Commands; readonly input: Input | undefined }
-  | { readonly kind: 'group'; readonly body: Commands; readonly input: Input | undefined }
+  | {
+      readonly kind: 'loop';
+      readonly condition: Commands;
+      readonly body: Commands;
+      readonly input: InputRedirect | undefined;
+    }
+  | { readonly kind: 'group'; readonly body: Commands; readonly input: InputRedirect | undefined }
   | { readonly kind: 'function'; readonly name: string; readonly body: Command }
   | { readonly kind: 'pipeline'; readonly commands: Commands };
 export type Commands = readonly Command[];
@@ -46,7 +51,7 @@ export function skipUnit(text: string, position: number): number {
   return (pair === '${' ? endOf(text, position + 2, '}') : undefined) ?? position + 1;
 }
 
-type Token = { readonly word: string } | { readonly operator: string } | { readonly input: Input };
+type Token = { readonly word: string } | { readonly operator: string } | { readonly input: InputRedirect };
 
 const BLANK = /(?:[ \t\r]|\\\r?\n|(?<![^\s;&|()])#[^\n]*)+/y;
 const OPERATOR = /;;&?|&&|\|\||\|&|[;&|()\n]/y;
@@ -57,7 +62,7 @@ const WORD_END = /[\s;&|()<>]/;
 
 /** A here-document whose lines start after the current line. */
 interface PendingHeredoc {
-  readonly input: Input;
+  readonly input: InputRedirect;
   readonly delimiter: string;
   readonly stripsTabs: boolean;
 }
@@ -115,10 +120,10 @@ class Scanner {
     return text.slice(start, end);
   }
 
-  #input(operator: string): Input {
+  #input(operator: string): InputRedirect {
     if (operator === '<<' || operator === '<<-') {
       const end = this.#word();
-      const input: Input = { kind: /['"\\]/.test(end) ? 'literal' : 'heredoc', text: '' };
+      const input: InputRedirect = { kind: /['"\\]/.test(end) ? 'literal' : 'heredoc', text: '' };
       this.#pending.push({ input, delimiter: end.replaceAll(/['"\\]/g, ''), stripsTabs: operator === '<<-' });
       return input;
     }
@@ -268,7 +273,7 @@ class Parser {
 
   #simple(): Command & { readonly kind: 'simple' } {
     const words: string[] = [];
-    let input: Input | undefined;
+    let input: InputRedirect | undefined;
     for (; this.#position < this.#tokens.length && this.#operator === undefined; this.#position++) {
       const token = this.#tokens[this.#position];
       if (token !== undefined && 'input' in token) input = token.input;
@@ -277,8 +282,8 @@ class Parser {
     return { kind: 'simple', words, input };
   }
 
-  #input(): Input | undefined {
-    let input: Input | undefined;
+  #input(): InputRedirect | undefined {
+    let input: InputRedirect | undefined;
     for (
       let token = this.#tokens[this.#position];
       token !== undefined && 'input' in token;

@@ -33,7 +33,7 @@ function unescaped(text: string): string {
 }
 
 /** Field splitting: collects the words that one source word expands to. Unquoted values are split. */
-class Fields {
+class FieldCollector {
   readonly #separator: RegExp;
   readonly #fields: string[] = [];
   #current: string | undefined;
@@ -92,7 +92,7 @@ export function expandText(word: string, scope: Scope): string {
 }
 
 function expandToFields(word: string, scope: Scope, separator: RegExp): string[] {
-  const fields = new Fields(separator);
+  const fields = new FieldCollector(separator);
   for (let position = 0; position < word.length; ) {
     const hasEscapes = word.startsWith("$'", position);
     const end = hasEscapes ? skipUnit(word, position + 1) : endOfPart(word, position);
@@ -113,7 +113,7 @@ export function expandEscapes(text: string): string {
   return text.replaceAll(/\\([nt\\])/g, (_, letter: string) => ({ n: '\n', t: '\t' })[letter] ?? letter);
 }
 
-function expandQuoted(fields: Fields, text: string, scope: Scope): void {
+function expandQuoted(fields: FieldCollector, text: string, scope: Scope): void {
   if (text === '') fields.add('');
   for (let position = 0; position < text.length; ) {
     const first = text.charAt(position);

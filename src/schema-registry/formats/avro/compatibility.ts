@@ -1,9 +1,9 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { StepBudget } from '../budget.ts';
+import { ComparisonBudget } from '../budget.ts';
 import {
+  type AvroField,
   type AvroType,
   type EnumType,
-  type Field,
   fullNameOf,
   isNamed,
   type NamedType,
@@ -51,7 +51,7 @@ class CompatibilityChecker {
    */
   readonly #results = new Map<AvroType, Map<AvroType, readonly Incompatibility[]>>();
   #depth = 0;
-  readonly #budget = new StepBudget();
+  readonly #budget = new ComparisonBudget();
   /** The branches of each union of the reader by their names and aliases. Branches without a name are under the empty one. */
   readonly #branches = new Map<UnionType, Map<string, AvroType[]>>();
 
@@ -61,7 +61,7 @@ class CompatibilityChecker {
     const cached = results.get(writer);
     this.#budget.spend(1 + (cached?.length ?? sizeOf(reader) + sizeOf(writer)));
     if (cached !== undefined) return cached;
-    StepBudget.checkDepth(this.#depth, MAX_DEPTH);
+    ComparisonBudget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(writer, []);
     this.#depth++;
     const problems = this.#problems(reader, writer, path).slice(0, MAX_PROBLEMS);
@@ -157,7 +157,7 @@ function sizeOf(type: AvroType): number {
 }
 
 /** Throws Error when the name and the aliases of a field mean different fields of the writer. */
-function findWriterField(field: Field, writerFields: ReadonlyMap<string, Field>): Field | undefined {
+function findWriterField(field: AvroField, writerFields: ReadonlyMap<string, AvroField>): AvroField | undefined {
   const [found, ...others] = [field.name, ...field.aliases].flatMap((name) => writerFields.get(name) ?? []);
   if (others.length > 0)
     throw new Error(`Reader record field ${field.name} matches multiple fields in writer record schema`);

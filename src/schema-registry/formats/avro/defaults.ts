@@ -1,7 +1,7 @@
-import { type Json, JsonNumber } from '../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson } from '../../../common/base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { printAvroJson, printType } from './printer.ts';
-import type { AvroType, Field } from './types.ts';
+import type { AvroField, AvroType } from './types.ts';
 
 /** A default of a record can use the defaults of its fields, and these can be records again. */
 const MAX_STEPS = 2_000_000;
@@ -11,7 +11,7 @@ export class DefaultValueValidator {
   #steps = 0;
 
   /** Throws {@link InvalidSchemaError} when the default of a field does not have the type of the field. */
-  check(field: Field): void {
+  check(field: AvroField): void {
     if (field.default === undefined || this.isValid(field.type, field.default, 0)) return;
     const type = printType(field.type);
     throw new InvalidSchemaError(
@@ -19,7 +19,7 @@ export class DefaultValueValidator {
     );
   }
 
-  isValid(type: AvroType, value: Json | undefined, depth: number): boolean {
+  isValid(type: AvroType, value: LosslessJson | undefined, depth: number): boolean {
     this.#steps++;
     if (value === undefined || this.#steps > MAX_STEPS || depth > MAX_DEPTH) return false;
     switch (type.kind) {
@@ -56,7 +56,7 @@ export class DefaultValueValidator {
   }
 }
 
-function isInteger(value: Json, bits: bigint): boolean {
+function isInteger(value: LosslessJson, bits: bigint): boolean {
   if (!(value instanceof JsonNumber) || !/^-?\d{1,19}$/.test(value.text)) return false;
   const number = BigInt(value.text);
   return number >= -(1n << bits) && number < 1n << bits;

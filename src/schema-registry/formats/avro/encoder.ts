@@ -1,4 +1,4 @@
-import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../common/base/text/json-values.ts';
+import { AS_WRITTEN, JsonNumber, type LosslessJson, printJson } from '../../../common/base/text/json-values.ts';
 import { matchEditedItems } from '../item-pairs.ts';
 import { parseRecordJson, tryParseJson } from '../json-text.ts';
 import { type JsonPath, mismatchError, WELL_FORMED_STRING } from '../mismatch.ts';
@@ -34,7 +34,7 @@ export function encodeJson(
 }
 
 /** Decodes the original payload, with each union value as `[branchIndex, value]`. */
-function branchesOf(type: AvroType, original: Buffer): Json | undefined {
+function branchesOf(type: AvroType, original: Buffer): LosslessJson | undefined {
   try {
     return tryParseJson(decodeWithBranches(type, original));
   } catch {
@@ -46,7 +46,7 @@ function branchesOf(type: AvroType, original: Buffer): Json | undefined {
 class Encoder {
   readonly #output = new ByteOutput();
   /** Match scores of objects and arrays, which would otherwise be recomputed for each enclosing union. */
-  readonly #scoreCache = new Map<Json, Map<AvroType, number>>();
+  readonly #scoreCache = new Map<LosslessJson, Map<AvroType, number>>();
   #stepsLeft = MAX_STEPS;
   #encoding: JsonEncoding;
 
@@ -54,7 +54,7 @@ class Encoder {
     this.#encoding = encoding;
   }
 
-  encode(type: AvroType, value: Json, original: Json | undefined): Buffer {
+  encode(type: AvroType, value: LosslessJson, original: LosslessJson | undefined): Buffer {
     this.#write(type, value, original, undefined, 0);
     return this.#output.finish();
   }
@@ -64,7 +64,13 @@ class Encoder {
     if (this.#stepsLeft < 0) throw new Error('The value is too large for the unions and defaults of its schema');
   }
 
-  #write(type: AvroType, value: Json, original: Json | undefined, path: JsonPath | undefined, depth: number): void {
+  #write(
+    type: AvroType,
+    value: LosslessJson,
+    original: LosslessJson | undefined,
+    path: JsonPath | undefined,
+    depth: number,
+  ): void {
     this.#step();
     if (depth > MAX_DEPTH) throw new Error(`The value is nested more than ${MAX_DEPTH} levels deep`);
     switch (type.kind) {
@@ -102,8 +108,12 @@ class Encoder {
    * An edit may move, add or remove items. A new scalar takes its neighbor's union branch; a new record must identify
    * its own.
    */
-  #matchOriginalItems(type: AvroType, items: readonly Json[], originalItems: readonly Json[]): (Json | undefined)[] {
-    const print = (item: Json): string => {
+  #matchOriginalItems(
+    type: AvroType,
+    items: readonly LosslessJson[],
+    originalItems: readonly LosslessJson[],
+  ): (LosslessJson | undefined)[] {
+    const print = (item: LosslessJson): string => {
       const text = printJson(item, AS_WRITTEN);
       this.#step(text.length >> 4);
       return text;
@@ -121,8 +131,8 @@ class Encoder {
 
   #writeUnion(
     type: UnionType,
-    value: Json,
-    original: Json | undefined,
+    value: LosslessJson,
+    original: LosslessJson | undefined,
     path: JsonPath | undefined,
     depth: number,
   ): void {
@@ -157,8 +167,8 @@ class Encoder {
 
   #writeRecord(
     type: RecordType,
-    value: Json,
-    original: Json | undefined,
+    value: LosslessJson,
+    original: LosslessJson | undefined,
     path: JsonPath | undefined,
     depth: number,
   ): void {
@@ -184,7 +194,7 @@ class Encoder {
     }
   }
 
-  #chooseBranch({ branches }: UnionType, value: Json, preferred: number, path: JsonPath | undefined): number {
+  #chooseBranch({ branches }: UnionType, value: LosslessJson, preferred: number, path: JsonPath | undefined): number {
     const preferredBranch = branches[preferred];
     let best = preferredBranch ? this.#score(preferredBranch, value) : NO_MATCH;
     let found = preferred;
@@ -213,7 +223,12 @@ class Encoder {
   }
 
   /** Record types with identical fields may mean different things, so the value must name its branch. */
-  #rejectAmbiguousRecord(branches: readonly AvroType[], value: Json, best: number, path: JsonPath | undefined): void {
+  #rejectAmbiguousRecord(
+    branches: readonly AvroType[],
+    value: LosslessJson,
+    best: number,
+    path: JsonPath | undefined,
+  ): void {
     if (!(value instanceof Map)) return;
     const candidates = branches.filter((branch) => branch.kind === 'record' && this.#score(branch, value) === best);
     if (candidates.length < 2) return;
@@ -221,7 +236,7 @@ class Encoder {
     throw mismatchError(path, `several types of the union fit, so ${forms}`, value);
   }
 
-  #score(type: AvroType, value: Json): number {
+  #score(type: AvroType, value: LosslessJson): number {
     this.#step();
     switch (type.kind) {
       case 'array':
@@ -238,7 +253,7 @@ class Encoder {
     }
   }
 
-  #scoreScalar(type: ScalarType, value: Json): number {
+  #scoreScalar(type: ScalarType, value: LosslessJson): number {
     if (type.kind === 'enum') {
       this.#step(type.symbols.length);
       return typeof value === 'string' && type.symbols.includes(value) ? EXACT_MATCH : NO_MATCH;
@@ -249,7 +264,7 @@ class Encoder {
     return typeof score === 'string' ? NO_MATCH : score;
   }
 
-  #scoreContainer(type: Extract<AvroType, { kind: 'array' | 'map' | 'record' }>, value: Json): number {
+  #scoreContainer(type: Extract<AvroType, { kind: 'array' | 'map' | 'record' }>, value: LosslessJson): number {
     const cached = this.#scoreCache.get(value)?.get(type);
     if (cached !== undefined) return cached;
     let score = NO_MATCH;
@@ -264,7 +279,7 @@ class Encoder {
     return score;
   }
 
-  #scoreRecord({ fields }: RecordType, value: ReadonlyMap<string, Json>): number {
+  #scoreRecord({ fields }: RecordType, value: ReadonlyMap<string, LosslessJson>): number {
     this.#step(fields.length);
     const present = fields.filter(({ name }) => value.has(name));
     const isComplete = present.length === fields.length;
@@ -277,7 +292,7 @@ class Encoder {
     );
   }
 
-  #minScore(items: readonly Json[], typeAt: (index: number) => AvroType | undefined): number {
+  #minScore(items: readonly LosslessJson[], typeAt: (index: number) => AvroType | undefined): number {
     let worst = EXACT_MATCH;
     for (const [index, item] of items.entries()) {
       const type = typeAt(index);
@@ -289,7 +304,10 @@ class Encoder {
 }
 
 /** Reads `{"int":1}`, the value of a union in Avro's JSON encoding. A name may lack its namespace when only one type has it. */
-function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; value: Json } | undefined {
+function namedBranch(
+  { branches }: UnionType,
+  value: LosslessJson,
+): { branch: AvroType; value: LosslessJson } | undefined {
   if (!(value instanceof Map) || value.size !== 1) return undefined;
   const [name, member = null] = [...value][0] ?? [];
   const short = branches.filter((type) => isNamed(type) && type.name.name === name);
@@ -299,7 +317,7 @@ function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; 
 }
 
 /** Strips the union branch indexes from a part of the original value. */
-function withoutBranches(type: AvroType, original: Json): Json {
+function withoutBranches(type: AvroType, original: LosslessJson): LosslessJson {
   if (Array.isArray(original)) {
     if (type.kind === 'array') return original.map((item) => withoutBranches(type.items, item));
     const [index, value = null] = original;
@@ -323,11 +341,11 @@ function isRawBytes(type: AvroType | undefined): boolean {
   return logicalName !== 'uuid' && logicalName !== 'duration';
 }
 
-function memberOf(original: Json | undefined, name: string): Json | undefined {
+function memberOf(original: LosslessJson | undefined, name: string): LosslessJson | undefined {
   return original instanceof Map ? original.get(name) : undefined;
 }
 
-function shapeOf(value: Json): string {
+function shapeOf(value: LosslessJson): string {
   return Array.isArray(value) ? 'array' : value instanceof Map ? 'map' : typeof value;
 }
 

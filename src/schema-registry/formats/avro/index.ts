@@ -76,7 +76,7 @@ class AvroSchema implements ParsedSchema {
     return format.toLowerCase() === 'resolved' ? printType(this.#root) : this.canonicalText;
   }
 
-  readIncompatibilities(writer: ParsedSchema, reader: 'new' | 'old' = 'new'): string[] {
+  findReadIncompatibilities(writer: ParsedSchema, reader: 'new' | 'old' = 'new'): string[] {
     if (!(writer instanceof AvroSchema)) return ['Incompatible because of different schema type'];
     try {
       return findIncompatibilities(this.#root, writer.#root).map((problem) => describe(problem, reader));

@@ -1,7 +1,7 @@
 /** The human-readable JSON form of logical types. */
 
 import { scaledInteger } from '../../../common/base/text/decimal.ts';
-import { type Json, JsonNumber } from '../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson } from '../../../common/base/text/json-values.ts';
 import { parseInstant } from '../../../common/base/text/timestamps.ts';
 import type { LogicalType } from './logical-types.ts';
 
@@ -93,7 +93,7 @@ export function isUuid(text: string): boolean {
 }
 
 /** Reads a date or time; undefined when the value has another form. */
-export function readTime({ name }: LogicalType, value: Json): bigint | undefined {
+export function readTime({ name }: LogicalType, value: LosslessJson): bigint | undefined {
   if (typeof value !== 'string') return undefined;
   if (name === 'date') {
     const instant = parseInstant(`${value}T00:00:00Z`);
@@ -112,7 +112,7 @@ export function readTime({ name }: LogicalType, value: Json): bigint | undefined
 export function readLogicalBytes(
   { name, scale }: LogicalType,
   size: number | undefined,
-  value: Json,
+  value: LosslessJson,
 ): Buffer | undefined {
   if (name === 'decimal') {
     const unscaled = value instanceof JsonNumber ? scaledInteger(value.text, scale) : undefined;

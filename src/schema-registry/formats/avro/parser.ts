@@ -1,17 +1,17 @@
-import { type Json, JsonNumber, type JsonObject } from '../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson, type LosslessJsonObject } from '../../../common/base/text/json-values.ts';
 import type { SteppedTask } from '../../time-slicer.ts';
 import { InvalidSchemaError, withErrorNode } from '../../types.ts';
-import { parseJson } from '../json-text.ts';
+import { parseSchemaJson } from '../json-text.ts';
 import { printAvroJson, printIdentity } from './printer.ts';
 import {
+  type AvroField,
+  type AvroName,
+  type AvroProperties,
   type AvroType,
-  type Field,
   fullNameOf,
-  type Name,
   type NamedType,
   PRIMITIVES,
   type Primitive,
-  type Properties,
   type UnionType,
 } from './types.ts';
 
@@ -75,7 +75,7 @@ export class AvroParser {
   }
 
   *parse(text: string): SteppedTask<AvroType> {
-    const json = parseJson(text, { comments: true });
+    const json = parseSchemaJson(text, { comments: true });
     yield;
     const root = this.parseTogether(json, []);
     yield;
@@ -83,7 +83,7 @@ export class AvroParser {
   }
 
   /** Reads a schema and others that define its names. Each of them can use the names of all. */
-  parseTogether(json: Json, others: readonly Json[]): AvroType {
+  parseTogether(json: LosslessJson, others: readonly LosslessJson[]): AvroType {
     this.#defined = [];
     let root = UNRESOLVED;
     this.#parse(json, '', (type) => {
@@ -117,7 +117,7 @@ export class AvroParser {
     return this.#defined;
   }
 
-  #parse(json: Json, namespace: string, assign: Assign): void {
+  #parse(json: LosslessJson, namespace: string, assign: Assign): void {
     if (typeof json === 'string') {
       this.#find(json, namespace, assign);
     } else if (Array.isArray(json)) {
@@ -150,7 +150,7 @@ export class AvroParser {
     else assign(type);
   }
 
-  #parseObject(json: JsonObject, namespace: string, assign: Assign): void {
+  #parseObject(json: LosslessJsonObject, namespace: string, assign: Assign): void {
     const kind = requiredText(json, 'type', 'No type');
     const properties = propertiesOf(json, kind === 'enum' ? ENUM_ATTRIBUTES : SCHEMA_ATTRIBUTES);
     if (isPrimitive(kind)) {
@@ -180,10 +180,10 @@ export class AvroParser {
   }
 
   #parseNamed(
-    json: JsonObject,
+    json: LosslessJsonObject,
     kind: 'record' | 'error' | 'enum' | 'fixed',
     namespace: string,
-    properties: Properties,
+    properties: AvroProperties,
   ): NamedType {
     const name = parseName(
       requiredText(json, 'name', 'No name in schema'),
@@ -211,7 +211,7 @@ export class AvroParser {
     return { ...named, kind: 'record', isError: kind === 'error', fields };
   }
 
-  #parseField(json: Json, namespace: string): Field {
+  #parseField(json: LosslessJson, namespace: string): AvroField {
     if (!(json instanceof Map)) throw new InvalidSchemaError(`A field must be an object, not ${printAvroJson(json)}`);
     const name = requiredText(json, 'name', 'No field name');
     const typeJson = required(json, 'type', 'No field type');
@@ -220,7 +220,7 @@ export class AvroParser {
     if (order === undefined) {
       throw new InvalidSchemaError(`The order of field ${name} must be ${ORDERS.join(', ')}: ${printAvroJson(json)}`);
     }
-    const field: Field = {
+    const field: AvroField = {
       name,
       type: UNRESOLVED,
       doc: optionalText(json, 'doc'),
@@ -242,7 +242,7 @@ function isPrimitive(name: string): name is Primitive {
 }
 
 /** The default of a field. Numbers can be written as strings, because JSON has no NaN. */
-function defaultOf(field: JsonObject): Json | undefined {
+function defaultOf(field: LosslessJsonObject): LosslessJson | undefined {
   const value = field.get('default');
   const type = field.get('type');
   const kind = type instanceof Map ? type.get('type') : type;
@@ -254,7 +254,7 @@ function defaultOf(field: JsonObject): Json | undefined {
   return new JsonNumber(Number.isInteger(number) ? `${number}.0` : String(number));
 }
 
-function parseName(text: string, defaultNamespace: string): Name {
+function parseName(text: string, defaultNamespace: string): AvroName {
   const dot = text.lastIndexOf('.');
   const name = dot < 0 ? text : text.slice(dot + 1);
   return { name, namespace: dot < 0 ? defaultNamespace : text.slice(0, dot) };
@@ -268,7 +268,7 @@ function checkUnion(union: UnionType): void {
   if (duplicate !== undefined) throw new InvalidSchemaError(`Duplicate in union: ${duplicate}`);
 }
 
-function symbolsOf(json: JsonObject): { symbols: string[]; default: string | undefined } {
+function symbolsOf(json: LosslessJsonObject): { symbols: string[]; default: string | undefined } {
   const symbolsJson = json.get('symbols');
   if (!Array.isArray(symbolsJson)) throw new InvalidSchemaError(`Enum has no symbols: ${printAvroJson(json)}`);
   const symbols = symbolsJson.map((symbol) => {
@@ -285,18 +285,18 @@ function symbolsOf(json: JsonObject): { symbols: string[]; default: string | und
   return { symbols, default: symbol };
 }
 
-function sizeOf(json: JsonObject): number {
+function sizeOf(json: LosslessJsonObject): number {
   const size = json.get('size');
   const bytes = size instanceof JsonNumber && /^\d+$/.test(size.text) ? Number(size.text) : Number.NaN;
   if (!(bytes <= MAX_FIXED_SIZE)) throw new InvalidSchemaError(`Invalid or no size: ${printAvroJson(json)}`);
   return bytes;
 }
 
-function propertiesOf(json: JsonObject, attributes: readonly string[]): Properties {
+function propertiesOf(json: LosslessJsonObject, attributes: readonly string[]): AvroProperties {
   return new Map([...json].filter(([name]) => !attributes.includes(name)));
 }
 
-function aliasesOf(json: JsonObject): string[] {
+function aliasesOf(json: LosslessJsonObject): string[] {
   const aliases = json.has('aliases') ? json.get('aliases') : [];
   if (!Array.isArray(aliases)) throw new InvalidSchemaError(`aliases not an array: ${printAvroJson(json)}`);
   const names = aliases.map((alias) => {
@@ -306,19 +306,19 @@ function aliasesOf(json: JsonObject): string[] {
   return [...new Set(names)];
 }
 
-function required(json: JsonObject, name: string, problem: string): Json {
+function required(json: LosslessJsonObject, name: string, problem: string): LosslessJson {
   const value = json.get(name);
   if (value === undefined) throw new InvalidSchemaError(`${problem}: ${printAvroJson(json)}`);
   return value;
 }
 
-function requiredText(json: JsonObject, name: string, problem: string): string {
+function requiredText(json: LosslessJsonObject, name: string, problem: string): string {
   const text = optionalText(json, name);
   if (text === undefined) throw new InvalidSchemaError(`${problem}: ${printAvroJson(json)}`);
   return text;
 }
 
-function optionalText(json: JsonObject, name: string): string | undefined {
+function optionalText(json: LosslessJsonObject, name: string): string | undefined {
   const value = json.get(name);
   return typeof value === 'string' ? value : undefined;
 }

@@ -1,15 +1,15 @@
 import { javaDouble, javaFloat } from '../../../common/base/java/numbers.ts';
-import { type Json, JsonNumber, printJson, printString } from '../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson, printJson, printString } from '../../../common/base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import {
+  type AvroField,
+  type AvroName,
+  type AvroProperties,
   type AvroType,
-  type Field,
   fullNameOf,
   isNamed,
-  type Name,
   type NamedType,
-  type Properties,
   type UnionType,
 } from './types.ts';
 
@@ -22,7 +22,7 @@ const INTEGER = /^-?\d+$/;
 const MAX_DEPTH = 500;
 
 /** Writes JSON as Apache Avro does: integers keep their digits, other numbers are doubles. */
-export function printAvroJson(json: Json): string {
+export function printAvroJson(json: LosslessJson): string {
   return printJson(json, { number: printNumber });
 }
 
@@ -107,7 +107,7 @@ class Printer {
     return `${text}${this.#aliases(aliases.map((alias) => qualified(alias, type.name.namespace)))}}`;
   }
 
-  #field(field: Field, namespace: string): string {
+  #field(field: AvroField, namespace: string): string {
     let text = `{"name":${printString(field.name)},"type":${this.print(field.type, namespace)}${this.#doc(field.doc)}`;
     if (field.default !== undefined) text += `,"default":${this.#default(field.type, field.default)}`;
     if (field.order !== 'ascending') text += `,"order":"${field.order}"`;
@@ -132,7 +132,7 @@ class Printer {
     const first = ['logicalType'];
     if (logicalType.name === 'decimal') first.push('precision');
     if (logicalType.scale > 0) first.push('scale');
-    const [before, after] = [new Map<string, Json>(), new Map(type.properties)];
+    const [before, after] = [new Map<string, LosslessJson>(), new Map(type.properties)];
     for (const name of first) {
       before.set(name, type.properties.get(name) ?? null);
       after.delete(name);
@@ -140,18 +140,18 @@ class Printer {
     return this.#entries([...before]) + this.#properties(after);
   }
 
-  #properties(properties: Properties): string {
+  #properties(properties: AvroProperties): string {
     const entries = [...properties];
     if (this.#form !== 'canonical') entries.sort(([a], [b]) => (a < b ? -1 : 1));
     return this.#entries(entries);
   }
 
-  #entries(entries: readonly [string, Json][]): string {
+  #entries(entries: readonly [string, LosslessJson][]): string {
     return entries.map(([name, value]) => `,${printString(name)}:${this.#json(value)}`).join('');
   }
 
   /** The normalized text has decimal points in the defaults of doubles and floats. */
-  #default(type: AvroType, value: Json): string {
+  #default(type: AvroType, value: LosslessJson): string {
     if (this.#form === 'normalized' && value instanceof JsonNumber) {
       const kind = type.kind === 'union' ? type.branches[0]?.kind : type.kind;
       const number = Number(value.text);
@@ -161,16 +161,16 @@ class Printer {
     return this.#json(value);
   }
 
-  #json(json: Json): string {
+  #json(json: LosslessJson): string {
     return printJson(json, { number: printNumber, sorted: this.#form !== 'canonical' });
   }
 }
 
-function qualified(name: Name, namespace: string): string {
+function qualified(name: AvroName, namespace: string): string {
   const isShort = name.namespace !== '' && name.namespace === namespace && !TYPE_KEYWORDS.includes(name.name);
   return isShort ? name.name : fullNameOf(name);
 }
 
-function byFullName(a: Name, b: Name): number {
+function byFullName(a: AvroName, b: AvroName): number {
   return fullNameOf(a) < fullNameOf(b) ? -1 : 1;
 }

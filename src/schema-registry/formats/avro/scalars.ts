@@ -1,5 +1,5 @@
 import { canonicalNumber, scaledInteger } from '../../../common/base/text/decimal.ts';
-import { type Json, JsonNumber } from '../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson } from '../../../common/base/text/json-values.ts';
 import { WELL_FORMED_STRING } from '../mismatch.ts';
 import { printFloat } from './decoder.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';
@@ -38,7 +38,7 @@ const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 export function writeScalar(
   output: ByteOutput,
   type: ScalarType,
-  value: Json,
+  value: LosslessJson,
   encoding: JsonEncoding,
 ): number | string {
   const logicalType = encoding !== 'default' && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
@@ -79,7 +79,7 @@ function writeInteger(
   output: ByteOutput,
   bits: number,
   logicalType: LogicalType | undefined,
-  value: Json,
+  value: LosslessJson,
 ): number | string {
   const time = logicalType && readTime(logicalType, value);
   if (time === undefined && !(value instanceof JsonNumber))
@@ -95,7 +95,7 @@ function writeInteger(
   return logicalType && time === undefined ? INEXACT_MATCH : EXACT_MATCH;
 }
 
-function writeFloating(output: ByteOutput, kind: 'float' | 'double', value: Json): number | string {
+function writeFloating(output: ByteOutput, kind: 'float' | 'double', value: LosslessJson): number | string {
   // The default of a field is a number, also when it is one of the special ones.
   const text = value instanceof JsonNumber ? value.text : typeof value === 'string' ? value : '';
   const isSpecial = SPECIAL_NUMBERS.includes(text);
@@ -111,7 +111,7 @@ function writeBytes(
   output: ByteOutput,
   size: number | undefined,
   logicalType: LogicalType | undefined,
-  value: Json,
+  value: LosslessJson,
   encoding: JsonEncoding,
 ): number | string {
   const logical = logicalType?.name === 'big-decimal' ? undefined : logicalType;
@@ -140,7 +140,7 @@ function isWithinPrecision({ precision }: LogicalType, bytes: Buffer): boolean {
   return String(signedInteger(bytes)).replace('-', '').length <= precision;
 }
 
-function latin1(value: Json): Buffer | undefined {
+function latin1(value: LosslessJson): Buffer | undefined {
   if (typeof value !== 'string') return undefined;
   const bytes = Buffer.from(value, 'latin1');
   return bytes.toString('latin1') === value ? bytes : undefined;

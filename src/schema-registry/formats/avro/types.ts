@@ -1,4 +1,4 @@
-import type { Json } from '../../../common/base/text/json-values.ts';
+import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 
 /** The types of a parsed Avro schema. A named type is one object, wherever the schema uses its name. */
 
@@ -6,23 +6,23 @@ export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 
 export type Primitive = (typeof PRIMITIVES)[number];
 
 /** The attributes that Avro does not know; logical types are among them. */
-export type Properties = ReadonlyMap<string, Json>;
+export type AvroProperties = ReadonlyMap<string, LosslessJson>;
 
 interface PrimitiveType {
   readonly kind: Primitive;
-  readonly properties: Properties;
+  readonly properties: AvroProperties;
 }
 
 interface ArrayType {
   readonly kind: 'array';
   items: AvroType;
-  readonly properties: Properties;
+  readonly properties: AvroProperties;
 }
 
 interface MapType {
   readonly kind: 'map';
   values: AvroType;
-  readonly properties: Properties;
+  readonly properties: AvroProperties;
 }
 
 export interface UnionType {
@@ -31,23 +31,23 @@ export interface UnionType {
 }
 
 /** A name with its namespace. The namespace is "" for names without one. */
-export interface Name {
+export interface AvroName {
   readonly name: string;
   readonly namespace: string;
 }
 
 interface Named {
-  readonly name: Name;
+  readonly name: AvroName;
   readonly fullName: string;
   readonly doc: string | undefined;
-  readonly aliases: readonly Name[];
-  readonly properties: Properties;
+  readonly aliases: readonly AvroName[];
+  readonly properties: AvroProperties;
 }
 
 export interface RecordType extends Named {
   readonly kind: 'record';
   readonly isError: boolean;
-  readonly fields: readonly Field[];
+  readonly fields: readonly AvroField[];
 }
 
 export interface EnumType extends Named {
@@ -64,21 +64,21 @@ interface FixedType extends Named {
 export type NamedType = RecordType | EnumType | FixedType;
 export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedType;
 
-export interface Field {
+export interface AvroField {
   readonly name: string;
   type: AvroType;
   readonly doc: string | undefined;
   /** Is undefined without a default, and null for the default `null`. */
-  readonly default: Json | undefined;
+  readonly default: LosslessJson | undefined;
   readonly order: 'ascending' | 'descending' | 'ignore';
   readonly aliases: readonly string[];
-  readonly properties: Properties;
+  readonly properties: AvroProperties;
 }
 
 export function isNamed(type: AvroType): type is NamedType {
   return type.kind === 'record' || type.kind === 'enum' || type.kind === 'fixed';
 }
 
-export function fullNameOf({ name, namespace }: Name): string {
+export function fullNameOf({ name, namespace }: AvroName): string {
   return namespace === '' ? name : `${namespace}.${name}`;
 }

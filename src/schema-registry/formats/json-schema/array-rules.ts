@@ -1,7 +1,14 @@
-import { additionalKeywordChanges, type Change, type Compare, change, limitChanges, prefixPaths } from './changes.ts';
+import {
+  additionalKeywordChanges,
+  type BreakingChange,
+  type Compare,
+  change,
+  limitChanges,
+  prefixPaths,
+} from './changes.ts';
 import type { ArrayNode, SchemaNode } from './nodes.ts';
 
-export function arrayChanges(before: ArrayNode, after: ArrayNode, compare: Compare): readonly Change[] {
+export function arrayChanges(before: ArrayNode, after: ArrayNode, compare: Compare): readonly BreakingChange[] {
   const changes = [...prefixPaths('/items', compare(before.items, after.items))];
   const count = Math.max(before.prefixItems.length, after.prefixItems.length);
   for (let index = 0; index < count; index++) {
@@ -16,7 +23,7 @@ export function arrayChanges(before: ArrayNode, after: ArrayNode, compare: Compa
   ];
 }
 
-function itemChanges(index: number, before: ArrayNode, after: ArrayNode, compare: Compare): readonly Change[] {
+function itemChanges(index: number, before: ArrayNode, after: ArrayNode, compare: Compare): readonly BreakingChange[] {
   const [old, changed] = [before.prefixItems[index], after.prefixItems[index]];
   if (old !== undefined && changed !== undefined) return compare(old, changed);
   if (old !== undefined) {
@@ -32,7 +39,7 @@ function itemChanges(index: number, before: ArrayNode, after: ArrayNode, compare
   return notCovered('ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL', compare(rule, changed));
 }
 
-function notCovered(type: string, changes: readonly Change[]): readonly Change[] {
+function notCovered(type: string, changes: readonly BreakingChange[]): readonly BreakingChange[] {
   return changes.length === 0 ? [] : [...changes, ...change(type)];
 }
 

@@ -1,7 +1,7 @@
-import type { AdditionalRule, Limits, SchemaNode } from './nodes.ts';
+import type { AdditionalRule, KeywordLimits, SchemaNode } from './nodes.ts';
 
 /** A change after which the new schema no longer allows all values that the old one allowed. */
-export interface Change {
+export interface BreakingChange {
   /** The name in Confluent's registry, e.g. `TYPE_CHANGED`. */
   readonly type: string;
   /** The path relative to the compared schemas, e.g. `/properties/name`; "" for the schemas themselves. */
@@ -9,7 +9,7 @@ export interface Change {
 }
 
 /** Compares a subschema of the old schema with its counterpart in the new one. */
-export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undefined) => readonly Change[];
+export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undefined) => readonly BreakingChange[];
 
 /** The context for comparing two object schemas. */
 export interface ObjectContext {
@@ -20,7 +20,7 @@ export interface ObjectContext {
 }
 
 /** Changes of limits such as `maxLength` or `minimum`: new ones, and those that allow less. */
-export function limitChanges(before: Limits, after: Limits): readonly Change[] {
+export function limitChanges(before: KeywordLimits, after: KeywordLimits): readonly BreakingChange[] {
   return Object.entries(after).flatMap(([keyword, limit]) => {
     const old = before[keyword];
     if (limit === undefined || limit === old) return [];
@@ -38,7 +38,7 @@ export function additionalKeywordChanges(
   before: AdditionalRule,
   after: AdditionalRule,
   compare: Compare,
-): readonly Change[] {
+): readonly BreakingChange[] {
   const name = typeNameOf(keyword);
   if (before === false || typeof after === 'boolean' || after === undefined) {
     return after === false && before !== false ? change(`${name}_REMOVED`, `/${keyword}`) : [];
@@ -47,12 +47,12 @@ export function additionalKeywordChanges(
   return prefixPaths(`/${keyword}`, compare(before, after));
 }
 
-export function change(type: string, path = ''): readonly [Change] {
+export function change(type: string, path = ''): readonly [BreakingChange] {
   return [{ type, path }];
 }
 
 /** Puts the path of a subschema in front of the paths of its changes. */
-export function prefixPaths(path: string, changes: readonly Change[]): readonly Change[] {
+export function prefixPaths(path: string, changes: readonly BreakingChange[]): readonly BreakingChange[] {
   return changes.map((one) => ({ type: one.type, path: path + one.path }));
 }
 

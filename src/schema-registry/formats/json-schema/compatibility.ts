@@ -1,8 +1,8 @@
 import type { RE2JS } from 're2js';
 import { loadRe2js } from '../../../common/base/system/dependencies.ts';
-import { StepBudget } from '../budget.ts';
+import { ComparisonBudget } from '../budget.ts';
 import { arrayChanges } from './array-rules.ts';
-import { type Change, type Compare, change, isSubset, limitChanges } from './changes.ts';
+import { type BreakingChange, type Compare, change, isSubset, limitChanges } from './changes.ts';
 import type { CombinedNode, NumberNode, SchemaNode, StringNode } from './nodes.ts';
 import { objectChanges } from './object-rules.ts';
 
@@ -16,8 +16,8 @@ const MAX_DEPTH = 500;
  * Finds the changes that break readers with the schema `after`, by the rules that Confluent documents for JSON Schema. Throws
  * Error when the schemas are too complex.
  */
-export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient = false): readonly Change[] {
-  const shared: SharedState = { budget: new StepBudget(), isLenient, patterns: new Map() };
+export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient = false): readonly BreakingChange[] {
+  const shared: SharedState = { budget: new ComparisonBudget(), isLenient, patterns: new Map() };
   // Recursive schemas are compared until a fixed point, because the first pass assumes some results.
   let previous = new Comparison(shared, undefined);
   let changes = previous.compare(before, after);
@@ -32,7 +32,7 @@ export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient
 
 /** The state that is shared by all rounds of a comparison. */
 interface SharedState {
-  readonly budget: StepBudget;
+  readonly budget: ComparisonBudget;
   readonly isLenient: boolean;
   /** The compiled patterns; undefined for those that are not valid. */
   readonly patterns: Map<string, RE2JS | undefined>;
@@ -41,7 +41,7 @@ interface SharedState {
 class Comparison {
   readonly #shared: SharedState;
   readonly #previous: Comparison | undefined;
-  readonly #results = new Map<SchemaNode, Map<SchemaNode, readonly Change[] | 'running'>>();
+  readonly #results = new Map<SchemaNode, Map<SchemaNode, readonly BreakingChange[] | 'running'>>();
   #depth = 0;
   hasAssumed = false;
   breakingPairs = 0;
@@ -51,18 +51,18 @@ class Comparison {
     this.#previous = previous;
   }
 
-  compare(beforeNode: SchemaNode | undefined, afterNode: SchemaNode | undefined): readonly Change[] {
+  compare(beforeNode: SchemaNode | undefined, afterNode: SchemaNode | undefined): readonly BreakingChange[] {
     const { budget } = this.#shared;
     const [before, after] = [resolve(beforeNode, budget), resolve(afterNode, budget)];
     if (after === undefined) return [];
     if (before === undefined) return change('SCHEMA_ADDED');
-    const results = this.#results.get(before) ?? new Map<SchemaNode, readonly Change[] | 'running'>();
+    const results = this.#results.get(before) ?? new Map<SchemaNode, readonly BreakingChange[] | 'running'>();
     this.#results.set(before, results);
     const cached = results.get(after);
     budget.spend(1 + (cached?.length ?? sizeOf(before) + sizeOf(after)));
     if (cached === 'running') return this.#assume(before, after);
     if (cached !== undefined) return cached;
-    StepBudget.checkDepth(this.#depth, MAX_DEPTH);
+    ComparisonBudget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(after, 'running');
     this.#depth++;
     const changes = this.#changes(before, after).slice(0, MAX_CHANGES);
@@ -74,14 +74,14 @@ class Comparison {
   }
 
   /** Recursion has reached this pair again. It counts as compatible, unless the previous round found otherwise. */
-  #assume(before: SchemaNode, after: SchemaNode): readonly Change[] {
+  #assume(before: SchemaNode, after: SchemaNode): readonly BreakingChange[] {
     const found = this.#previous?.resultOf(before, after) ?? [];
     if (found.length > 0) return found;
     this.hasAssumed = true;
     return [];
   }
 
-  resultOf(before: SchemaNode, after: SchemaNode): readonly Change[] | undefined {
+  resultOf(before: SchemaNode, after: SchemaNode): readonly BreakingChange[] | undefined {
     const result = this.#results.get(before)?.get(after);
     return result === 'running' ? undefined : result;
   }
@@ -90,7 +90,7 @@ class Comparison {
     return this.compare(before, after).length === 0;
   }
 
-  #changes(before: SchemaNode, after: SchemaNode): readonly Change[] {
+  #changes(before: SchemaNode, after: SchemaNode): readonly BreakingChange[] {
     if (before.kind === 'never' || after.kind === 'any') return [];
     if (before.kind === 'combined' && after.kind === 'combined') return this.#combinedChanges(before, after);
     if (after.kind === 'combined') {
@@ -107,7 +107,7 @@ class Comparison {
     return this.#changesOfKind(before, after);
   }
 
-  #changesOfKind(before: SchemaNode, after: SchemaNode): readonly Change[] {
+  #changesOfKind(before: SchemaNode, after: SchemaNode): readonly BreakingChange[] {
     const compare: Compare = (old, changed) => this.compare(old, changed);
     if (before.kind === 'string' && after.kind === 'string') return stringChanges(before, after);
     if (before.kind === 'number' && after.kind === 'number') return numberChanges(before, after);
@@ -144,9 +144,9 @@ class Comparison {
     return patterns.get(pattern)?.test(name) ?? false;
   }
 
-  #combinedChanges(before: CombinedNode, after: CombinedNode): readonly Change[] {
+  #combinedChanges(before: CombinedNode, after: CombinedNode): readonly BreakingChange[] {
     if (!canReplaceCriterion(before, after)) return change('COMBINED_TYPE_CHANGED');
-    const changes: Change[] = [];
+    const changes: BreakingChange[] = [];
     const [oldCount, newCount] = [before.subschemas.length, after.subschemas.length];
     if (oldCount < newCount && after.criterion === 'allOf') changes.push(...change('PRODUCT_TYPE_EXTENDED'));
     if (oldCount > newCount && before.criterion !== 'allOf') changes.push(...change('SUM_TYPE_NARROWED'));
@@ -167,7 +167,7 @@ function canReplaceCriterion(before: CombinedNode, after: CombinedNode): boolean
   return isOldSingle ? isNewSingle || after.criterion === 'oneOf' : isNewSingle && before.criterion === 'allOf';
 }
 
-function stringChanges(before: StringNode, after: StringNode): readonly Change[] {
+function stringChanges(before: StringNode, after: StringNode): readonly BreakingChange[] {
   const changes = [...limitChanges(before.limits, after.limits)];
   if (after.pattern !== undefined && after.pattern !== before.pattern) {
     changes.push(...change(before.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED', '/pattern'));
@@ -175,7 +175,7 @@ function stringChanges(before: StringNode, after: StringNode): readonly Change[]
   return changes;
 }
 
-function numberChanges(before: NumberNode, after: NumberNode): readonly Change[] {
+function numberChanges(before: NumberNode, after: NumberNode): readonly BreakingChange[] {
   const changes = [...limitChanges(before.limits, after.limits)];
   const [old, factor] = [before.multipleOf, after.multipleOf];
   if (factor !== undefined && old === undefined) changes.push(...change('MULTIPLE_OF_ADDED', '/multipleOf'));
@@ -211,7 +211,7 @@ function sizeOf(node: SchemaNode): number {
   return size;
 }
 
-function resolve(node: SchemaNode | undefined, budget: StepBudget): SchemaNode | undefined {
+function resolve(node: SchemaNode | undefined, budget: ComparisonBudget): SchemaNode | undefined {
   if (node?.kind !== 'reference') return node;
   const seen = new Set<SchemaNode>();
   let found: SchemaNode | undefined = node;
@@ -228,7 +228,7 @@ function maximumMatching(
   leftCount: number,
   rightCount: number,
   isCompatible: (left: number, right: number) => boolean,
-  budget: StepBudget,
+  budget: ComparisonBudget,
 ): number {
   const leftOf = new Map<number, number>();
   // Most changes keep the order of the parts, so the search begins after the last partner.

@@ -1,7 +1,7 @@
 /** A JSON schema compiled for validation: its subschemas, and the assertions that need no other schema. */
 
 import { canonicalNumber, compareNumbers, isIntegerText, isMultiple } from '../../../common/base/text/decimal.ts';
-import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../common/base/text/json-values.ts';
+import { AS_WRITTEN, JsonNumber, type LosslessJson, printJson } from '../../../common/base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
 import type { Patterns } from './patterns.ts';
 import { declaredDraft } from './reader.ts';
@@ -43,7 +43,7 @@ const NO_SCHEMAS: readonly CompiledSchema[] = [];
 /** Compiles and caches the subschemas of one registered schema and its references. */
 export class SchemaCompiler {
   readonly resolver: RefResolver;
-  readonly #cache = new Map<Json, CompiledSchema>();
+  readonly #cache = new Map<LosslessJson, CompiledSchema>();
 
   constructor(resolver: RefResolver) {
     this.resolver = resolver;
@@ -61,7 +61,7 @@ export class CompiledSchema {
   /** The base URI of the enclosing schema resource. */
   readonly base: string;
   /** The keywords that have a meaning in the schema's draft. */
-  readonly keywords: ReadonlyMap<string, Json>;
+  readonly keywords: ReadonlyMap<string, LosslessJson>;
   readonly #compiler: SchemaCompiler;
   readonly #schema: LocatedSchema;
   readonly #draft: number | undefined;
@@ -160,7 +160,7 @@ export class CompiledSchema {
    * Returns a description of the expected value if an assertion fails. `spend` counts long strings against the step
    * limit.
    */
-  checkAssertions(value: Json, patterns: Patterns, spend: (characters: number) => void): string | undefined {
+  checkAssertions(value: LosslessJson, patterns: Patterns, spend: (characters: number) => void): string | undefined {
     const general = this.#checkType(value) ?? this.#checkConstAndEnum(value, spend);
     if (general !== undefined) return general;
     if (value instanceof JsonNumber) return this.#checkNumber(value.text);
@@ -174,7 +174,7 @@ export class CompiledSchema {
     return (Array.isArray(type) ? type : [type]).filter((name) => typeof name === 'string');
   }
 
-  #checkType(value: Json): string | undefined {
+  #checkType(value: LosslessJson): string | undefined {
     const actualType = typeOf(value);
     const type = this.keywords.get('type');
     if (type === undefined || type === actualType) return undefined;
@@ -185,7 +185,7 @@ export class CompiledSchema {
     return types.map((name) => TYPE_TEXTS.get(name) ?? name).join(' or ');
   }
 
-  #checkConstAndEnum(value: Json, spend: (characters: number) => void): string | undefined {
+  #checkConstAndEnum(value: LosslessJson, spend: (characters: number) => void): string | undefined {
     const [constant, list] = [this.keywords.get('const'), this.keywords.get('enum')];
     if (constant === undefined && list === undefined) return undefined;
     const text = canonicalText(value);
@@ -263,7 +263,7 @@ const SHAPE_KEYWORDS = {
   string: ['pattern', ...SIZE_KEYWORDS.Length],
 } as const;
 
-function typeOf(value: Json): string {
+function typeOf(value: LosslessJson): string {
   if (value === null) return 'null';
   if (value instanceof JsonNumber) return 'number';
   return Array.isArray(value) ? 'array' : value instanceof Map ? 'object' : typeof value;
@@ -275,11 +275,11 @@ function orderOf(text: string, limit: JsonNumber): number {
 }
 
 /** The same text for equal values. */
-export function canonicalText(value: Json): string {
+export function canonicalText(value: LosslessJson): string {
   return printJson(value, { number: canonicalNumber, sorted: true });
 }
 
-function formatValues(values: readonly Json[]): string {
+function formatValues(values: readonly LosslessJson[]): string {
   const first = values.slice(0, MAX_SHOWN_LENGTH / 3);
   const text = first.map((value) => printJson(value, AS_WRITTEN)).join(', ');
   return text.length > MAX_SHOWN_LENGTH || first.length < values.length

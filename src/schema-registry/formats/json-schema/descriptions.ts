@@ -1,4 +1,4 @@
-import type { Change } from './changes.ts';
+import type { BreakingChange } from './changes.ts';
 
 type Describe = (path: string, reader: string, writer: string) => string;
 
@@ -35,7 +35,7 @@ const describeOther: Describe = (path, reader, writer) =>
   `The ${reader} schema does not allow everything at path '${path}' that the ${writer} schema allows`;
 
 /** The mismatched quotes are deliberate: Confluent's registry has them too. */
-export function describeChange({ type, path }: Change, reader: 'new' | 'old'): string {
+export function describeChange({ type, path }: BreakingChange, reader: 'new' | 'old'): string {
   const template = MESSAGE_TEMPLATES.find(([pattern]) => pattern.test(type))?.[1] ?? describeOther;
   return `{errorType:"${type}", description:"${template(`#${path || '/'}`, reader, reader === 'new' ? 'old' : 'new')}'}`;
 }

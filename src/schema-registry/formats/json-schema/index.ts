@@ -11,7 +11,7 @@ import type {
   SchemaFormat,
   ValueShape,
 } from '../../types.ts';
-import { parseJson, parseRecordJson } from '../json-text.ts';
+import { parseRecordJson, parseSchemaJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describeChange } from './descriptions.ts';
 import type { SchemaNode } from './nodes.ts';
@@ -27,12 +27,12 @@ export const jsonSchemaFormat: SchemaFormat = {
   },
 
   *parseInSteps(text: string, references: readonly ReferencedSchema[]): SteppedTask<ParsedSchema> {
-    const json = parseJson(text);
+    const json = parseSchemaJson(text);
     yield;
     const resolver = new RefResolver(json);
     for (const reference of references) {
       yield;
-      resolver.add(reference.name, parseJson(reference.text));
+      resolver.add(reference.name, parseSchemaJson(reference.text));
     }
     yield;
     const root = yield* readSchema(resolver);
@@ -68,7 +68,7 @@ class JsonSchema implements ParsedSchema {
     return this.canonicalText;
   }
 
-  readIncompatibilities(
+  findReadIncompatibilities(
     writer: ParsedSchema,
     reader: 'new' | 'old' = 'new',
     { isLenient = false }: ComparisonOptions = {},

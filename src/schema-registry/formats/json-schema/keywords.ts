@@ -1,6 +1,11 @@
-import { type Json, JsonNumber, type JsonObject, printJson } from '../../../common/base/text/json-values.ts';
+import {
+  JsonNumber,
+  type LosslessJson,
+  type LosslessJsonObject,
+  printJson,
+} from '../../../common/base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import type { Limits } from './nodes.ts';
+import type { KeywordLimits } from './nodes.ts';
 import { childSchema, type LocatedSchema } from './ref-resolver.ts';
 
 const MAX_SHOWN_LENGTH = 100;
@@ -8,9 +13,9 @@ const MAX_SHOWN_LENGTH = 100;
 /** The keywords of one schema object. Every method throws {@link InvalidSchemaError} when a value has the wrong type. */
 export class Keywords {
   readonly #schema: LocatedSchema;
-  readonly #json: JsonObject;
+  readonly #json: LosslessJsonObject;
 
-  constructor(schema: LocatedSchema, json: JsonObject) {
+  constructor(schema: LocatedSchema, json: LosslessJsonObject) {
     this.#schema = schema;
     this.#json = json;
   }
@@ -43,7 +48,7 @@ export class Keywords {
     );
   }
 
-  text(name: string): string | undefined {
+  string(name: string): string | undefined {
     const value = this.#json.get(name);
     if (value !== undefined && typeof value !== 'string') throw this.invalid(name, 'a string');
     return value;
@@ -52,16 +57,18 @@ export class Keywords {
   types(): { names: string[]; isList: boolean } | undefined {
     const value = this.#json.get('type');
     if (value === undefined) return undefined;
-    return typeof value === 'string' ? { names: [value], isList: false } : { names: this.texts('type'), isList: true };
+    return typeof value === 'string'
+      ? { names: [value], isList: false }
+      : { names: this.strings('type'), isList: true };
   }
 
-  flag(name: string): boolean {
+  boolean(name: string): boolean {
     const value = this.#json.get(name);
     if (value !== undefined && typeof value !== 'boolean') throw this.invalid(name, 'true or false');
     return value ?? false;
   }
 
-  texts(name: string): string[] {
+  strings(name: string): string[] {
     return (this.#list(name) ?? []).map((item) => {
       if (typeof item !== 'string') throw this.invalid(name, 'an array of strings');
       return item;
@@ -69,10 +76,10 @@ export class Keywords {
   }
 
   /** The arrays of strings in an object, e.g. in `dependentRequired`. */
-  textLists(name: string): Map<string, Set<string>> {
+  stringLists(name: string): Map<string, Set<string>> {
     const lists = [...this.schemaMap(name)].filter(([, { json }]) => Array.isArray(json));
     return new Map(
-      lists.map(([key, list]) => [key, new Set(new Keywords(list, new Map([[key, list.json]])).texts(key))]),
+      lists.map(([key, list]) => [key, new Set(new Keywords(list, new Map([[key, list.json]])).strings(key))]),
     );
   }
 
@@ -93,7 +100,7 @@ export class Keywords {
     return Number(value.text);
   }
 
-  limits(names: readonly string[], mustBeInteger: boolean): Limits {
+  limits(names: readonly string[], mustBeInteger: boolean): KeywordLimits {
     return Object.fromEntries(
       names.map((name) => {
         const limit = this.number(name);
@@ -104,7 +111,7 @@ export class Keywords {
     );
   }
 
-  #list(name: string): Json[] | undefined {
+  #list(name: string): LosslessJson[] | undefined {
     const value = this.#json.get(name);
     if (value !== undefined && !Array.isArray(value)) throw this.invalid(name, 'an array');
     return value;
@@ -124,6 +131,6 @@ export function invalidKeywordError({ json, path }: LocatedSchema, expected: str
   return new InvalidSchemaError(`Invalid JSON schema: ${path} must be ${expected}, not ${excerpt}`);
 }
 
-function printValue(json: Json): string {
+function printValue(json: LosslessJson): string {
   return printJson(json, { number: (text) => text, sorted: true });
 }

@@ -23,18 +23,18 @@ interface CommonAttributes {
 }
 
 /** Numbers that limit a value, with the names of their keywords, e.g. `maxLength`. */
-export type Limits = Readonly<Record<string, number | undefined>>;
+export type KeywordLimits = Readonly<Record<string, number | undefined>>;
 
 export interface StringNode {
   readonly kind: 'string';
-  readonly limits: Limits;
+  readonly limits: KeywordLimits;
   readonly pattern: string | undefined;
 }
 
 export interface NumberNode {
   readonly kind: 'number';
   readonly isInteger: boolean;
-  readonly limits: Limits;
+  readonly limits: KeywordLimits;
   readonly multipleOf: number | undefined;
 }
 
@@ -50,7 +50,7 @@ export interface ObjectNode {
   readonly schemaDependencies: ReadonlyMap<string, SchemaNode>;
   readonly additional: AdditionalRule;
   readonly unevaluated: AdditionalRule;
-  readonly limits: Limits;
+  readonly limits: KeywordLimits;
 }
 
 export interface ArrayNode {
@@ -61,7 +61,7 @@ export interface ArrayNode {
   readonly additional: AdditionalRule;
   readonly unevaluated: AdditionalRule;
   readonly isUnique: boolean;
-  readonly limits: Limits;
+  readonly limits: KeywordLimits;
 }
 
 type Criterion = 'allOf' | 'anyOf' | 'oneOf';

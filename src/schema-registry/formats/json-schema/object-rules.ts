@@ -1,6 +1,6 @@
 import {
   additionalKeywordChanges,
-  type Change,
+  type BreakingChange,
   type Compare,
   change,
   isSubset,
@@ -10,10 +10,18 @@ import {
 } from './changes.ts';
 import type { AdditionalRule, ObjectNode, SchemaNode } from './nodes.ts';
 
-export function objectChanges(before: ObjectNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
+export function objectChanges(
+  before: ObjectNode,
+  after: ObjectNode,
+  context: ObjectContext,
+): readonly BreakingChange[] {
   const { compare, isLenient } = context;
   const names = new Set([...before.properties.keys(), ...after.properties.keys()]);
-  const additionalChanges = (keyword: string, old: AdditionalRule, changed: AdditionalRule): readonly Change[] =>
+  const additionalChanges = (
+    keyword: string,
+    old: AdditionalRule,
+    changed: AdditionalRule,
+  ): readonly BreakingChange[] =>
     isLenient && (typeof old !== 'object' || typeof changed !== 'object')
       ? []
       : additionalKeywordChanges(keyword, old, changed, compare);
@@ -31,7 +39,7 @@ function propertyChanges(
   before: ObjectNode,
   after: ObjectNode,
   context: ObjectContext,
-): readonly Change[] {
+): readonly BreakingChange[] {
   const { compare, isLenient } = context;
   const [old, changed] = [before.properties.get(name), after.properties.get(name)];
   const isNewlyRequired = after.required.has(name) && !before.required.has(name) && !changed?.hasDefault;
@@ -56,7 +64,12 @@ function propertyChanges(
   ]);
 }
 
-function removalChanges(name: string, old: SchemaNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
+function removalChanges(
+  name: string,
+  old: SchemaNode,
+  after: ObjectNode,
+  context: ObjectContext,
+): readonly BreakingChange[] {
   if (isOpen(after)) return [];
   const rule = additionalPropertySchema(name, after, context);
   if (rule === undefined)
@@ -90,8 +103,8 @@ function additionalPropertySchema(
     : undefined;
 }
 
-function dependencyChanges(before: ObjectNode, after: ObjectNode, compare: Compare): readonly Change[] {
-  const changes: Change[] = [];
+function dependencyChanges(before: ObjectNode, after: ObjectNode, compare: Compare): readonly BreakingChange[] {
+  const changes: BreakingChange[] = [];
   for (const [name, required] of after.propertyDependencies) {
     const old = before.propertyDependencies.get(name);
     const path = `/dependencies/${name}`;

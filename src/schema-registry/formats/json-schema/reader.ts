@@ -1,4 +1,4 @@
-import { type Json, printJson } from '../../../common/base/text/json-values.ts';
+import { type LosslessJson, printJson } from '../../../common/base/text/json-values.ts';
 import type { SteppedTask } from '../../time-slicer.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { invalidKeywordError, Keywords } from './keywords.ts';
@@ -42,7 +42,7 @@ const DRAFTS: readonly [number, RegExp][] = [
 const DEFAULT_DRAFT = 7;
 
 /** The draft that a document names in `$schema`. */
-export function declaredDraft(document: Json): number | undefined {
+export function declaredDraft(document: LosslessJson): number | undefined {
   const url = document instanceof Map ? document.get('$schema') : undefined;
   return DRAFTS.find(([, pattern]) => typeof url === 'string' && pattern.test(url))?.[0];
 }
@@ -56,7 +56,7 @@ class SchemaReader {
   readonly #resolver: RefResolver;
   readonly #draft: number;
   /** Memoizes each schema's node, because references may lead to the schema or to one that encloses it. */
-  readonly #nodes = new Map<Json, SchemaNode>();
+  readonly #nodes = new Map<LosslessJson, SchemaNode>();
   readonly #interner = new JsonInterner();
   readonly #unresolved: { reference: ReferenceNode; uri: string; from: LocatedSchema }[] = [];
 
@@ -86,8 +86,8 @@ class SchemaReader {
     if (typeof json === 'boolean') return { kind: json ? 'any' : 'never' };
     if (!(json instanceof Map)) throw invalidKeywordError(schema, 'an object, true or false');
     const keywords = new Keywords(schema, json);
-    for (const name of ['title', 'description']) keywords.text(name);
-    const reference = keywords.text('$ref');
+    for (const name of ['title', 'description']) keywords.string(name);
+    const reference = keywords.string('$ref');
     const subschemas: SchemaNode[] = reference === undefined ? [] : [this.#reference(reference, schema)];
     // Up to draft 7 the other keywords beside a reference have no meaning.
     const hasOthers = reference === undefined || this.#draft >= 2019;
@@ -155,8 +155,8 @@ class SchemaReader {
   #readConstraints(kind: ConstrainedType, keywords: Keywords): SchemaNode {
     switch (kind) {
       case 'string':
-        keywords.text('format');
-        return { kind, limits: keywords.limits(STRING_LIMITS, true), pattern: keywords.text('pattern') };
+        keywords.string('format');
+        return { kind, limits: keywords.limits(STRING_LIMITS, true), pattern: keywords.string('pattern') };
       case 'number':
         return this.#number(keywords);
       case 'object':
@@ -169,7 +169,7 @@ class SchemaReader {
   #number(keywords: Keywords): SchemaNode {
     // In draft 4, exclusiveMinimum and exclusiveMaximum are flags that belong to the other limits.
     const limits = this.#draft === 4 ? NUMBER_LIMITS.slice(0, 2) : NUMBER_LIMITS;
-    if (this.#draft === 4) for (const name of NUMBER_LIMITS.slice(2)) keywords.flag(name);
+    if (this.#draft === 4) for (const name of NUMBER_LIMITS.slice(2)) keywords.boolean(name);
     const multipleOf = keywords.number('multipleOf');
     if (multipleOf === 0) throw keywords.invalid('multipleOf', 'a number other than 0');
     return { kind: 'number', isInteger: false, limits: keywords.limits(limits, false), multipleOf };
@@ -185,11 +185,11 @@ class SchemaReader {
     return {
       kind: 'object',
       properties: this.#readMap(keywords.schemaMap('properties')),
-      required: new Set(keywords.texts('required')),
+      required: new Set(keywords.strings('required')),
       patternProperties: this.#readMap(keywords.schemaMap('patternProperties')),
       propertyDependencies: new Map([
-        ...keywords.textLists('dependencies'),
-        ...(isDraft2019OrLater ? keywords.textLists('dependentRequired') : []),
+        ...keywords.stringLists('dependencies'),
+        ...(isDraft2019OrLater ? keywords.stringLists('dependentRequired') : []),
       ]),
       schemaDependencies: this.#readMap(schemaDependencies),
       additional: this.#additionalRule(keywords.schema('additionalProperties')),
@@ -218,7 +218,7 @@ class SchemaReader {
       // There are no additional items when all have the same schema.
       additional: all !== undefined && additional === false ? undefined : additional,
       unevaluated: isDraft2019OrLater ? this.#additionalRule(keywords.schema('unevaluatedItems')) : undefined,
-      isUnique: keywords.flag('uniqueItems'),
+      isUnique: keywords.boolean('uniqueItems'),
       limits: {
         ...keywords.limits(ARRAY_LIMITS, true),
         minContains: keywords.number('minContains') ?? defaultMinContains,
@@ -250,9 +250,9 @@ class SchemaReader {
 /** Gives structurally equal values the same id. Each value is visited once, however deeply it is nested. */
 class JsonInterner {
   readonly #numbers = new Map<string, number>();
-  readonly #cache = new Map<Json, number>();
+  readonly #cache = new Map<LosslessJson, number>();
 
-  of(json: Json): number {
+  of(json: LosslessJson): number {
     const cached = this.#cache.get(json);
     if (cached !== undefined) return cached;
     let text: string;

@@ -1,5 +1,5 @@
 import { attempt } from '../../../common/base/errors.ts';
-import type { Json } from '../../../common/base/text/json-values.ts';
+import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
 
 /** The base URI of schemas without an `$id`. */
@@ -10,8 +10,8 @@ const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
 /** A schema inside a document. */
 export interface LocatedSchema {
-  readonly json: Json;
-  readonly document: Json;
+  readonly json: LosslessJson;
+  readonly document: LosslessJson;
   /** The base URI for references. */
   readonly base: string;
   /** The JSON pointer, for errors, e.g. `#/properties/name`. */
@@ -25,11 +25,11 @@ export class RefResolver {
   readonly #schemas = new Map<string, LocatedSchema>();
   readonly #references = new Map<string, LocatedSchema>();
 
-  constructor(root: Json) {
+  constructor(root: LosslessJson) {
     this.root = this.#addDocument(root, DEFAULT_BASE_URI, '#');
   }
 
-  add(name: string, json: Json): void {
+  add(name: string, json: LosslessJson): void {
     const uri = resolve(name, baseUriOf(this.root)) ?? name;
     this.#references.set(name, this.#addDocument(json, withoutFragment(uri), `${name}#`));
   }
@@ -62,7 +62,7 @@ export class RefResolver {
   }
 
   /** Draft 4 has `id` instead of `$id`. */
-  #addDocument(json: Json, uri: string, path: string): LocatedSchema {
+  #addDocument(json: LosslessJson, uri: string, path: string): LocatedSchema {
     const id = json instanceof Map ? json.get('id') : undefined;
     const idUri = typeof id === 'string' ? resolve(id, uri) : undefined;
     const document = { json, document: json, base: withoutFragment(idUri ?? uri), path };
@@ -91,7 +91,7 @@ export class RefResolver {
     this.#addAll(json.values(), schema, base);
   }
 
-  #addAll(values: Iterable<Json>, { document, path }: LocatedSchema, base: string): void {
+  #addAll(values: Iterable<LosslessJson>, { document, path }: LocatedSchema, base: string): void {
     for (const json of values)
       if (json instanceof Map || Array.isArray(json)) this.#indexSubschemas({ json, document, base, path });
   }

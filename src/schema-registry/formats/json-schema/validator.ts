@@ -1,6 +1,6 @@
 /** Checks values against JSON schemas of the drafts 4 to 2020-12, with exact numbers. */
 
-import type { Json, JsonObject } from '../../../common/base/text/json-values.ts';
+import type { LosslessJson, LosslessJsonObject } from '../../../common/base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
 import { type JsonPath, mismatchError, NO_VALUE } from '../mismatch.ts';
 import { type CompiledSchema, canonicalText, SchemaCompiler } from './compiled-schema.ts';
@@ -14,12 +14,12 @@ const CHARACTERS_PER_STEP = 8;
 interface Violation {
   readonly path: JsonPath | undefined;
   readonly expected: string;
-  readonly received: Json | undefined;
+  readonly received: LosslessJson | undefined;
 }
 
 /** The value being validated. */
 interface Instance {
-  readonly value: Json;
+  readonly value: LosslessJson;
   readonly path: JsonPath | undefined;
   /** The evaluated properties or items; tracked only for `unevaluatedProperties` and `unevaluatedItems`. */
   readonly evaluated?: Set<string | number> | undefined;
@@ -42,7 +42,7 @@ export class JsonSchemaValidator {
   }
 
   /** Throws Error when the value does not fit the schema, and when the check would take too long. */
-  validate(value: Json): void {
+  validate(value: LosslessJson): void {
     this.#scope = [];
     this.#stepsLeft = MAX_STEPS;
     this.#patterns.restart();
@@ -93,7 +93,7 @@ export class JsonSchemaValidator {
   #validateMember(
     schema: CompiledSchema,
     name: string | number,
-    value: Json,
+    value: LosslessJson,
     { path, evaluated }: Instance,
   ): Violation | undefined {
     evaluated?.add(name);
@@ -159,7 +159,7 @@ export class JsonSchemaValidator {
     return { path: instance.path, expected, received: instance.value };
   }
 
-  #validateObject(schema: CompiledSchema, value: JsonObject, instance: Instance): Violation | undefined {
+  #validateObject(schema: CompiledSchema, value: LosslessJsonObject, instance: Instance): Violation | undefined {
     const requiredViolation =
       this.#validateRequired(schema.keywords.get('required'), value, instance) ??
       this.#validateDependencies(schema, value, instance);
@@ -184,7 +184,11 @@ export class JsonSchemaValidator {
     return undefined;
   }
 
-  #validateRequired(names: Json | undefined, value: JsonObject, { path }: Instance): Violation | undefined {
+  #validateRequired(
+    names: LosslessJson | undefined,
+    value: LosslessJsonObject,
+    { path }: Instance,
+  ): Violation | undefined {
     if (!Array.isArray(names)) return undefined;
     this.#spend(names.length);
     const name = names.find((one) => typeof one === 'string' && !value.has(one));
@@ -193,7 +197,7 @@ export class JsonSchemaValidator {
       : undefined;
   }
 
-  #validateDependencies(schema: CompiledSchema, value: JsonObject, instance: Instance): Violation | undefined {
+  #validateDependencies(schema: CompiledSchema, value: LosslessJsonObject, instance: Instance): Violation | undefined {
     for (const keyword of DEPENDENCIES) {
       const dependencies = schema.keywords.get(keyword);
       if (!(dependencies instanceof Map)) continue;
@@ -210,7 +214,7 @@ export class JsonSchemaValidator {
     return undefined;
   }
 
-  #validateArray(schema: CompiledSchema, items: readonly Json[], instance: Instance): Violation | undefined {
+  #validateArray(schema: CompiledSchema, items: readonly LosslessJson[], instance: Instance): Violation | undefined {
     const isTuple = Array.isArray(schema.keywords.get('items'));
     const [first, additional] = [
       schema.list(isTuple ? 'items' : 'prefixItems'),
@@ -227,7 +231,7 @@ export class JsonSchemaValidator {
     return repeated ?? this.#validateContains(schema, items, instance);
   }
 
-  #validateUniqueItems(items: readonly Json[], { path }: Instance): Violation | undefined {
+  #validateUniqueItems(items: readonly LosslessJson[], { path }: Instance): Violation | undefined {
     const texts = new Set<string>();
     for (const [name, item] of items.entries()) {
       const text = canonicalText(item);
@@ -241,7 +245,7 @@ export class JsonSchemaValidator {
 
   #validateContains(
     schema: CompiledSchema,
-    items: readonly Json[],
+    items: readonly LosslessJson[],
     { path, evaluated, value }: Instance,
   ): Violation | undefined {
     const subschema = schema.subschema('contains');

@@ -4,7 +4,7 @@
  */
 
 import { type LinkedFile, qualify } from './schema/linker.ts';
-import { type Field, isMapEntry, type Message, type Oneof, SCALAR_TYPES } from './schema/model.ts';
+import { isMapEntry, type Message, type Oneof, type ProtoField, SCALAR_TYPES } from './schema/model.ts';
 
 interface DifferenceContext {
   readonly path: string;
@@ -67,7 +67,7 @@ export function findIncompatibilities(reader: LinkedFile, writer: LinkedFile, re
 }
 
 interface FieldEntry {
-  readonly field: Field;
+  readonly field: ProtoField;
   readonly oneof: string | undefined;
 }
 
@@ -142,7 +142,7 @@ class Comparison {
     if (!writer && moved.length > 1) this.#add('MULTIPLE_FIELDS_MOVED_TO_ONEOF', path);
   }
 
-  #compareFields(path: string, reader: Field, readerScope: string, writer: Field, writerScope: string): void {
+  #compareFields(path: string, reader: ProtoField, readerScope: string, writer: ProtoField, writerScope: string): void {
     const problemCount = this.#problems.length;
     const readerEntry = entryOfMap(this.#reader, reader, readerScope);
     const writerEntry = entryOfMap(this.#writer, writer, writerScope);
@@ -220,7 +220,7 @@ function wireGroup(type: string): string {
 
 function entryOfMap(
   linked: LinkedFile,
-  field: Field,
+  field: ProtoField,
   scope: string,
 ): { key: string; value: string; scope: string } | undefined {
   if (field.mapKey !== undefined) return { key: field.mapKey, value: field.type, scope };

@@ -15,7 +15,7 @@ import { findIncompatibilities, type SchemaLabel } from './compatibility.ts';
 import type { FileDescriptor, OptionsObject } from './descriptors/descriptor.ts';
 import { readFileDescriptor } from './descriptors/descriptor-reader.ts';
 import { createFileDescriptor } from './descriptors/descriptor-writer.ts';
-import { checkRules, checkTypes } from './schema/checks.ts';
+import { checkNewSchema, checkTypes } from './schema/checks.ts';
 import { allFields, LinkedFile } from './schema/linker.ts';
 import type { ProtoFile } from './schema/model.ts';
 import { normalizeFile } from './schema/normalizer.ts';
@@ -76,7 +76,7 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   validate(): void {
-    checkRules(this.#linked.file);
+    checkNewSchema(this.#linked.file);
   }
 
   formatted(format: string): string {
@@ -99,7 +99,7 @@ class ProtobufSchema implements ParsedSchema {
     return Buffer.concat(parts).toString('base64');
   }
 
-  readIncompatibilities(writer: ParsedSchema, reader: SchemaLabel = 'new'): string[] {
+  findReadIncompatibilities(writer: ParsedSchema, reader: SchemaLabel = 'new'): string[] {
     if (!(writer instanceof ProtobufSchema)) return ['Incompatible because of different schema type'];
     return findIncompatibilities(this.#linked, writer.#linked, reader);
   }
@@ -137,7 +137,7 @@ class ProtobufSchema implements ParsedSchema {
     return new Set(['object']);
   }
 
-  messageOf(payload: Buffer): { name: string; length: number } {
+  messageTypeOf(payload: Buffer): { name: string; length: number } {
     return readMessageType(payload, this.#linked.file);
   }
 

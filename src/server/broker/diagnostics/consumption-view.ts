@@ -32,7 +32,7 @@ const SHARE_STEPS = 3;
 const NEW_MEMBER_WINDOW_MS = 10_000;
 const MAX_FETCH_HISTORIES = 20_000;
 
-interface BrokerComponents {
+interface DiagnosticsSources {
   readonly listeners: Listeners;
   readonly rejections: RejectionTracker;
   readonly missedSubscriptions: MissedSubscriptions;
@@ -126,7 +126,7 @@ export interface BrokerDiagnostics {
 
 export function collectDiagnostics(
   context: NodeContext,
-  components: BrokerComponents,
+  components: DiagnosticsSources,
   faults: FaultInjector,
   { groupIds, topics, endOffsetTopics, includeRejections }: DiagnosticsRequest,
 ): BrokerDiagnostics {
@@ -156,7 +156,7 @@ export function collectDiagnostics(
 }
 
 function coordinatedGroups(
-  { groups: { coordinator } }: BrokerComponents,
+  { groups: { coordinator } }: DiagnosticsSources,
   groupIds: readonly string[],
   connections: readonly ConnectionInfo[],
 ): CoordinatedGroup[] {
@@ -230,10 +230,10 @@ function fetchHistoriesOf(
 
 function endOffsetHistoryOf(
   { clock, image }: NodeContext,
-  { replicaManager }: BrokerComponents,
+  { replicaManager }: DiagnosticsSources,
   topics: readonly string[],
 ) {
-  const { recent } = replicaManager;
+  const { recentTraffic } = replicaManager;
   const nowMs = clock.nowMs();
   const leaders = topics.flatMap((topic) =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
@@ -242,10 +242,15 @@ function endOffsetHistoryOf(
     }),
   );
   if (leaders.length === 0) return [];
-  const firstStep = Math.max(stepOf(nowMs) - END_OFFSET_STEPS, recent.offsets.firstKnownStep, stepOf(recent.startMs));
-  const timeOf = (index: number): number => Math.min(nowMs, Math.max(recent.startMs, (firstStep + index) * STEP_MS));
+  const firstStep = Math.max(
+    stepOf(nowMs) - END_OFFSET_STEPS,
+    recentTraffic.offsets.firstKnownStep,
+    stepOf(recentTraffic.startMs),
+  );
+  const timeOf = (index: number): number =>
+    Math.min(nowMs, Math.max(recentTraffic.startMs, (firstStep + index) * STEP_MS));
   const selected = new Set(leaders.map(({ recentOffsets }) => recentOffsets));
-  const series = recent.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
+  const series = recentTraffic.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
   return leaders.map(({ topic, partition, recentOffsets }) => {
     const all = [...(series.get(recentOffsets)?.[1] ?? []), recentOffsets.endOffset];
     const samples = all.flatMap((end, i): OffsetSample[] =>
@@ -255,13 +260,13 @@ function endOffsetHistoryOf(
   });
 }
 
-function sharesOf({ clock, image }: NodeContext, components: BrokerComponents, groupIds: readonly string[]) {
+function sharesOf({ clock, image }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {
   const step = stepOf(clock.nowMs());
   return groupIds.flatMap((groupId) => {
     const loaded =
       components.shareDelivery.ifBuilt?.leadersOf(groupId).filter(({ share }) => share !== undefined) ?? [];
     if (loaded.length === 0) return [];
-    const moved = components.replicaManager.recent.shares.read(
+    const moved = components.replicaManager.recentTraffic.shares.read(
       step - SHARE_STEPS,
       step,
       (it) => it.groupId === groupId,

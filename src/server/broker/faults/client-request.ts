@@ -2,7 +2,7 @@
 
 import { apiHasResource, RESOURCE_FIELDS_BY_API } from '../../../common/protocol/request-resources.ts';
 import type { TopicNameResolver } from '../../../common/protocol/response-errors.ts';
-import type { FetchPartition } from '../requests/fetch-partitions.ts';
+import type { CachedPartition } from '../requests/fetch-partitions.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -112,7 +112,7 @@ function sessionResources(
   { group }: RequestResource,
 ): RequestResource[] {
   if (Number(body['sessionEpoch'] ?? body['shareSessionEpoch']) <= 0) return [];
-  const partitions: Iterable<Pick<FetchPartition, 'topicName' | 'topicId' | 'partition'>> =
+  const partitions: Iterable<Pick<CachedPartition, 'topicName' | 'topicId' | 'partition'>> =
     api === 'Fetch'
       ? fetch.sessions.partitionsOf(Number(body['sessionId']))
       : share.delivery.partitionsOf(group ?? '', String(body['memberId']));

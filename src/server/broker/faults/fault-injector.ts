@@ -40,8 +40,8 @@ export interface FaultInjectorOptions {
   readonly rules?: readonly FaultRule[] | undefined;
 }
 
-function mayAffectFetches({ fields: { api = 'Fetch' }, action, origin }: InstalledRule): boolean {
-  return action !== undefined && !origin.isOfFail && (api === 'Fetch' || api === 'ShareFetch');
+function mayAffectFetches({ fields: { api = 'Fetch' }, action, definition }: InstalledRule): boolean {
+  return action !== undefined && !definition.isOfFail && (api === 'Fetch' || api === 'ShareFetch');
 }
 
 /**
@@ -97,7 +97,7 @@ export class FaultInjector {
         this.wasRestarted = false;
       },
     });
-    this.wasRestarted = this.registry.receivers.has(nodeId);
+    this.wasRestarted = this.registry.recordingBrokers.has(nodeId);
     for (const rule of this.registry.rules.values()) onAdded(rule);
     for (const add of rules) this.registry.write({ add });
     this.#updateInterceptor();
@@ -107,7 +107,7 @@ export class FaultInjector {
   clear(): void {
     if (this.#isClosed) return;
     this.registry.catchUp();
-    if (this.registry.rules.size + this.registry.receivers.size > 0) this.registry.write({ clear: true });
+    if (this.registry.rules.size + this.registry.recordingBrokers.size > 0) this.registry.write({ clear: true });
   }
 
   /** Releases the delayed requests. Later requests are not intercepted. */
@@ -203,7 +203,7 @@ export class FaultInjector {
   #record(request: ClientRequest, hits: readonly InstalledRule[]): void {
     if (this.log === undefined) return;
     const { nodeId, clock } = this.#context;
-    if (!this.registry.receivers.has(nodeId)) this.#syncRegistry({ receive: true, by: nodeId });
+    if (!this.registry.recordingBrokers.has(nodeId)) this.#syncRegistry({ receive: true, by: nodeId });
     this.log.add(request, clock.nowMs(), hits.length === 0 ? NO_IDS : hits.map(({ id }) => id));
   }
 
@@ -225,7 +225,7 @@ export class FaultInjector {
       // `isOfFail` marks a rule of the library's `fail()`, which also applies to inter-node requests.
       if (
         !rule.isActive ||
-        !(rule.origin.isOfFail ? expectsResponse : isClient) ||
+        !(rule.definition.isOfFail ? expectsResponse : isClient) ||
         !matchesHeader(fields, request, nodeId)
       )
         continue;

@@ -16,7 +16,7 @@ import type { RequestContext } from '../requests/request-context.ts';
 import { requestReader } from '../requests/request-reader.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { type ClientRequest, requestLevelOf, rootResourceOf } from './client-request.ts';
-import { errorCodeOfRule, PartialErrors } from './partial-errors.ts';
+import { errorCodeOfRule, PartialErrorInjector } from './partial-errors.ts';
 import {
   covers,
   levelsOf,
@@ -61,12 +61,12 @@ function responseLevelOf(
  * always fails the whole request.
  */
 export function failsPerResource(
-  { fields, origin }: InstalledRule,
+  { fields, definition }: InstalledRule,
   handler: RegisteredHandler,
   request: ClientRequest,
 ): boolean {
   const { error, topic, group, transactionalId } = fields;
-  const level = error === undefined || origin.isOfFail ? undefined : responseLevelOf(handler, request);
+  const level = error === undefined || definition.isOfFail ? undefined : responseLevelOf(handler, request);
   if (level === undefined) return false;
   if (level.kind === 'transactions') return transactionalId !== undefined;
   if (!APIS_WITH_SESSIONS.has(request.api) && request.api !== 'Metadata')
@@ -88,7 +88,7 @@ export class FaultedRequest {
   readonly #partialRules: readonly InstalledRule[];
   /** The rule that replaces the whole response. */
   readonly #wholeRequestRule: InstalledRule | undefined;
-  readonly #errors: PartialErrors;
+  readonly #errors: PartialErrorInjector;
   /** How long the request was queued behind delayed requests. It counts towards its own delay. */
   #waitedMs = 0;
 
@@ -99,7 +99,7 @@ export class FaultedRequest {
     this.#delays = hits.filter(({ action }) => action === 'delayMs');
     this.#partialRules = hits.filter((rule) => failsPerResource(rule, handler, request));
     this.#wholeRequestRule = hits.find((rule) => rule.replacesResponse && !this.#partialRules.includes(rule));
-    this.#errors = new PartialErrors(request.version, (id) => services.image.topicById(id)?.name);
+    this.#errors = new PartialErrorInjector(request.version, (id) => services.image.topicById(id)?.name);
   }
 
   run(): void {
@@ -187,7 +187,7 @@ export class FaultedRequest {
     const before = this.#partialRules.filter(({ isAfter }) => !isAfter || request.api === 'Fetch');
     let remainingFrame: Buffer | undefined = frame;
     if (APIS_WITH_SESSIONS.has(request.api)) {
-      context.faultOf = (topic, partition) => {
+      context.injectedErrorOf = (topic, partition) => {
         const resource = requestResource(request.resources[0]?.group, topic, undefined, partition);
         const rule = before.find(({ fields }) => covers(fields, resource));
         return rule && errorCodeOfRule(rule.fields);

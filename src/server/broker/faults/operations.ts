@@ -80,7 +80,7 @@ export function faultOperations(context: Context, faults: FaultInjector): FaultO
         const hint = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
         throw new KafkaError('POLICY_VIOLATION', `requests are not recorded on a broker with persistent data; ${hint}`);
       }
-      const receivers = [...(faults.isShared ? registry.receivers : image.brokers.keys())];
+      const receivers = [...(faults.isShared ? registry.recordingBrokers : image.brokers.keys())];
       return { node: nodeId, ...faults.log.find(filter), wasRestarted: faults.wasRestarted, receivers };
     },
   };

@@ -28,7 +28,7 @@ export function errorCodeOfRule({ error }: FaultRule): number {
 }
 
 /** Changes decoded messages of one version. */
-export class PartialErrors {
+export class PartialErrorInjector {
   readonly #version: number;
   readonly #topicNameOf: TopicNameResolver;
 

@@ -29,7 +29,7 @@ export class RuleRegistry {
   /** By id, oldest first. */
   readonly rules = new Map<number, InstalledRule>();
   /** The brokers that have recorded requests since the last clearing. */
-  readonly receivers = new Set<number>();
+  readonly recordingBrokers = new Set<number>();
   /** Undefined while the entries from before this process are read. */
   readonly #events: RuleEvents | undefined;
   readonly #journal: Journal<RuleJournalEntry>;
@@ -55,7 +55,7 @@ export class RuleRegistry {
 
   /** The rule that the library's `fail` has added for an API. */
   failCallRule(api: string): InstalledRule | undefined {
-    for (const rule of this.rules.values()) if (rule.origin.isOfFail && rule.fields.api === api) return rule;
+    for (const rule of this.rules.values()) if (rule.definition.isOfFail && rule.fields.api === api) return rule;
     return undefined;
   }
 
@@ -81,11 +81,11 @@ export class RuleRegistry {
       this.#events?.added(rule);
       return rule;
     }
-    if ('receive' in entry) this.receivers.add(entry.by);
+    if ('receive' in entry) this.recordingBrokers.add(entry.by);
     else if ('remove' in entry) this.#remove(entry.remove);
     else if ('clear' in entry) {
       this.#remove([...this.rules.keys()]);
-      this.receivers.clear();
+      this.recordingBrokers.clear();
       this.#events?.cleared();
     }
     return undefined;

@@ -32,7 +32,7 @@ export class InstalledRule {
   /** Undefined when the rule only counts. */
   readonly action: FaultAction | undefined;
   /** The rule as it was added. */
-  readonly origin: Omit<SavedRule, 'chosenCount'>;
+  readonly definition: Omit<SavedRule, 'chosenCount'>;
   /** One callback for each request that this rule is delaying on this broker. */
   readonly releaseCallbacks = new Set<() => void>();
   readonly #random: Random;
@@ -40,12 +40,12 @@ export class InstalledRule {
   hits = 0;
   isRemoved = false;
 
-  constructor(origin: InstalledRule['origin']) {
-    this.origin = origin;
-    this.id = origin.id;
-    this.fields = origin.add;
-    this.action = actionsOf(origin.add)[0];
-    this.#random = seededRandom(origin.add.seed ?? 0);
+  constructor(definition: InstalledRule['definition']) {
+    this.definition = definition;
+    this.id = definition.id;
+    this.fields = definition.add;
+    this.action = actionsOf(definition.add)[0];
+    this.#random = seededRandom(definition.add.seed ?? 0);
   }
 
   get isActive(): boolean {
@@ -70,7 +70,7 @@ export class InstalledRule {
   }
 
   get saved(): SavedRule {
-    return { ...this.origin, chosenCount: this.#matchCount };
+    return { ...this.definition, chosenCount: this.#matchCount };
   }
 
   get state(): FaultState {

@@ -11,7 +11,7 @@ import {
   findGroup,
   forceExpiry,
   forceRebalance,
-  type Member,
+  type GroupMemberIdentity,
   membersOf,
 } from '../../group-coordinator/forced.ts';
 import type { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
@@ -26,7 +26,7 @@ const SETTLE_TIMEOUT_MS = 10_000;
 const MAX_LISTED_MEMBERS = 20;
 
 /** The fields that the member must have. */
-type MemberSelector = { readonly [Field in keyof Member]?: string | undefined };
+type MemberSelector = { readonly [Field in keyof GroupMemberIdentity]?: string | undefined };
 
 interface PartitionId {
   readonly topic: string;
@@ -37,8 +37,8 @@ interface PartitionId {
 export interface CoordinatorOperations {
   groupType(groupId: string): string;
   /** Returns the members. */
-  rebalance(groupId: string): Promise<Member[]>;
-  expireMember(input: { readonly groupId: string; readonly selector: MemberSelector }): Promise<Member>;
+  rebalance(groupId: string): Promise<GroupMemberIdentity[]>;
+  expireMember(input: { readonly groupId: string; readonly selector: MemberSelector }): Promise<GroupMemberIdentity>;
   /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
@@ -136,7 +136,11 @@ async function changeGroup<T>(
   });
 }
 
-function selectMember(groupId: string, members: readonly Member[], selector: MemberSelector): Member {
+function selectMember(
+  groupId: string,
+  members: readonly GroupMemberIdentity[],
+  selector: MemberSelector,
+): GroupMemberIdentity {
   const fields = (['memberId', 'clientId', 'groupInstanceId'] as const).filter(
     (field) => selector[field] !== undefined,
   );
@@ -156,7 +160,7 @@ function selectMember(groupId: string, members: readonly Member[], selector: Mem
   throw new KafkaError('INVALID_REQUEST', problem + formatMembers(matching));
 }
 
-function formatMembers(members: readonly Member[]): string {
+function formatMembers(members: readonly GroupMemberIdentity[]): string {
   const lines = members.slice(0, MAX_LISTED_MEMBERS).map(({ memberId, clientId, groupInstanceId }) => {
     const instance = groupInstanceId === null ? '' : `, groupInstanceId ${safeLine(groupInstanceId)}`;
     return `\n  clientId ${safeLine(clientId)}, memberId ${safeLine(memberId)}${instance}`;

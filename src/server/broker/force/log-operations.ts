@@ -54,7 +54,7 @@ interface TargetOffsets {
 }
 
 /** A new log start offset for a partition. */
-export interface LogStart {
+export interface LogStartOffsetUpdate {
   readonly topicId: string;
   readonly partition: number;
   readonly offset: number;
@@ -73,7 +73,7 @@ export interface LogOperations {
    * checkpoints the log start offsets. A replica in the ISR returns OFFSET_NOT_AVAILABLE while its high watermark is
    * lower.
    */
-  startLogsAt(starts: readonly LogStart[]): void;
+  startLogsAt(starts: readonly LogStartOffsetUpdate[]): void;
   /** Deletes the committed records of all replicas on this broker, except internal ones and the schemas. It needs no leaders. */
   emptyReplicas(): void;
 }
@@ -113,7 +113,7 @@ export function logOperations(
       for (const partition of replicasOf(input.topic)) checkCompaction(partition, logManager);
       return caughtUpReplicas(input).flatMap(({ log, partition, isLeader }) => {
         const recordsBefore = countRecords(log.cleanable());
-        logManager.cleaner.cleanAfter(log, input.afterMs);
+        logManager.cleaner.cleanAsIfElapsed(log, input.afterMs);
         const removedRecords = recordsBefore - countRecords(log.cleanable());
         return isLeader ? { partition, removedRecords, logStartOffset: log.logStartOffset } : [];
       });

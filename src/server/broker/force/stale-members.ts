@@ -102,7 +102,7 @@ export class StaleMembers {
   }
 
   /** The ids of the members that were marked stale and are known to be polled. */
-  polledIn(groupId: string): readonly string[] {
+  polledIdsOf(groupId: string): readonly string[] {
     return this.#groups.get(groupId)?.polledIds ?? [];
   }
 

@@ -1,7 +1,7 @@
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
-import type { EndOffsets, GroupMetadataView } from '../../group-coordinator/types.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { EndOffsetsFetcher, GroupMetadataView } from '../../group-coordinator/types.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../../metadata/metadata-image.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { Persister } from '../../share/persister.ts';
@@ -12,7 +12,7 @@ import { groupCoordinatorConfig } from './coordinator-config.ts';
 export interface GroupsDependencies {
   readonly coordinators: CoordinatorHost;
   readonly persister: Persister;
-  readonly endOffsets: EndOffsets;
+  readonly endOffsets: EndOffsetsFetcher;
 }
 
 /** The group coordinator of this broker. It gets its configuration and the changes of the metadata from here. */
@@ -44,7 +44,7 @@ export class Groups {
   }
 
   /** Reports changed topics to the groups. The committed offsets of deleted topics are deleted, too. */
-  metadataChanged(changes: MetadataChanges): void {
+  metadataChanged(changes: MetadataDelta): void {
     this.#metadata.onChanges(changes);
     if (changes.deletedTopics.size === 0) return;
     this.coordinator.onTopicsDeleted([...changes.deletedTopics.values()].map(({ id, name }) => ({ id, name })));
@@ -73,7 +73,7 @@ class ImageView implements GroupMetadataView {
     return this.#loader.lastAppliedOffset;
   }
 
-  onChanges({ createdTopics, deletedTopics, partitions }: MetadataChanges): void {
+  onChanges({ createdTopics, deletedTopics, partitions }: MetadataDelta): void {
     if (createdTopics.size > 0) this.#newTopicsVersion = this.version;
     if (createdTopics.size + deletedTopics.size + partitions.size > 0) this.topicChanges++;
   }

@@ -107,9 +107,9 @@ function findOffset(
       : request.isolationLevel === READ_COMMITTED
         ? 'lastStableOffset'
         : 'highWatermark';
-  const mustLead = request.replicaId !== DEBUGGING_CONSUMER;
+  const requireLeader = request.replicaId !== DEBUGGING_CONSUMER;
   const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
-  const found = partition.offsetForTimestamp(timestamp, isolation, currentLeaderEpoch, mustLead);
+  const found = partition.offsetForTimestamp(timestamp, isolation, currentLeaderEpoch, requireLeader);
   if (found === undefined) return { partitionIndex };
   if (timestamp === LATEST_TIMESTAMP && classifyClient(context.clientId) !== 'internal')
     partition.deliveries.recordEndOffsetLookup(context.clientId, found.offset);

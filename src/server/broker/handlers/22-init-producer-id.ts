@@ -5,7 +5,7 @@
  * v3: a producer can continue after an error (KIP-360). v4: PRODUCER_FENCED.
  */
 
-import { saturated } from '../../../common/base/java/exact-int64.ts';
+import { toSaturatedNumber } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import {
   initProducerIdRequest,
@@ -45,7 +45,7 @@ export const initProducerId = defineHandler({
       );
       return;
     }
-    const sender = { transactionalId, producerId: saturated(producerId), producerEpoch };
+    const sender = { transactionalId, producerId: toSaturatedNumber(producerId), producerEpoch };
     const supportsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
     services.transactions.coordinator.initProducer(sender, request.transactionTimeoutMs, (result) =>
       reply({ ...result, errorCode: downgradeFencedError(result.errorCode, supportsFenced) }),

@@ -6,8 +6,8 @@
 
 import { collector } from '../../../common/base/collector.ts';
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
-import { saturated } from '../../../common/base/java/exact-int64.ts';
-import { PartitionSet, type TopicPartitions } from '../../../common/base/partition-set.ts';
+import { toSaturatedNumber } from '../../../common/base/java/exact-int64.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../../common/base/partition-set.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { AddPartitionsToTxnRequest } from '../../../common/protocol/messages/24-add-partitions-to-txn.ts';
 import {
@@ -16,7 +16,7 @@ import {
 } from '../../../common/protocol/messages/24-add-partitions-to-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transaction-coordinator/transaction.ts';
 import { downgradeFencedError } from '../../transaction-coordinator/transaction-coordinator.ts';
-import type { PartitionErrors } from '../../transaction-coordinator/types.ts';
+import type { PartitionErrorLookup } from '../../transaction-coordinator/types.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -53,7 +53,7 @@ export const addPartitionsToTxn = defineHandler({
     const byId = new Map(request.transactions.map((transaction) => [transaction.transactionalId, transaction]));
     const collect = collector<TransactionResult>(byId.size, (resultsByTransaction) => reply({ resultsByTransaction }));
     [...byId].forEach(([transactionalId, transaction], i) => {
-      const done = (errorOf: PartitionErrors): void =>
+      const done = (errorOf: PartitionErrorLookup): void =>
         collect(i, { transactionalId, topicResults: resultsOf(transaction.topics, errorOf) });
       if (i >= MAX_TRANSACTIONS) done(() => ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
       else services.transactions.coordinator.addOrVerify(transaction, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
@@ -69,7 +69,7 @@ function addForClient(
   services: BrokerServices,
   access: Access,
   request: AddPartitionsToTxnRequest,
-  done: (errorOf: PartitionErrors) => void,
+  done: (errorOf: PartitionErrorLookup) => void,
 ): void {
   const topics = request.v3AndBelowTopics;
   access.require('WRITE', 'TRANSACTIONAL_ID', request.v3AndBelowTransactionalId);
@@ -85,7 +85,7 @@ function addForClient(
   }
   const transaction = {
     transactionalId: request.v3AndBelowTransactionalId,
-    producerId: saturated(request.v3AndBelowProducerId),
+    producerId: toSaturatedNumber(request.v3AndBelowProducerId),
     producerEpoch: request.v3AndBelowProducerEpoch,
     verifyOnly: false,
     topics,
@@ -93,7 +93,7 @@ function addForClient(
   services.transactions.coordinator.addOrVerify(transaction, 0, done);
 }
 
-function resultsOf(topics: readonly TopicPartitions[], errorOf: PartitionErrors, supportsFenced = true) {
+function resultsOf(topics: readonly NamedTopicPartitions[], errorOf: PartitionErrorLookup, supportsFenced = true) {
   return new PartitionSet(topics).toTopics().map(({ name, partitions }) => ({
     name,
     resultsByPartition: partitions.map((partitionIndex) => ({

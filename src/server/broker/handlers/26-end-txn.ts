@@ -4,7 +4,7 @@
  * v2: PRODUCER_FENCED. v5: bumps the epoch, and the response has the id and epoch to continue with (KIP-890).
  */
 
-import { saturated } from '../../../common/base/java/exact-int64.ts';
+import { toSaturatedNumber } from '../../../common/base/java/exact-int64.ts';
 import { endTxnRequest, endTxnResponse } from '../../../common/protocol/messages/26-end-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transaction-coordinator/transaction.ts';
 import { downgradeFencedError } from '../../transaction-coordinator/transaction-coordinator.ts';
@@ -22,7 +22,7 @@ export const endTxn = defineHandler({
   permissions: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {
     const transactionVersion = apiVersion >= FIRST_VERSION_WITH_EPOCH_BUMP ? FIRST_LEVEL_WITH_EPOCH_BUMP : 0;
-    const sender = { ...request, producerId: saturated(request.producerId) };
+    const sender = { ...request, producerId: toSaturatedNumber(request.producerId) };
     transactions.coordinator.end(sender, request.committed, transactionVersion, (result) =>
       reply({
         ...result,

@@ -5,7 +5,7 @@
  * v2: a marker of `transaction.version` 2 must raise the epoch (KIP-1228).
  */
 
-import { saturated } from '../../../common/base/java/exact-int64.ts';
+import { toSaturatedNumber } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
@@ -53,7 +53,7 @@ export const writeTxnMarkers = defineHandler({
         transactionVersion,
       } = requested;
       const marker = {
-        producerId: saturated(producerId),
+        producerId: toSaturatedNumber(producerId),
         producerEpoch,
         isCommit,
         coordinatorEpoch,

@@ -7,7 +7,7 @@ import {
 import { parseTokenPrincipal, tokenHmac, tokenPrincipalFields } from '../../../common/security/delegation-tokens.ts';
 import { principalText } from '../../../common/security/principal.ts';
 import { tokenSecretKey } from '../../metadata/controller/security/delegation-tokens.ts';
-import type { DelegationToken } from '../../metadata/security-image.ts';
+import type { DelegationTokenData } from '../../metadata/security-image.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
@@ -38,11 +38,11 @@ export const describeDelegationToken = defineHandler({
   errorResponse: (error) => ({ errorCode: error.code }),
 });
 
-function usersOf({ owner, requester, renewers }: DelegationToken): string[] {
+function usersOf({ owner, requester, renewers }: DelegationTokenData): string[] {
   return [owner, requester, ...renewers];
 }
 
-function isVisible(token: DelegationToken, { principal, access }: RequestContext): boolean {
+function isVisible(token: DelegationTokenData, { principal, access }: RequestContext): boolean {
   return (
     usersOf(token).includes(principalText(principal)) ||
     access.has('DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
@@ -50,7 +50,7 @@ function isVisible(token: DelegationToken, { principal, access }: RequestContext
   );
 }
 
-function describeToken(token: DelegationToken, secretKey: string) {
+function describeToken(token: DelegationTokenData, secretKey: string) {
   return {
     ...tokenPrincipalFields(parseTokenPrincipal(token.owner), parseTokenPrincipal(token.requester)),
     issueTimestamp: token.issueTimestamp,

@@ -2,7 +2,7 @@
 
 import { inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
 import { oncePerKey } from '../../../common/base/once-per-key.ts';
-import { PartitionSet, type TopicPartitions } from '../../../common/base/partition-set.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../../common/base/partition-set.ts';
 import { errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import {
   describeTransactionsRequest,
@@ -46,7 +46,7 @@ export const describeTransactions = defineHandler({
 });
 
 // Kafka keeps the partitions of a transaction in one HashSet.
-function inKafkasOrder(topics: readonly TopicPartitions[]): TopicPartitions[] {
+function inKafkasOrder(topics: readonly NamedTopicPartitions[]): NamedTopicPartitions[] {
   const all = topics.flatMap(({ name, partitions }) => partitions.map((index) => ({ name, index })));
   const ordered = new PartitionSet();
   for (const { name, index } of inHashOrder(all, (item) => topicPartitionHash(item.name, item.index)))

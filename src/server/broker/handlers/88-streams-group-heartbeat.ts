@@ -13,7 +13,7 @@ import {
   streamsGroupHeartbeatResponse,
 } from '../../../common/protocol/messages/88-streams-group-heartbeat.ts';
 import type { HeartbeatResult } from '../../group-coordinator/streams/heartbeat.ts';
-import { StatusCode, summarize } from '../../group-coordinator/streams/topology.ts';
+import { StatusCode, summarizeNames } from '../../group-coordinator/streams/topology.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checkedByHandler, onGroup } from '../requests/permissions.ts';
@@ -77,7 +77,7 @@ function createMissingTopics(services: BrokerServices, access: Access, result: H
   }));
   const failures = services.autoTopics.createDefined(topics, 2 * heartbeatIntervalMs);
   if (failures.length === 0) return result;
-  const reasons = summarize(
+  const reasons = summarizeNames(
     failures.map(({ name, reason }) => `${name} (${reason})`),
     'more',
   );

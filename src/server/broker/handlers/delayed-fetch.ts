@@ -1,11 +1,11 @@
 import type { LogPosition } from '../../log/partition-log-types.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
-import type { FetchPartition } from '../requests/fetch-partitions.ts';
+import type { CachedPartition } from '../requests/fetch-partitions.ts';
 
 export interface DelayedFetchOptions {
   readonly isolation: FetchIsolation;
   readonly minBytes: number;
-  readonly mustLead: boolean;
+  readonly requireLeader: boolean;
   readonly isFollower: boolean;
   /** True while replication of the partition is throttled. */
   isThrottled(partition: Partition): boolean;
@@ -16,7 +16,7 @@ export interface DelayedFetchOptions {
 /** The data of one partition that arrived after the fetch offset. */
 interface PartitionStatus {
   readonly partition: Partition;
-  readonly requested: FetchPartition;
+  readonly requested: CachedPartition;
   /** The position of the fetch offset in the log. */
   start: LogPosition | undefined;
   sizeBytes: number;
@@ -43,7 +43,7 @@ export class DelayedFetch {
     return [...this.#statuses.keys()];
   }
 
-  watch(partition: Partition, requested: FetchPartition): void {
+  watch(partition: Partition, requested: CachedPartition): void {
     this.#statuses.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
   }
 
@@ -58,10 +58,10 @@ export class DelayedFetch {
   /** Updates the size of one partition. Returns true when the fetch can complete. */
   #update(status: PartitionStatus): boolean {
     const { partition, requested } = status;
-    const { isolation, minBytes, mustLead, isFollower } = this.#options;
+    const { isolation, minBytes, requireLeader, isFollower } = this.#options;
     if (this.#options.isDeleted(partition)) return true;
     try {
-      const log = partition.logFor(requested.currentLeaderEpoch, mustLead);
+      const log = partition.logFor(requested.currentLeaderEpoch, requireLeader);
       if (this.#options.isThrottled(partition)) {
         this.#hasThrottled = true;
         return false;

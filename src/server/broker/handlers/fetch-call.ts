@@ -9,8 +9,8 @@ import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
-import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
-import type { FetchContext, Fetcher, FetchPartitionResult } from '../requests/fetch-session.ts';
+import { byRank, type CachedPartition } from '../requests/fetch-partitions.ts';
+import type { FetchContext, FetchPartitionResult, FetchSender } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -18,8 +18,8 @@ import { currentLeaderOf, LeaderHints } from './current-leader.ts';
 import { DelayedFetch } from './delayed-fetch.ts';
 import {
   errorResult,
-  type FetchResult,
   groupByTopic,
+  type LogReadResult,
   missingPartitionResult,
   preferredReplicaResult,
   recordsSizeOf,
@@ -49,11 +49,11 @@ export class FetchCall {
   readonly #request: FetchRequest;
   readonly #context: RequestContext;
   readonly #reply: Reply<typeof fetchResponse.fields>;
-  readonly #session: FetchContext<FetchResult>;
+  readonly #session: FetchContext<LogReadResult>;
   readonly #replicaId: number;
   readonly #replicaEpoch: number;
   readonly #isolation: FetchIsolation;
-  readonly #mustLead: boolean;
+  readonly #requireLeader: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #fetchHistories: FetchHistories | undefined;
   readonly #leaders = new LeaderHints();
@@ -61,8 +61,8 @@ export class FetchCall {
    * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
    * validation.
    */
-  readonly #existing: FetchPartition[] = [];
-  readonly #erroneous: FetchResult[] = [];
+  readonly #existing: CachedPartition[] = [];
+  readonly #erroneous: LogReadResult[] = [];
   #isInOrder = true;
   #waiting: { readonly delayedFetch: DelayedFetch; watch(key: object): void } | undefined;
 
@@ -88,9 +88,9 @@ export class FetchCall {
     this.#fetchHistories = this.#isFollower
       ? undefined
       : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
-    this.#mustLead =
+    this.#requireLeader =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
-    this.#session = services.fetch.sessions.newContext<FetchResult>(
+    this.#session = services.fetch.sessions.newContext<LogReadResult>(
       request,
       {
         apiVersion: context.apiVersion,
@@ -106,9 +106,9 @@ export class FetchCall {
    * While this stays the same, the session's idle (caught-up) partitions need no new validation. Undefined under an
    * injected fault.
    */
-  #fingerprint(): Fetcher['fingerprint'] {
-    const { connection, apiVersion, faultOf } = this.#context;
-    if (faultOf !== undefined) return undefined;
+  #fingerprint(): FetchSender['fingerprint'] {
+    const { connection, apiVersion, injectedErrorOf } = this.#context;
+    if (injectedErrorOf !== undefined) return undefined;
     const { admissionEpoch } = this.#services.replicaManager;
     const { rackId } = this.#request;
     return [connection.id, apiVersion, this.#replicaId, this.#replicaEpoch, this.#isolation, rackId, admissionEpoch];
@@ -117,7 +117,11 @@ export class FetchCall {
   // A response that the client does not read must not use up the memory of other connections.
   get #limitBytes(): number {
     const { listeners, config } = this.#services;
-    const limitBytes = Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), listeners.memory.shareBytes);
+    const limitBytes = Math.min(
+      this.#request.maxBytes,
+      config.number('fetch.max.bytes'),
+      listeners.memory.fairShareBytes,
+    );
     const { meter } = this.#context;
     return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
   }
@@ -164,12 +168,12 @@ export class FetchCall {
     else this.#serve();
   }
 
-  #check({ topicName, partition }: FetchPartition): number {
+  #check({ topicName, partition }: CachedPartition): number {
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const mayRead = this.#isFollower || this.#context.access.authorize('READ', 'TOPIC', topicName);
     if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (!this.#services.replicaManager.exists(topicName, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return this.#context.faultOf?.(topicName, partition) ?? ErrorCode.NONE;
+    return this.#context.injectedErrorOf?.(topicName, partition) ?? ErrorCode.NONE;
   }
 
   #serveLater(): void {
@@ -192,7 +196,7 @@ export class FetchCall {
     else this.#respond(onlyChecks ? this.#readAll(false) : results);
   }
 
-  #canComplete(results: readonly FetchResult[]): boolean {
+  #canComplete(results: readonly LogReadResult[]): boolean {
     if (this.#request.maxWaitMs <= 0) return true;
     let sizeBytes = 0;
     for (const result of results) {
@@ -207,7 +211,7 @@ export class FetchCall {
     const delayedFetch = new DelayedFetch({
       isolation: this.#isolation,
       minBytes,
-      mustLead: this.#mustLead,
+      requireLeader: this.#requireLeader,
       isFollower: this.#isFollower,
       isThrottled: (partition) => this.#isThrottled(partition),
       isDeleted: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
@@ -237,7 +241,7 @@ export class FetchCall {
   }
 
   // An idle partition has changed and joins the waiting fetch. The validation from before it went idle still holds.
-  #onWake(requested: FetchPartition): void {
+  #onWake(requested: CachedPartition): void {
     this.#existing.push(requested);
     this.#isInOrder = false;
     if (this.#waiting === undefined) return;
@@ -251,11 +255,11 @@ export class FetchCall {
     replicaManager.purgatory.touch(partition ?? this);
   }
 
-  #partitionOf(requested: FetchPartition): Partition {
+  #partitionOf(requested: CachedPartition): Partition {
     return this.#services.replicaManager.getOrThrow(requested.topicName ?? '', requested.partition);
   }
 
-  #readAll(updatesFollower: boolean, onlyChecks = false): FetchResult[] {
+  #readAll(updatesFollower: boolean, onlyChecks = false): LogReadResult[] {
     this.#context.meter?.resume();
     let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
     let minOneMessage = !onlyChecks;
@@ -268,12 +272,17 @@ export class FetchCall {
     });
   }
 
-  #read(requested: FetchPartition, bytesLeft: number, minOneMessage: boolean, updatesFollower: boolean): FetchResult {
+  #read(
+    requested: CachedPartition,
+    bytesLeft: number,
+    minOneMessage: boolean,
+    updatesFollower: boolean,
+  ): LogReadResult {
     try {
       const partition = this.#partitionOf(requested);
       const usesTopicId = requested.topicName !== undefined && this.#context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
       if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
-      partition.logFor(requested.currentLeaderEpoch, this.#mustLead);
+      partition.logFor(requested.currentLeaderEpoch, this.#requireLeader);
       const preferred = this.#preferredReplica(partition, requested.fetchOffset);
       if (preferred !== undefined) return preferredReplicaResult(requested, partition, preferred, this.#fetchHistories);
       const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
@@ -333,7 +342,7 @@ export class FetchCall {
     });
   }
 
-  #toResult(requested: FetchPartition, partition: Partition, read: PartitionRead): FetchResult {
+  #toResult(requested: CachedPartition, partition: Partition, read: PartitionRead): LogReadResult {
     const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
     const records = read.records;
     const sizeBytes = records?.sizeBytes ?? 0;
@@ -389,7 +398,7 @@ export class FetchCall {
     return partition.log.abortedTransactions(Math.max(fetchOffset, records.baseOffset), records.nextOffset);
   }
 
-  #failure(requested: FetchPartition, error: unknown): FetchResult {
+  #failure(requested: CachedPartition, error: unknown): LogReadResult {
     const { apiVersion } = this.#context;
     let code = errorCodeOf(error);
     if (!(error instanceof KafkaError)) {
@@ -408,7 +417,7 @@ export class FetchCall {
     return errorResult(requested, code, { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch });
   }
 
-  #countReplicated(results: readonly FetchResult[]): void {
+  #countReplicated(results: readonly LogReadResult[]): void {
     const { leaderQuota } = this.#services.replicaManager.replication;
     for (const { request, recordsSizeBytes } of results) {
       if (recordsSizeBytes > 0 && leaderQuota.isThrottled(request.topicName ?? '', request.partition)) {
@@ -417,7 +426,7 @@ export class FetchCall {
     }
   }
 
-  #countConsumed(results: readonly FetchResult[]): void {
+  #countConsumed(results: readonly LogReadResult[]): void {
     const { replicaManager, clock } = this.#services;
     for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of results) {
       if (recordsSizeBytes === 0) continue;
@@ -435,14 +444,14 @@ export class FetchCall {
   }
 
   // The results are not recorded in the session, so the next response includes them. A new session is not created.
-  #respondThrottled(results: readonly FetchResult[]): void {
+  #respondThrottled(results: readonly LogReadResult[]): void {
     const { buffers } = this.#services.listeners.memory;
     for (const { chunks } of results) for (const chunk of chunks) buffers.release(chunk);
     const session = this.#request.sessionEpoch > 0 ? this.#session.respond([]) : undefined;
     this.#reply({ errorCode: ErrorCode[session?.error ?? 'NONE'], sessionId: session?.sessionId ?? 0 });
   }
 
-  #respond(results: readonly FetchResult[]): void {
+  #respond(results: readonly LogReadResult[]): void {
     const { meter } = this.#context;
     if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(results))) {
       this.#respondThrottled(results);

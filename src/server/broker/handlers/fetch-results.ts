@@ -2,29 +2,29 @@ import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import type { FetchResponseInput } from '../../../common/protocol/messages/01-fetch.ts';
 import type { FetchHistories } from '../listeners/fetch-history.ts';
 import type { Partition } from '../partitions/partition.ts';
-import type { FetchPartition } from '../requests/fetch-partitions.ts';
+import type { CachedPartition } from '../requests/fetch-partitions.ts';
 import type { FetchPartitionResult } from '../requests/fetch-session.ts';
 
 type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
 type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
 /** The result of a fetch for one partition. */
-export interface FetchResult extends FetchPartitionResult {
+export interface LogReadResult extends FetchPartitionResult {
   readonly chunks: readonly Buffer[];
   /** The offset after the last whole batch; missing with an error. */
   readonly nextOffset?: number;
   readonly response: PartitionResponse;
 }
 
-export function recordsSizeOf(results: readonly FetchResult[]): number {
+export function recordsSizeOf(results: readonly LogReadResult[]): number {
   return results.reduce((sum, result) => sum + result.recordsSizeBytes, 0);
 }
 
 export function errorResult(
-  requested: FetchPartition,
+  requested: CachedPartition,
   errorCode: number,
   currentLeader?: { leaderId: number; leaderEpoch: number },
-): FetchResult {
+): LogReadResult {
   return {
     request: requested,
     errorCode,
@@ -46,18 +46,18 @@ export function errorResult(
 }
 
 // The list of aborted transactions is empty, not null, for a partition that does not exist, as in Kafka.
-export function missingPartitionResult(requested: FetchPartition, errorCode: number): FetchResult {
+export function missingPartitionResult(requested: CachedPartition, errorCode: number): LogReadResult {
   const result = errorResult(requested, errorCode);
   return { ...result, response: { ...result.response, abortedTransactions: [] } };
 }
 
 /** A result without records: the consumer must fetch from the preferred replica. */
 export function preferredReplicaResult(
-  requested: FetchPartition,
+  requested: CachedPartition,
   partition: Partition,
   preferredReadReplica: number,
   fetchHistories: FetchHistories | undefined,
-): FetchResult {
+): LogReadResult {
   // Only the leader knows whether the consumer has started at the end.
   if (fetchHistories !== undefined) partition.deliveries.recordFetch(fetchHistories.recipient, requested.fetchOffset);
   const { highWatermark, lastStableOffset, logStartOffset } = partition.log;
@@ -82,7 +82,7 @@ export function preferredReplicaResult(
   };
 }
 
-export function groupByTopic(results: readonly FetchResult[]): TopicResponse[] {
+export function groupByTopic(results: readonly LogReadResult[]): TopicResponse[] {
   const topics: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
   let last: (typeof topics)[number] | undefined;
   for (const { request, response } of results) {
@@ -97,6 +97,6 @@ export function groupByTopic(results: readonly FetchResult[]): TopicResponse[] {
 }
 
 /** Kafka reports a consumer's unknown topic ids before authorization errors. */
-export function unknownIdsFirst(a: FetchResult, b: FetchResult): number {
+export function unknownIdsFirst(a: LogReadResult, b: LogReadResult): number {
   return Number(b.request.topicName === undefined) - Number(a.request.topicName === undefined);
 }

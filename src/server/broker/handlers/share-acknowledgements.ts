@@ -5,7 +5,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { ErrorCode, errorCodeOf, errorInfo } from '../../../common/protocol/error-codes.ts';
 import type { ShareAcknowledgeRequest } from '../../../common/protocol/messages/79-share-acknowledge.ts';
-import { type AcknowledgementBatch, areWellFormed } from '../../share/partition/acknowledgement.ts';
+import { type AcknowledgementBatch, areAcknowledgementsWellFormed } from '../../share/partition/acknowledgement.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, type LeaderHints } from './current-leader.ts';
@@ -16,7 +16,7 @@ export interface ShareMember {
   readonly memberId: string;
 }
 
-export interface AcknowledgeResult {
+export interface PartitionAcknowledgeResult {
   readonly batches: readonly AcknowledgementBatch[];
   errorCode: number;
   errorMessage: string | null;
@@ -42,12 +42,12 @@ export function shareMemberOf(
 /** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or rejected. */
 export function acknowledgeAll(
   { image, replicaManager, share: { delivery } }: BrokerServices,
-  { access, faultOf }: RequestContext,
+  { access, injectedErrorOf }: RequestContext,
   { groupId, memberId }: ShareMember,
   { topics, isRenewAck }: ShareAcknowledgeRequest,
-  done: (results: ByPartition<AcknowledgeResult>) => void,
+  done: (results: ByPartition<PartitionAcknowledgeResult>) => void,
 ): void {
-  const results: ByPartition<AcknowledgeResult> = new Map();
+  const results: ByPartition<PartitionAcknowledgeResult> = new Map();
   // The last entry of a repeated partition wins.
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, acknowledgementBatches: batches } of partitions) {
@@ -56,9 +56,9 @@ export function acknowledgeAll(
   }
   let runningCount = 1;
   let hasWork = false;
-  const acknowledge = (topic: string, index: number, result: AcknowledgeResult): void => {
+  const acknowledge = (topic: string, index: number, result: PartitionAcknowledgeResult): void => {
     hasWork = true;
-    result.errorCode = faultOf?.(topic, index) ?? ErrorCode.NONE;
+    result.errorCode = injectedErrorOf?.(topic, index) ?? ErrorCode.NONE;
     if (result.errorCode !== ErrorCode.NONE) return;
     const partition = replicaManager.get(topic, index);
     const share = partition && delivery.find(groupId, partition)?.share;
@@ -79,7 +79,7 @@ export function acknowledgeAll(
     const topic = image.topicById(topicId);
     for (const [index, result] of partitions) {
       if (topic === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
-      else if (!areWellFormed(result.batches, isRenewAck)) result.errorCode = ErrorCode.INVALID_REQUEST;
+      else if (!areAcknowledgementsWellFormed(result.batches, isRenewAck)) result.errorCode = ErrorCode.INVALID_REQUEST;
       else if (!access.authorize('READ', 'TOPIC', topic.name)) result.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       else if (topic.partitions[index] === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       else if (result.batches.length > 0) acknowledge(topic.name, index, result);
@@ -90,7 +90,7 @@ export function acknowledgeAll(
 }
 
 // Kafka names partitions without acknowledgements only beside one that has some (KafkaApis.handleAcknowledgements).
-function keepErrors(results: ByPartition<AcknowledgeResult>): void {
+function keepErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
   for (const [topicId, partitions] of results) {
     for (const [index, { errorCode }] of partitions) if (errorCode === ErrorCode.NONE) partitions.delete(index);
     if (partitions.size === 0) results.delete(topicId);

@@ -15,7 +15,7 @@ import type { DeliveredRecords, ShareLeader } from '../share/share-leader.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
 import { MAX_BYTES_PER_SLICE } from './fetch-call.ts';
-import { type AcknowledgeResult, type ByPartition, leaderAfterError } from './share-acknowledgements.ts';
+import { type ByPartition, leaderAfterError, type PartitionAcknowledgeResult } from './share-acknowledgements.ts';
 
 export interface ShareFetchOptions {
   readonly services: BrokerServices;
@@ -36,7 +36,7 @@ interface PartitionResponse {
   acquiredRecords: readonly AcquiredRecords[];
 }
 
-interface Source {
+interface PartitionSource {
   readonly entry: SessionPartition;
   readonly leader: ShareLeader;
   /** The available bytes at the last check. */
@@ -55,14 +55,14 @@ export class ShareFetchCall implements DelayedOperation {
   readonly isClientFetch = true;
   readonly #options: ShareFetchOptions;
   readonly #nextEpoch: number;
-  readonly #sources: Source[] = [];
+  readonly #sources: PartitionSource[] = [];
   readonly #responses: ByPartition<PartitionResponse> = new Map();
   readonly #hints = new LeaderHints();
   /** The sources by the keys under which the request waits. */
-  readonly #watched = new Map<object, Source>();
+  readonly #watched = new Map<object, PartitionSource>();
   #minBytes = 0;
   #availableBytes = 0;
-  #loadsAll = false;
+  #areAllLoading = false;
 
   constructor(options: ShareFetchOptions) {
     this.#options = options;
@@ -72,10 +72,10 @@ export class ShareFetchCall implements DelayedOperation {
   get #limitBytes(): number {
     const { request, services, context } = this.#options;
     const maxBytes = Math.min(request.maxBytes, context.meter?.maxFetchBytes ?? request.maxBytes);
-    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.shareBytes);
+    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.fairShareBytes);
   }
 
-  runAfter(acknowledged: ByPartition<AcknowledgeResult>): void {
+  runAfter(acknowledged: ByPartition<PartitionAcknowledgeResult>): void {
     for (const [topicId, partitions] of acknowledged) {
       for (const [partition, { errorCode, errorMessage }] of partitions) {
         const response = this.#responseOf(topicId, partition);
@@ -108,7 +108,7 @@ export class ShareFetchCall implements DelayedOperation {
     const waitedMs = services.clock.monotonicMs() - context.receivedAtMs;
     const waitMs = Math.ceil(Math.min(request.maxWaitMs, services.fetch.maxFetchWaitMs) - waitedMs);
     this.#minBytes = Math.min(request.minBytes, this.#limitBytes);
-    this.#loadsAll = this.#sources.every(({ leader }) => leader.share === undefined);
+    this.#areAllLoading = this.#sources.every(({ leader }) => leader.share === undefined);
     if (this.#sources.length === 0 || this.isReady()) this.complete();
     else {
       for (const source of this.#sources) this.#watched.set(source.leader, source).set(source.leader.partition, source);
@@ -124,7 +124,7 @@ export class ShareFetchCall implements DelayedOperation {
     if (mode !== BATCH_OPTIMIZED && mode !== RECORD_LIMIT) throw new KafkaError('UNKNOWN_SERVER_ERROR');
     for (const entry of session.partitions) {
       const { topicId, topicName, partition: index } = entry;
-      const fault = context.faultOf?.(topicName ?? '', index);
+      const fault = context.injectedErrorOf?.(topicName ?? '', index);
       try {
         if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
         else if (fault !== undefined) this.#report(entry, fault);
@@ -156,7 +156,7 @@ export class ShareFetchCall implements DelayedOperation {
    * Counts the bytes of a source; true when the wait is over. A failed load does not end it, because clients would
    * retry at once.
    */
-  #check(source: Source): boolean {
+  #check(source: PartitionSource): boolean {
     const { leader } = source;
     if (!leader.partition.isLeader) return true;
     try {
@@ -212,7 +212,7 @@ export class ShareFetchCall implements DelayedOperation {
         sizeBytes += delivered.records.length;
         for (const range of delivered.acquiredRecords) demand.maxRecords -= sizeOf(range);
         // Kafka responds with the partition that is loaded first. librdkafka's test 0179 relies on it.
-        if (this.#loadsAll && sizeBytes >= this.#minBytes) demand.maxRecords = 0;
+        if (this.#areAllLoading && sizeBytes >= this.#minBytes) demand.maxRecords = 0;
       } catch (error) {
         this.#fail(entry, error);
       }

@@ -10,7 +10,7 @@ export interface ControllerHostOptions
     'nodeId' | 'clusterId' | 'incarnationId' | 'clock' | 'random' | 'logger' | 'config' | 'loader' | 'reserves'
   > {
   readonly raft: RaftNode;
-  readonly logManager: { readonly disks: DiskLimits };
+  readonly logManager: { readonly dataDirectories: DiskLimits };
   /** Called when this node leads the quorum but cannot be the active controller: it lacks a feature of the cluster. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -32,7 +32,7 @@ export class ControllerHost {
       random,
       logger,
       config,
-      disks: logManager.disks,
+      diskLimits: logManager.dataDirectories,
       isDiskFull: () => reserves.isFull,
       append: (epoch, values) => raft.append(epoch, values),
       logEndOffset: () => raft.logEndOffset,

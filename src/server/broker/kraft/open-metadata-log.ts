@@ -14,7 +14,7 @@ import type { RaftEndpoint } from '../../raft/raft-types.ts';
 import type { HostAndPort, NodeConfig } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import { NetworkRaftTransport } from '../peers/raft-transport.ts';
-import { type DataDirs, METADATA_DIRECTORY, type NewQuorum } from '../storage/data-dir.ts';
+import { type DataDirs, METADATA_DIRECTORY, type QuorumFormatMode } from '../storage/data-dir.ts';
 
 /** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */
 export interface InitialController {
@@ -60,7 +60,7 @@ export function newQuorum(
   node: NodeConfig,
   initialControllers: readonly InitialController[] | undefined,
   boundPort: (listenerName: string) => number,
-): NewQuorum {
+): QuorumFormatMode {
   if (!node.roles.has('controller')) return { kind: 'none' };
   const { controllerListenerName: name, quorumBootstrapServers, quorumVoters } = node;
   if (initialControllers !== undefined) {

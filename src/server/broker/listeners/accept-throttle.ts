@@ -3,7 +3,7 @@ import { addressBytes, addressText } from '../../../common/base/java/host-addres
 import type { Logger } from '../../../common/base/logger.ts';
 import type { ClientQuotas } from '../../../common/security/quotas/client-quotas.ts';
 import { recordAndGetThrottleTimeMs, recordThrottle } from '../../../common/security/quotas/quota-table.ts';
-import { SampledRate, type Usage } from '../../../common/security/quotas/rates.ts';
+import { type QuotaUsage, SampledRate } from '../../../common/security/quotas/rates.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ClientProblems } from './client-problems.ts';
 import type { AcceptedStream } from './tcp-server.ts';
@@ -17,7 +17,7 @@ const MAX_PENDING_SOCKETS = 1024;
 export interface AcceptThrottleOptions {
   readonly listenerName: string;
   /** The rate of all listeners of this type; undefined for the listener between brokers, which clients must not block. */
-  readonly nodeRate: Usage | undefined;
+  readonly nodeRate: QuotaUsage | undefined;
   readonly clientQuotas: ClientQuotas;
   readonly config: BrokerConfig;
   readonly problems: ClientProblems;
@@ -40,7 +40,7 @@ export class AcceptThrottle {
   /** The time for which the listener has accepted nothing because of `max.connection.creation.rate`. */
   throttleTimeMs = 0;
   readonly #options: AcceptThrottleOptions;
-  readonly #listenerRate: Usage;
+  readonly #listenerRate: QuotaUsage;
   readonly #listenerConfig: string;
   /** The first one has been counted, and waits for the timer. */
   readonly #waiting: PendingConnection[] = [];
@@ -75,7 +75,7 @@ export class AcceptThrottle {
 
   #advance(): void {
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
-      const timeMs = this.#count(1);
+      const timeMs = this.#recordConnections(1);
       if (timeMs === 0) {
         this.#acceptNext();
         continue;
@@ -90,9 +90,9 @@ export class AcceptThrottle {
     }
   }
 
-  #count(connections: number): number {
+  #recordConnections(connections: number): number {
     const { nodeRate, config, clock, clientQuotas } = this.#options;
-    const throttleTimeOf = (rate: Usage | undefined, limit: number): number => {
+    const throttleTimeOf = (rate: QuotaUsage | undefined, limit: number): number => {
       if (rate === undefined || limit >= NO_LIMIT) return 0;
       const nowMs = clock.monotonicMs();
       rate.record(connections, limit, nowMs);
@@ -105,13 +105,13 @@ export class AcceptThrottle {
   #acceptNext(): void {
     const pending = this.#waiting.shift();
     if (pending === undefined || pending.socket.destroyed) return;
-    const timeMs = this.#countAddress(pending.address);
+    const timeMs = this.#recordAddress(pending.address);
     if (timeMs === 0) {
       pending.accept();
       return;
     }
     // A rejected connection must not use up the rate of other addresses.
-    this.#count(-1);
+    this.#recordConnections(-1);
     const socket = hold(pending.socket);
     const close = (): void => {
       this.#rejected.delete(socket);
@@ -122,16 +122,16 @@ export class AcceptThrottle {
   }
 
   /** Returns the time after which the connection is closed; 0 when it is accepted. */
-  #countAddress(remoteAddress: string): number {
+  #recordAddress(remoteAddress: string): number {
     const { clientQuotas, clock, problems, logger } = this.#options;
     const table = clientQuotas.tables.connection_creation_rate;
-    const allowance = table.isEmpty ? undefined : table.sensorFor(addressText(addressBytes(remoteAddress)) ?? '');
-    if (allowance === undefined) return 0;
+    const sensor = table.isEmpty ? undefined : table.sensorFor(addressText(addressBytes(remoteAddress)) ?? '');
+    if (sensor === undefined) return 0;
     const nowMs = clock.monotonicMs();
-    const timeMs = Math.min(recordAndGetThrottleTimeMs(allowance, 1, nowMs), clientQuotas.windows.sizeMs);
+    const timeMs = Math.min(recordAndGetThrottleTimeMs(sensor, 1, nowMs), clientQuotas.windows.sizeMs);
     if (timeMs === 0) return 0;
-    const { quota } = allowance;
-    recordAndGetThrottleTimeMs(allowance, -1, nowMs);
+    const { quota } = sensor;
+    recordAndGetThrottleTimeMs(sensor, -1, nowMs);
     recordThrottle(quota, timeMs);
     const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
     recordThrottledClient(problems, logger, client, '', { timeMs, quota, exceedsMaxBurst: false });

@@ -23,7 +23,7 @@ function freeImmediately(buffer: ArrayBuffer): void {
  * A pool of large buffers that are reused. A new buffer costs page faults, and V8 counts it as external memory, which
  * triggers garbage collection: a broker that moves a gigabyte in new buffers collects hundreds of times.
  */
-export class BufferPool {
+export class NetworkBufferPool {
   readonly #maxFreeBytes: number;
   /** Free buffers by the exponent of their size. */
   readonly #free: Buffer[][] = [];

@@ -83,7 +83,7 @@ export interface PeerLink {
 }
 
 /** The decoded form of a response that is being sent, for rejection tracking. */
-export interface EncodedResponse {
+export interface ResponseDetails {
   readonly body: object;
   /** False when all its error codes are NONE. */
   readonly hasErrors: boolean;
@@ -94,10 +94,10 @@ export interface EncodedResponse {
 /** Takes the response to one request. */
 export interface ResponseSink {
   /** Sends a complete response, including its size and header. */
-  send(chunks: Uint8Array[], encoded?: EncodedResponse): void;
+  send(chunks: Uint8Array[], details?: ResponseDetails): void;
   noResponse(): void;
   /** @param rejection the response or the error that the client does not get */
-  disconnect(reason: string, rejection?: EncodedResponse | KafkaError): void;
+  disconnect(reason: string, rejection?: ResponseDetails | KafkaError): void;
   /** Called before an error response is made. True when the error is already dealt with and no response is needed. */
   interceptError?(error: unknown): boolean;
 }

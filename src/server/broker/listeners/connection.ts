@@ -12,8 +12,8 @@ import {
   TlsClientError,
   ZooKeeperClientError,
 } from './frame-reader.ts';
-import { type HttpAcceptor, HttpStream } from './http-stream.ts';
-import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
+import { type HttpAcceptorFunction, HttpStream } from './http-stream.ts';
+import type { MemoryAccount, MemoryAccountOwner, NetworkMemory } from './network-memory.ts';
 import { isProbeStart } from './own-probes.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { LONG_TASK_MS, type RequestScheduler } from './request-scheduler.ts';
@@ -50,7 +50,7 @@ class DurationEstimate {
 /** Handles one request frame. Responds through the sink, now or later, at most once. */
 export type FrameHandler = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink) => void;
 
-export interface ConnectionOptions {
+export interface ServerConnectionOptions {
   readonly socket: AcceptedStream;
   readonly info: ConnectionInfo;
   readonly maxRequestBytes: number;
@@ -58,13 +58,13 @@ export interface ConnectionOptions {
   readonly scheduler: RequestScheduler;
   readonly handleFrame: FrameHandler;
   /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
-  readonly httpAcceptor: () => HttpAcceptor | undefined;
+  readonly httpAcceptor: () => HttpAcceptorFunction | undefined;
   /** Responds to a ZooKeeper health check; undefined disconnects the client. */
   readonly fourLetterResponse?: (command: string) => string | undefined;
   readonly problems: ClientProblems;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly onClosed: (connection: Connection) => void;
+  readonly onClosed: (connection: ServerConnection) => void;
 }
 
 /**
@@ -72,11 +72,11 @@ export interface ConnectionOptions {
  * handed to the socket and the peer has taken most of it. This keeps the responses in order. A peer that does not read
  * can occupy only the memory of one response, and of the requests that came with one read.
  */
-export class Connection implements PeerLink, ByteReader, AccountOwner {
+export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwner {
   readonly info: ConnectionInfo;
   /** True when an HTTP server has taken the connection over, and has responded to or admitted a request. */
   isServedByHttp = false;
-  readonly #options: ConnectionOptions;
+  readonly #options: ServerConnectionOptions;
   readonly #socket: AcceptedStream;
   readonly #reader: FrameReader;
   readonly #closeListeners = new Set<() => void>();
@@ -96,7 +96,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly #smallCost = new DurationEstimate(0);
   readonly #largeCost = new DurationEstimate(LONG_TASK_MS);
   #isClosed = false;
-  readonly #account: MemoryAccount;
+  readonly #memoryAccount: MemoryAccount;
   /** The bytes of an incomplete request that are charged to the account. */
   #partialBytes = 0;
   /** The bytes of the incomplete request that were read without a pause. */
@@ -108,13 +108,13 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #unreadBytes = 0;
   #lastActiveMs: number;
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: ServerConnectionOptions) {
     this.#options = options;
     this.#socket = options.socket;
     this.info = options.info;
     this.#lastActiveMs = options.clock.monotonicMs();
     const { maxRequestBytes, memory } = options;
-    this.#account = memory.open(this);
+    this.#memoryAccount = memory.open(this);
     this.#reader = new FrameReader(maxRequestBytes, memory.buffers, (frame) => this.#receive(frame));
     const socket = options.socket;
     socket.setNoDelay(true);
@@ -254,7 +254,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   }
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.
-  #serveHttp(httpAcceptor: HttpAcceptor, received: Buffer): void {
+  #serveHttp(httpAcceptor: HttpAcceptorFunction, received: Buffer): void {
     const socket = this.#socket;
     socket.off('data', this.#onData);
     const stream = new HttpStream(socket, (bytes) => {
@@ -262,7 +262,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       this.isServedByHttp ||= bytes > 0;
       this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#unreadBytes += bytes;
-      this.#account.add(bytes);
+      this.#memoryAccount.add(bytes);
     });
     if (socket.readInto === undefined) socket.on('data', (chunk: Buffer) => stream.receive(chunk));
     else socket.readInto(stream);
@@ -288,9 +288,9 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #chargePartial(): void {
     const { partialBytes } = this.#reader;
     if (partialBytes === this.#partialBytes) return;
-    this.#account.add(partialBytes - this.#partialBytes);
+    this.#memoryAccount.add(partialBytes - this.#partialBytes);
     this.#partialBytes = partialBytes;
-    if (partialBytes === 0) this.#account.onRequestComplete();
+    if (partialBytes === 0) this.#memoryAccount.onRequestComplete();
   }
 
   // Requests that have to wait are copied, because all connections share the receive buffer.
@@ -313,7 +313,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   }
 
   #receive(frame: Buffer): void {
-    this.#account.add(frame.length);
+    this.#memoryAccount.add(frame.length);
     this.#frames.push(frame);
     if (this.#readAhead?.add(frame, this.#isHandling) === false) this.#readAhead = undefined;
   }
@@ -397,7 +397,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   }
 
   #release(): void {
-    if (this.#handledBytes > 0 && !this.#isClosed) this.#account.add(-this.#handledBytes);
+    if (this.#handledBytes > 0 && !this.#isClosed) this.#memoryAccount.add(-this.#handledBytes);
     this.#handledBytes = 0;
   }
 
@@ -405,7 +405,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     const socket = this.#socket;
     let sizeBytes = 0;
     for (const chunk of chunks) sizeBytes += chunk.length;
-    this.#account.add(sizeBytes);
+    this.#memoryAccount.add(sizeBytes);
     this.#unreadBytes += sizeBytes;
     // The system calls this when it no longer needs the bytes, even if the connection is closed.
     const sent = (): void => {
@@ -413,7 +413,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       if (this.#isClosed) return;
       this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#unreadBytes -= sizeBytes;
-      this.#account.add(-sizeBytes);
+      this.#memoryAccount.add(-sizeBytes);
     };
     if (chunks.length > 1) socket.cork();
     let canWriteMore = true;
@@ -445,13 +445,14 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       this.#partialBytes > 0 &&
       saslSession !== undefined &&
       saslSession.principal === undefined &&
-      this.#account.needsPermit
+      this.#memoryAccount.needsPermit
     ) {
-      this.close(`it sent ${this.#account.heldBytes} bytes before authenticating, and memory is low`);
+      this.close(`it sent ${this.#memoryAccount.heldBytes} bytes before authenticating, and memory is low`);
       return;
     }
     const hasBacklog = this.#frames.length > 0 && this.#readAhead?.hasCapacity !== true;
-    const isPaused = this.#isReadDeferred || hasBacklog || (this.#partialBytes > 0 && !this.#account.mayReceive());
+    const isPaused =
+      this.#isReadDeferred || hasBacklog || (this.#partialBytes > 0 && !this.#memoryAccount.mayReceive());
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.#socket.pause();
@@ -465,7 +466,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     for (const frame of this.#frames) this.#options.memory.buffers.release(frame);
     this.#frames = [];
     this.#reader.close();
-    this.#account.close();
+    this.#memoryAccount.close();
     for (const run of [...this.#closeListeners]) run();
     this.#closeListeners.clear();
     this.#options.onClosed(this);

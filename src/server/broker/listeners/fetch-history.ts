@@ -69,7 +69,7 @@ export class FetchHistory {
 }
 
 /** The details of a consumer connection that a partition retains after the connection closes. */
-export interface Recipient {
+export interface FetchRecipient {
   readonly clientId: string;
   readonly connectedMs: number;
   closedMs: number | undefined;
@@ -77,7 +77,7 @@ export interface Recipient {
 
 /** The fetch histories of one connection, by partition. */
 export class FetchHistories {
-  readonly recipient: Recipient;
+  readonly recipient: FetchRecipient;
   readsCommitted = false;
   readonly #byTopic = new Map<Uuid, Map<number, FetchHistory>>();
   #size = 0;
@@ -117,7 +117,7 @@ export interface ConsumerConnection {
 
 /** Gets or creates the fetch histories of a connection; undefined for ottla's own clients. */
 export function fetchHistoriesOf(
-  consumer: ConsumerConnection & Pick<Recipient, 'connectedMs'>,
+  consumer: ConsumerConnection & Pick<FetchRecipient, 'connectedMs'>,
   readsCommitted: boolean,
 ): FetchHistories | undefined {
   if (consumer.fetchHistories === undefined && classifyClient(consumer.clientId) === 'internal') return undefined;

@@ -4,7 +4,7 @@
  */
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { BufferPool } from './buffer-pool.ts';
+import type { NetworkBufferPool } from './buffer-pool.ts';
 import type { ByteReader } from './tcp-server.ts';
 
 const RECEIVE_BYTES = 64 * 1024;
@@ -28,7 +28,7 @@ export const receiveBuffer: Buffer = Buffer.allocUnsafeSlow(RECEIVE_BYTES);
 export class FrameReader implements ByteReader {
   /** Larger frames are rejected before any allocation. */
   maxFrameBytes: number;
-  readonly #pool: BufferPool;
+  readonly #pool: NetworkBufferPool;
   readonly #onFrame: (frame: Buffer) => void;
   readonly #sizeBytes = Buffer.alloc(4);
   /** The received bytes of a size field that was split between two reads. */
@@ -43,7 +43,7 @@ export class FrameReader implements ByteReader {
   /**
    * @param onFrame gets each frame without its size field; {@link isBorrowed} tells whether it may be kept
    */
-  constructor(maxFrameBytes: number, pool: BufferPool, onFrame: (frame: Buffer) => void) {
+  constructor(maxFrameBytes: number, pool: NetworkBufferPool, onFrame: (frame: Buffer) => void) {
     this.maxFrameBytes = maxFrameBytes;
     this.#pool = pool;
     this.#onFrame = onFrame;

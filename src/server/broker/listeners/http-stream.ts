@@ -7,7 +7,7 @@ import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 const CHUNK_BYTES = 2048;
 
 /** Takes over the connection of a client that speaks HTTP. */
-export type HttpAcceptor = (stream: Duplex, connection: ConnectionInfo) => void;
+export type HttpAcceptorFunction = (stream: Duplex, connection: ConnectionInfo) => void;
 
 /** A client's connection as an ordinary stream, for Node's HTTP server. */
 export class HttpStream extends Duplex implements ByteReader {

@@ -2,7 +2,7 @@ import type { Callback } from '../../../common/base/callback.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
-import type { Credentials } from '../../../common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../../../common/security/sasl/mechanism.ts';
 import type { EnabledMechanism } from '../../../common/security/sasl/server-authenticator.ts';
 
 /** The SASL settings of one listener. */
@@ -20,7 +20,7 @@ export interface ListenerSasl {
 /** Tries the credentials with each mechanism in order. A failure is delayed like a failed SASL authentication. */
 export function checkCredentials(
   sasl: ListenerSasl | undefined,
-  credentials: Credentials,
+  credentials: HttpCredentials,
   clock: Clock,
   done: Callback<KafkaPrincipal>,
 ): void {

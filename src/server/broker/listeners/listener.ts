@@ -8,11 +8,11 @@ import { ANONYMOUS } from '../../../common/security/principal.ts';
 import { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientProblems } from './client-problems.ts';
-import { Connection, type FrameHandler } from './connection.ts';
+import { type FrameHandler, ServerConnection } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import type { ClosedConsumers } from './fetch-history.ts';
 import { fourLetterResponse } from './four-letter-commands.ts';
-import type { HttpAcceptor } from './http-stream.ts';
+import type { HttpAcceptorFunction } from './http-stream.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 import type { NetworkMemory } from './network-memory.ts';
 import type { RequestScheduler } from './request-scheduler.ts';
@@ -121,7 +121,7 @@ export interface ListenerOptions {
   readonly memory: NetworkMemory;
   readonly scheduler: RequestScheduler;
   readonly handleFrame: FrameHandler;
-  readonly httpAcceptor: () => HttpAcceptor | undefined;
+  readonly httpAcceptor: () => HttpAcceptorFunction | undefined;
   /** True to respond to ZooKeeper's four-letter health checks. */
   readonly servesFourLetterCommands?: boolean | undefined;
   readonly problems: ClientProblems;
@@ -151,7 +151,7 @@ export class Listener {
   readonly info: ListenerInfo;
   readonly #options: ListenerOptions;
   readonly #servers: ListeningServer[] = [];
-  readonly #connections = new Set<Connection>();
+  readonly #connections = new Set<ServerConnection>();
   readonly #httpPorts = new Set<number | undefined>();
   #port = 0;
   #connectionCount = 0;
@@ -169,7 +169,7 @@ export class Listener {
     return this.#port;
   }
 
-  get connections(): ReadonlySet<Connection> {
+  get connections(): ReadonlySet<ServerConnection> {
     return this.#connections;
   }
 
@@ -295,7 +295,7 @@ export class Listener {
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {
     const { sasl } = this.#options;
     const guard = sasl && info.saslSession && new SaslGuard(info.saslSession, sasl, this.#options);
-    const connection = new Connection({
+    const connection = new ServerConnection({
       socket,
       info,
       maxRequestBytes: this.#options.quotas.limits.maxRequestBytes,
@@ -310,7 +310,7 @@ export class Listener {
       problems: this.#options.problems,
       clock: this.#options.clock,
       logger: this.#options.logger,
-      onClosed: (closed: Connection) => {
+      onClosed: (closed: ServerConnection) => {
         this.#connections.delete(closed);
         info.closedMs = this.#options.clock.nowMs();
         this.#options.closedConsumers?.add(info);

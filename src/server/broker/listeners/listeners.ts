@@ -7,14 +7,14 @@ import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.t
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import { ClientQuotas } from '../../../common/security/quotas/client-quotas.ts';
 import { type QuotaWindows, SampledRate } from '../../../common/security/quotas/rates.ts';
-import type { Credentials } from '../../../common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../../../common/security/sasl/mechanism.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { AcceptThrottle } from './accept-throttle.ts';
 import { ClientProblems } from './client-problems.ts';
-import type { Connection, FrameHandler } from './connection.ts';
+import type { FrameHandler, ServerConnection } from './connection.ts';
 import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-info.ts';
 import { ClosedConsumers } from './fetch-history.ts';
-import type { HttpAcceptor } from './http-stream.ts';
+import type { HttpAcceptorFunction } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
 import { checkCredentials, type ListenerSasl } from './listener-sasl.ts';
@@ -106,7 +106,7 @@ export class Listeners {
     throw new KafkaError('BROKER_NOT_AVAILABLE', 'this node is not open yet');
   };
   /** Serves the HTTP clients of the broker listeners; undefined = they are disconnected. */
-  httpAcceptor: HttpAcceptor | undefined;
+  httpAcceptor: HttpAcceptorFunction | undefined;
   readonly #observers = new Set<RequestObserver>();
   #stopObserving = (): void => {};
 
@@ -180,7 +180,7 @@ export class Listeners {
   }
 
   /** The open connections of clients and other brokers. */
-  *connections(): Generator<Connection> {
+  *connections(): Generator<ServerConnection> {
     for (const { connections } of this.#listenersOf('broker')) yield* connections;
   }
 
@@ -236,7 +236,7 @@ export class Listeners {
    * Checks the credentials of an HTTP client with the mechanisms of a listener: a password with PLAIN and SCRAM, a token with
    * OAUTHBEARER. `done` may be called at once. Error: SASL_AUTHENTICATION_FAILED, also on a listener without authentication.
    */
-  checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void {
+  checkCredentials(listenerName: string, credentials: HttpCredentials, done: Callback<KafkaPrincipal>): void {
     checkCredentials(this.#options.saslByListener.get(listenerName), credentials, this.#options.clock, done);
   }
 

@@ -4,7 +4,7 @@
  * connection can always make progress.
  */
 import type { Clock, Timer } from '../../../common/base/clock.ts';
-import { BufferPool } from './buffer-pool.ts';
+import { NetworkBufferPool } from './buffer-pool.ts';
 
 /** The smallest share of a connection. */
 const MIN_SHARE_BYTES = 64 * 1024;
@@ -16,7 +16,7 @@ const MIN_PROGRESS_BYTES = 64 * 1024;
 const MAX_UNREAD_MS = 10_000;
 
 /** The connection that an account belongs to. */
-export interface AccountOwner {
+export interface MemoryAccountOwner {
   /** The monotonic time at which bytes were last received or sent. */
   readonly lastActiveMs: number;
   /** The bytes of responses that the peer has not read yet. */
@@ -28,11 +28,11 @@ export interface AccountOwner {
 
 /** The bytes that the broker holds for one connection: received requests, also incomplete ones, and unread responses. */
 export class MemoryAccount {
-  readonly owner: AccountOwner;
+  readonly owner: MemoryAccountOwner;
   readonly #memory: NetworkMemory;
   #heldBytes = 0;
 
-  constructor(memory: NetworkMemory, owner: AccountOwner) {
+  constructor(memory: NetworkMemory, owner: MemoryAccountOwner) {
     this.#memory = memory;
     this.owner = owner;
   }
@@ -82,7 +82,7 @@ export class MemoryAccount {
  */
 export class NetworkMemory {
   readonly limitBytes: number;
-  readonly buffers = new BufferPool();
+  readonly buffers = new NetworkBufferPool();
   readonly #clock: Clock;
   readonly #accounts = new Set<MemoryAccount>();
   #usedBytes = 0;
@@ -104,7 +104,7 @@ export class NetworkMemory {
   }
 
   /** The per-connection memory share: the bytes that one more connection may hold. */
-  get shareBytes(): number {
+  get fairShareBytes(): number {
     return Math.max(MIN_SHARE_BYTES, Math.floor(this.limitBytes / 8 / (this.#largeCount + 1)));
   }
 
@@ -117,7 +117,7 @@ export class NetworkMemory {
     return this.#usedBytes >= this.limitBytes / 2;
   }
 
-  open(owner: AccountOwner): MemoryAccount {
+  open(owner: MemoryAccountOwner): MemoryAccount {
     const account = new MemoryAccount(this, owner);
     this.#accounts.add(account);
     return account;
@@ -137,7 +137,7 @@ export class NetworkMemory {
   }
 
   needsPermit(account: MemoryAccount): boolean {
-    return this.#isLow && account.heldBytes > this.shareBytes;
+    return this.#isLow && account.heldBytes > this.fairShareBytes;
   }
 
   mayReceive(account: MemoryAccount): boolean {
@@ -209,7 +209,7 @@ export class NetworkMemory {
   }
 
   /** The accounts, sorted by held bytes times idle time, largest first. */
-  #evictionOrder(matches: (owner: AccountOwner) => boolean): MemoryAccount[] {
+  #evictionOrder(matches: (owner: MemoryAccountOwner) => boolean): MemoryAccount[] {
     const nowMs = this.#clock.monotonicMs();
     return [...this.#accounts]
       .filter(({ heldBytes, owner }) => heldBytes > 0 && matches(owner))

@@ -6,7 +6,7 @@ import { readRequestHeader } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
 import type { ClientProblems } from './client-problems.ts';
-import type { Connection, FrameHandler } from './connection.ts';
+import type { FrameHandler, ServerConnection } from './connection.ts';
 import type { ResponseSink } from './connection-info.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 
@@ -36,7 +36,7 @@ export class SaslGuard {
   readonly #session: SaslServerAuthenticator;
   readonly #settings: ListenerSasl;
   readonly #options: SaslGuardOptions;
-  #connection: Connection | undefined;
+  #connection: ServerConnection | undefined;
   /** Times out the authentication, or sends a delayed rejection. */
   #timer: Timer | undefined;
 
@@ -47,7 +47,7 @@ export class SaslGuard {
   }
 
   /** Takes over a new connection, before it has received anything. */
-  watch(connection: Connection): void {
+  watch(connection: ServerConnection): void {
     this.#connection = connection;
     connection.limitRequests(this.#settings.maxRequestBytes);
     this.#startTimeout(connection);
@@ -70,7 +70,7 @@ export class SaslGuard {
     this.#connection?.close();
   }
 
-  #handleAuthentication(connection: Connection, frame: Buffer, apiKey: number, originalSink: ResponseSink): void {
+  #handleAuthentication(connection: ServerConnection, frame: Buffer, apiKey: number, originalSink: ResponseSink): void {
     const session = this.#session;
     const { state } = session;
     const sink = { ...originalSink, send: (chunks: Uint8Array[]) => this.#send(connection, chunks, originalSink) };
@@ -101,7 +101,7 @@ export class SaslGuard {
     this.#options.handleFrame(frame, connection.info, sink, connection);
   }
 
-  #send(connection: Connection, chunks: Uint8Array[], sink: ResponseSink): void {
+  #send(connection: ServerConnection, chunks: Uint8Array[], sink: ResponseSink): void {
     if (!connection.isConnected()) return;
     const { state, principal } = this.#session;
     if (state === 'failed') {
@@ -122,7 +122,7 @@ export class SaslGuard {
     sink.send(chunks);
   }
 
-  #startTimeout(connection: Connection): void {
+  #startTimeout(connection: ServerConnection): void {
     const { clock, logger } = this.#options;
     this.#timer = clock.schedule(AUTHENTICATION_TIMEOUT_MS, () => {
       // The HTTP server asks for credentials by itself.
@@ -135,7 +135,7 @@ export class SaslGuard {
   }
 
   // Clients retry, so only the first of equal rejections is a warning.
-  #report({ info }: Connection): void {
+  #report({ info }: ServerConnection): void {
     const problem = this.#session.problem;
     if (problem === undefined) return;
     const { problems, logger } = this.#options;

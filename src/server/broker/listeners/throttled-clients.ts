@@ -1,6 +1,6 @@
 import type { Logger } from '../../../common/base/logger.ts';
 import type { EntityName, QuotaEntity } from '../../../common/security/quotas/quota-table.ts';
-import type { Throttle } from '../../../common/security/quotas/request-meter.ts';
+import type { QuotaThrottle } from '../../../common/security/quotas/request-meter.ts';
 import { type ClientIdentity, type ClientProblems, quoteName } from './client-problems.ts';
 
 /** Records for `ottla doctor` that a quota throttles a client. Only the first occurrence is logged. */
@@ -9,7 +9,7 @@ export function recordThrottledClient(
   logger: Logger,
   client: ClientIdentity,
   clientId: string,
-  { quota: { key, entity, address, limit }, exceedsMaxBurst }: Throttle,
+  { quota: { key, entity, address, limit }, exceedsMaxBurst }: QuotaThrottle,
 ): void {
   const describe = (): string => {
     const quota = `the quota ${key}=${limit} of ${formatEntity(entity)}`;

@@ -3,7 +3,7 @@
  * committed offsets.
  */
 import type { Clock } from '../../../common/base/clock.ts';
-import type { Recipient } from '../listeners/fetch-history.ts';
+import type { FetchRecipient } from '../listeners/fetch-history.ts';
 
 /** All replicas of a broker together retain about this many deliveries. */
 const TOTAL_DELIVERIES = 50_000;
@@ -31,7 +31,7 @@ interface LogBounds {
 
 /** A contiguous offset range that was sent to one connection. */
 export interface Delivery {
-  readonly recipient: Recipient;
+  readonly recipient: FetchRecipient;
   readonly firstOffset: number;
   /** The offset after the last record that was sent. */
   endOffset: number;
@@ -76,7 +76,7 @@ export class Deliveries {
     this.#environment = environment;
   }
 
-  recordFetch(recipient: Recipient, offset: number): void {
+  recordFetch(recipient: FetchRecipient, offset: number): void {
     const delivery = this.#lastOf(recipient);
     if (delivery === undefined || offset < delivery.firstOffset || offset > delivery.endOffset) {
       this.#begin(recipient, offset);
@@ -87,7 +87,7 @@ export class Deliveries {
   }
 
   /** Called for responses that contain records. */
-  recordResponse(recipient: Recipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
+  recordResponse(recipient: FetchRecipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
     const delivery = this.#lastOf(recipient);
     // A fetch that waits for records may outlast its connection.
     if (delivery === undefined || fetchOffset !== delivery.nextOffset || recipient.closedMs !== undefined) return;
@@ -116,13 +116,13 @@ export class Deliveries {
     this.#logStartOffset = logStartOffset;
   }
 
-  #lastOf(recipient: Recipient): Delivery | undefined {
+  #lastOf(recipient: FetchRecipient): Delivery | undefined {
     const { all } = this;
     for (let at = all.length - 1; at >= 0; at--) if (all[at]?.recipient === recipient) return all[at];
     return undefined;
   }
 
-  #begin(recipient: Recipient, offset: number): void {
+  #begin(recipient: FetchRecipient, offset: number): void {
     const { clock, replicaCount } = this.#environment;
     const nowMs = clock.nowMs();
     if (nowMs < this.completeSinceMs) return;

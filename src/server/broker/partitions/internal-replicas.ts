@@ -4,7 +4,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { INTERNAL_REPLICATION, MAX_INTERNAL_REPLICAS } from '../../../common/configs/internal-replication.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import { usableBrokers } from '../../metadata/controller/topics/replica-placement.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import { RESOURCE_TOPIC, type TopicImage } from '../../metadata/metadata-image.ts';
 import { isActive } from '../../metadata/registrations.ts';
 import type { FromNode } from '../config/node-context.ts';
@@ -43,7 +43,7 @@ export class InternalReplicas {
     this.#knownBrokers = new Set(this.#options.image.brokers.keys());
   }
 
-  metadataChanged({ brokers }: MetadataChanges): void {
+  metadataChanged({ brokers }: MetadataDelta): void {
     const { config, image } = this.#options;
     // A broker that is stopped counts: it can get replicas.
     if (brokers.size > 0) config.updateBrokerCount(usableBrokers(image.brokers.values(), () => false).length);

@@ -31,7 +31,7 @@ export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
 
 export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnvironment {
   readonly traffic: TopicTraffic;
-  readonly recent: RecentTraffic;
+  readonly recentTraffic: RecentTraffic;
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
@@ -89,7 +89,7 @@ export class Partition {
     this.partition = partition;
     this.log = log;
     this.traffic = environment.traffic.of(topic);
-    this.recentOffsets = environment.recent.replicaAdded(topic, log);
+    this.recentOffsets = environment.recentTraffic.replicaAdded(topic, log);
     // An empty log has sent no record, also before a restart. Only other replicas may have.
     const isNew = log.logEndOffset === 0 && (registration.partitionEpoch === 0 || registration.replicas.length === 1);
     this.deliveries = new Deliveries(environment, log, isNew);
@@ -171,7 +171,7 @@ export class Partition {
 
   /** Counts records that were sent to a consumer, for the web UI's charts. */
   recordConsumed(recordCount: number, sizeBytes: number): void {
-    this.#environment.recent.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
+    this.#environment.recentTraffic.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
   }
 
   /** Wakes idle fetches and checks the requests in the purgatory. */
@@ -185,13 +185,13 @@ export class Partition {
    * Returns the log if this broker may serve a request with the leader epoch `currentLeaderEpoch` (-1 = none). Throws
    * FENCED_LEADER_EPOCH when that epoch is older than ours, UNKNOWN_LEADER_EPOCH when it is newer, and NOT_LEADER_OR_FOLLOWER.
    */
-  logFor(currentLeaderEpoch: number, mustLead: boolean): PartitionLog {
+  logFor(currentLeaderEpoch: number, requireLeader: boolean): PartitionLog {
     const { leaderEpoch } = this;
     if (currentLeaderEpoch !== NO_EPOCH && currentLeaderEpoch !== leaderEpoch) {
       const name = currentLeaderEpoch < leaderEpoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH';
       throw new KafkaError(name, `${this} has leader epoch ${leaderEpoch}, received ${currentLeaderEpoch}`);
     }
-    if (mustLead && !this.isLeader) throw this.#notLeader();
+    if (requireLeader && !this.isLeader) throw this.#notLeader();
     return this.log;
   }
 
@@ -224,7 +224,7 @@ export class Partition {
       traffic.recordsIn += recordCount;
       traffic.bytesIn += result.sizeBytes;
       const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
-      this.#environment.recent.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
+      this.#environment.recentTraffic.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
     }
     if (acks !== -1 && leadership.followers.size > 0) this.#environment.acknowledgedEarly(this);
     leadership.advanceHighWatermark();
@@ -321,9 +321,9 @@ export class Partition {
     timestamp: number,
     isolation: FetchIsolation | undefined,
     currentLeaderEpoch: number,
-    mustLead: boolean,
+    requireLeader: boolean,
   ): TimestampAndOffset | undefined {
-    const log = this.logFor(currentLeaderEpoch, mustLead);
+    const log = this.logFor(currentLeaderEpoch, requireLeader);
     const lastFetchable = this.endOffset(isolation ?? 'logEnd');
     const epochStart = this.#leadership?.epochStartOffset;
     const isLagging = isolation !== undefined && epochStart !== undefined && epochStart > log.highWatermark;

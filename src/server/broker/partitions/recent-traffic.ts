@@ -1,8 +1,8 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { RecentValues, type Sampled, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
+import { MetricHistory, type Sampled, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
 
 const MAX_LEADER_CHANGES = 20_000;
@@ -50,14 +50,14 @@ interface LogOffsets {
  * cost nothing.
  */
 export class RecentTraffic {
-  readonly totals = new RecentValues<TopicTotals>((totals) => [
+  readonly totals = new MetricHistory<TopicTotals>((totals) => [
     totals.recordsIn,
     totals.bytesIn,
     totals.recordsOut,
     totals.bytesOut,
   ]);
-  readonly offsets = new RecentValues<ReplicaOffsets>((offsets) => [offsets.startOffset, offsets.endOffset]);
-  readonly shares = new RecentValues<ShareProgress>((progress) => [progress.position]);
+  readonly offsets = new MetricHistory<ReplicaOffsets>((offsets) => [offsets.startOffset, offsets.endOffset]);
+  readonly shares = new MetricHistory<ShareProgress>((progress) => [progress.position]);
   /** The changes in the whole cluster, oldest first. */
   readonly leaderChanges: LeaderChange[] = [];
   readonly startMs: number;
@@ -111,7 +111,7 @@ export class RecentTraffic {
     progress.position = position;
   }
 
-  metadataChanged(image: MetadataReader, changes: MetadataChanges): void {
+  metadataChanged(image: MetadataReader, changes: MetadataDelta): void {
     const all = this.leaderChanges;
     const timeMs = this.#clock.nowMs();
     for (const [topicId, partitions] of changes.partitions) {

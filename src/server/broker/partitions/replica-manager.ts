@@ -7,7 +7,7 @@ import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';
 import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
 import { topicPartitionOfDirectory } from '../../log/segments/log-files.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import type { FromNode } from '../config/node-context.ts';
@@ -64,7 +64,7 @@ export class ReplicaManager {
   readonly diskErrors: DiskErrorLog;
   readonly producerHistory = new ProducerHistory();
   readonly traffic = new TopicTraffic();
-  readonly recent: RecentTraffic;
+  readonly recentTraffic: RecentTraffic;
   readonly #fullDisk: FullDiskHandler;
   readonly #deleted: DeletedPartitions;
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
@@ -77,7 +77,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
     this.#options = options;
-    this.recent = new RecentTraffic(clock);
+    this.recentTraffic = new RecentTraffic(clock);
     this.#deleted = new DeletedPartitions(clock, (partition) => this.#stop(partition, true));
     this.#fullDisk = new FullDiskHandler({
       clock,
@@ -90,13 +90,13 @@ export class ReplicaManager {
     this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.onWriteError(error));
     this.purgatory = new Purgatory(clock, logger);
     this.replication = options.replication;
-    this.replication.lost.onReleased = ({ topicId, partition }) => this.#applyCurrent(topicId, partition);
+    this.replication.lostReplicas.onReleased = ({ topicId, partition }) => this.#applyCurrent(topicId, partition);
     this.#environment = {
       nodeId,
       clock,
       logger,
       traffic: this.traffic,
-      recent: this.recent,
+      recentTraffic: this.recentTraffic,
       replicaCount: () => this.#replicaCount,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       minInsyncReplicas: options.minInsyncReplicas,
@@ -115,7 +115,7 @@ export class ReplicaManager {
   }
 
   #changed(partition: Partition): void {
-    this.recent.updateLogOffsets(partition.recentOffsets, partition.log);
+    this.recentTraffic.updateLogOffsets(partition.recentOffsets, partition.log);
     partition.deliveries.logChanged();
     this.purgatory.touch(partition);
     this.replication.partitionChanged(partition);
@@ -192,9 +192,9 @@ export class ReplicaManager {
    * in later event loop iterations, so that heartbeats and the quorum's fetches are not delayed. Each iteration uses
    * the metadata that is current at that time.
    */
-  applyChanges(changes: MetadataChanges): void {
+  applyChanges(changes: MetadataDelta): void {
     if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#admissionEpoch++;
-    if (changes.partitions.size > 0) this.recent.metadataChanged(this.#options.image, changes);
+    if (changes.partitions.size > 0) this.recentTraffic.metadataChanged(this.#options.image, changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
     if (changes.deletedTopics.size > 0) this.#deleted.removeSome();
     const waitingCount = this.#missingLogs.length;
@@ -313,7 +313,7 @@ export class ReplicaManager {
     if (partitions === undefined) return;
     this.#partitions.delete(topic);
     this.traffic.topicDeleted(topic);
-    this.recent.topicDeleted(topic);
+    this.recentTraffic.topicDeleted(topic);
     for (const partition of partitions) if (partition !== undefined) this.#deleted.add(partition);
   }
 
@@ -333,14 +333,14 @@ export class ReplicaManager {
       try {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
-        const isRenamePending = this.#options.logManager.disks.renames.isWaiting(partitionName(topic, index));
-        if (!isRenamePending) this.#reportUnopened(topicImage, index, error);
+        const isRenamePending = this.#options.logManager.dataDirectories.renames.isWaiting(partitionName(topic, index));
+        if (!isRenamePending) this.#reportOpenFailure(topicImage, index, error);
         this.#retryLater(topicId, index, isRenamePending ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
       }
     }
     try {
-      const mayLead = !this.replication.lost.blocksLeadership(partition);
+      const mayLead = !this.replication.lostReplicas.blocksLeadership(partition);
       if (registration.leader === nodeId && mayLead) this.#makeLeader(partition, registration);
       else this.#makeFollower(partition, registration);
     } catch (error) {
@@ -348,10 +348,10 @@ export class ReplicaManager {
     }
     this.replication.moves.report(partition);
     this.replication.repair.maybeRepair(partition);
-    this.replication.lost.advance(partition);
+    this.replication.lostReplicas.advance(partition);
   }
 
-  #reportUnopened({ name: topic, id: topicId }: TopicImage, partition: number, error: unknown): void {
+  #reportOpenFailure({ name: topic, id: topicId }: TopicImage, partition: number, error: unknown): void {
     this.diskErrors.report(`the log of ${topic}-${partition} cannot be opened, trying again later`, error);
     this.#options.logManager.damage.record(
       { topic, partition, topicId },
@@ -403,7 +403,7 @@ export class ReplicaManager {
     while (topicPartitions.length <= index) topicPartitions.push(undefined);
     topicPartitions[index] = partition;
     this.#replicaCount++;
-    this.replication.lost.detectLoss(partition, found === undefined, this.#isStarting);
+    this.replication.lostReplicas.detectLoss(partition, found === undefined, this.#isStarting);
     this.replication.moves.resume(partition);
     return partition;
   }
@@ -412,7 +412,7 @@ export class ReplicaManager {
     this.#replicaCount--;
     this.replication.fetchers.unfollow(partition);
     this.replication.repair.remove(partition);
-    this.replication.lost.remove(partition);
+    this.replication.lostReplicas.remove(partition);
     this.replication.moves.remove(partition);
     this.#resign(partition);
     this.#highWatermarkListeners.delete(partition);

@@ -2,7 +2,7 @@ import type { Callback } from '../../../common/base/callback.ts';
 import { type Clock, scheduleMicrotask } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NodeAddress, NodeLink, NodeNetwork } from '../../../common/network/node-network.ts';
+import type { NodeLink, NodeListenerAddress, NodeNetwork } from '../../../common/network/node-network.ts';
 import { encodeRequest, readResponseHeader } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../common/protocol/schema.ts';
@@ -129,7 +129,7 @@ export class BrokerChannels {
 }
 
 /** The address of a broker on one of its listeners; undefined when it is not registered with that listener. */
-export function brokerAddress(image: MetadataImage, id: number, listenerName: string): NodeAddress | undefined {
+export function brokerAddress(image: MetadataImage, id: number, listenerName: string): NodeListenerAddress | undefined {
   const endpoint = image.brokers.get(id)?.listeners.find(({ name }) => name === listenerName);
   return endpoint === undefined ? undefined : { id, host: endpoint.host, port: endpoint.port };
 }

@@ -3,14 +3,14 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../common/protocol/messages/02-list-offsets.ts';
-import type { EndOffsets } from '../../group-coordinator/types.ts';
+import type { EndOffsetsFetcher } from '../../group-coordinator/types.ts';
 import type { BrokerChannel } from './broker-channel.ts';
 
 const LATEST_TIMESTAMP = -1;
 const CONSUMER_REPLICA_ID = -1;
 
 /** Asks the leaders of partitions for their high watermarks. */
-export function endOffsetsThrough(channel: BrokerChannel): EndOffsets {
+export function createEndOffsetsFetcher(channel: BrokerChannel): EndOffsetsFetcher {
   return (name, indexes, done) => {
     const byLeader = new Map<number, { partitionIndex: number; timestamp: number }[]>();
     for (const partitionIndex of indexes) {

@@ -78,7 +78,7 @@ export class ProducerIds {
 }
 
 /** Makes the producer ids of a broker, which asks the active controller for its blocks. */
-export function producerIdsFrom(
+export function createProducerIds(
   channel: ControllerChannel,
   brokerId: number,
   brokerEpoch: () => number,

@@ -12,7 +12,7 @@ import type { FetchRequest } from '../../../common/protocol/messages/01-fetch.ts
 import type { IdleFetch, IdleFetchSet } from '../partitions/idle-fetches.ts';
 
 /** A partition in a fetch session: the request for it, and the offsets in its last response. */
-export class FetchPartition implements IdleFetch {
+export class CachedPartition implements IdleFetch {
   /** The topic's name; undefined while the topic id is unknown. */
   topicName: string | undefined;
   readonly topicId: Uuid;
@@ -29,10 +29,10 @@ export class FetchPartition implements IdleFetch {
   isRejected = false;
   /** Partitions with a lower rank are served first. */
   rank = 0;
-  readonly #owner: FetchPartitions;
+  readonly #owner: CachedPartitions;
   #idleSet: IdleFetchSet | undefined;
 
-  constructor(owner: FetchPartitions, topicName: string | undefined, topicId: Uuid, partition: number) {
+  constructor(owner: CachedPartitions, topicName: string | undefined, topicId: Uuid, partition: number) {
     this.#owner = owner;
     this.topicName = topicName;
     this.topicId = topicId;
@@ -71,18 +71,18 @@ function topicKeyOf(topicName: string | undefined, topicId: Uuid): string {
   return topicId === ZERO_UUID ? (topicName ?? '') : topicId;
 }
 
-export function byRank(a: FetchPartition, b: FetchPartition): number {
+export function byRank(a: CachedPartition, b: CachedPartition): number {
   return a.rank - b.rank;
 }
 
 /** The partitions of a session, or of a fetch without one. Iteration gives those that were not rejected. */
-export class FetchPartitions {
+export class CachedPartitions {
   /** The wall-clock time of the last request. */
   lastFetchMs = 0;
   /** Notifies the delayed fetch when an idle partition wakes. */
-  onWake: ((partition: FetchPartition) => void) | undefined;
-  readonly #byTopic = new Map<string, Map<number, FetchPartition>>();
-  readonly #active = new Set<FetchPartition>();
+  onWake: ((partition: CachedPartition) => void) | undefined;
+  readonly #byTopic = new Map<string, Map<number, CachedPartition>>();
+  readonly #active = new Set<CachedPartition>();
   #size = 0;
   #nextRank = 0;
 
@@ -90,26 +90,26 @@ export class FetchPartitions {
     return this.#size;
   }
 
-  *all(): Generator<FetchPartition> {
+  *all(): Generator<CachedPartition> {
     for (const topicPartitions of this.#byTopic.values()) yield* topicPartitions.values();
   }
 
-  *[Symbol.iterator](): Generator<FetchPartition> {
+  *[Symbol.iterator](): Generator<CachedPartition> {
     for (const partition of this.all()) if (!partition.isRejected) yield partition;
   }
 
   /** The partitions that are not idle, in the order in which they are served. */
-  active(): FetchPartition[] {
+  active(): CachedPartition[] {
     const active = [...this.#active];
     return active.length > 1 ? active.sort(byRank) : active;
   }
 
   /** Finds a partition, or adds it at the end. */
-  getOrAdd(topicName: string | undefined, topicId: Uuid, index: number): FetchPartition {
+  getOrAdd(topicName: string | undefined, topicId: Uuid, index: number): CachedPartition {
     const topicPartitions = getOrInsert(this.#byTopic, topicKeyOf(topicName, topicId), () => new Map());
     const known = topicPartitions.get(index);
     if (known !== undefined) return known;
-    const partition = new FetchPartition(this, topicName, topicId, index);
+    const partition = new CachedPartition(this, topicName, topicId, index);
     topicPartitions.set(index, partition);
     this.#active.add(partition);
     this.#size++;
@@ -128,16 +128,16 @@ export class FetchPartitions {
     this.#size--;
   }
 
-  moveToEnd(partition: FetchPartition): void {
+  moveToEnd(partition: CachedPartition): void {
     partition.rank = this.#nextRank++;
   }
 
-  markIdle(partition: FetchPartition, idleSet: IdleFetchSet): void {
+  markIdle(partition: CachedPartition, idleSet: IdleFetchSet): void {
     if (this.#active.delete(partition)) partition.joinIdleSet(idleSet);
   }
 
   /** Called by a partition when it wakes. */
-  markActive(partition: FetchPartition): void {
+  markActive(partition: CachedPartition): void {
     this.#active.add(partition);
     this.onWake?.(partition);
   }

@@ -9,7 +9,7 @@ import { type Uuid, ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { ErrorName } from '../../../common/protocol/error-codes.ts';
 import type { FetchRequest } from '../../../common/protocol/messages/01-fetch.ts';
 import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
-import { type FetchPartition, FetchPartitions } from './fetch-partitions.ts';
+import { type CachedPartition, CachedPartitions } from './fetch-partitions.ts';
 
 const NO_SESSION = 0;
 const INITIAL_EPOCH = 0;
@@ -20,7 +20,7 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 /** The fields of a partition's fetch result that a session needs. */
 export interface FetchPartitionResult {
-  readonly request: FetchPartition;
+  readonly request: CachedPartition;
   readonly errorCode: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
@@ -36,7 +36,7 @@ export interface FetchPartitionResult {
 type FetchFingerprint = readonly (string | number)[] | undefined;
 
 /** The sender of a Fetch request. */
-export interface Fetcher {
+export interface FetchSender {
   readonly apiVersion: number;
   readonly isFollower: boolean;
   readonly fingerprint: FetchFingerprint;
@@ -48,9 +48,9 @@ export interface Fetcher {
 export interface FetchContext<A extends FetchPartitionResult = FetchPartitionResult> {
   /** Set when the session does not exist or has another epoch. The response then contains only this error. */
   readonly error: ErrorName | undefined;
-  readonly partitions: FetchPartitions;
+  readonly partitions: CachedPartitions;
   /** The partitions that are not idle, in the order in which they are served. */
-  readonly active: readonly FetchPartition[];
+  readonly active: readonly CachedPartition[];
   /** Selects the results to send, and the session id for the response. Called once. */
   respond(results: readonly A[]): { error: ErrorName | undefined; sessionId: number; results: readonly A[] };
 }
@@ -59,7 +59,7 @@ class FetchSession {
   readonly id: number;
   readonly isPrivileged: boolean;
   readonly usesTopicIds: boolean;
-  readonly partitions: FetchPartitions;
+  readonly partitions: CachedPartitions;
   fingerprint: FetchFingerprint;
   readonly createdMs: number;
   lastUsedMs: number;
@@ -69,11 +69,11 @@ class FetchSession {
   canBeEvictedByAll = false;
   canBeEvictedByPrivileged = false;
 
-  constructor(id: number, fetcher: Fetcher, partitions: FetchPartitions, nowMs: number) {
+  constructor(id: number, sender: FetchSender, partitions: CachedPartitions, nowMs: number) {
     this.id = id;
-    this.isPrivileged = fetcher.isFollower;
-    this.usesTopicIds = fetcher.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
-    this.fingerprint = fetcher.fingerprint;
+    this.isPrivileged = sender.isFollower;
+    this.usesTopicIds = sender.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+    this.fingerprint = sender.fingerprint;
     this.partitions = partitions;
     this.createdMs = nowMs;
     this.lastUsedMs = nowMs;
@@ -111,7 +111,7 @@ export class FetchSessionCache {
   }
 
   /** The partitions of a session; none when it does not exist. */
-  partitionsOf(sessionId: number): Iterable<FetchPartition> {
+  partitionsOf(sessionId: number): Iterable<CachedPartition> {
     return this.#sessions.get(sessionId)?.partitions.all() ?? [];
   }
 
@@ -121,37 +121,37 @@ export class FetchSessionCache {
    */
   newContext<A extends FetchPartitionResult>(
     request: FetchRequest,
-    fetcher: Fetcher,
+    sender: FetchSender,
     topicNameOf: (id: Uuid) => string | undefined,
   ): FetchContext<A> {
-    const usesTopicIds = fetcher.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+    const usesTopicIds = sender.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
     if (request.sessionEpoch === INITIAL_EPOCH || request.sessionEpoch === FINAL_EPOCH) {
       this.#close(request.sessionId);
-      const partitions = new FetchPartitions();
+      const partitions = new CachedPartitions();
       partitions.lastFetchMs = this.#clock.nowMs();
       mergeRequest(partitions, request, usesTopicIds, topicNameOf);
       if (request.sessionEpoch === FINAL_EPOCH) return sessionless(partitions);
-      return this.#full(partitions, fetcher);
+      return this.#full(partitions, sender);
     }
     const session = this.#sessions.get(request.sessionId);
     if (session === undefined) return failed('FETCH_SESSION_ID_NOT_FOUND');
     if (session.epoch !== request.sessionEpoch) return failed('INVALID_FETCH_SESSION_EPOCH');
     if (session.usesTopicIds !== usesTopicIds) return failed('FETCH_SESSION_TOPIC_ID_ERROR');
     session.partitions.onWake = undefined;
-    if (!isSameFingerprint(session.fingerprint, fetcher.fingerprint)) session.partitions.wakeAll();
-    session.fingerprint = fetcher.fingerprint;
-    return this.#incremental(session, request, fetcher, topicNameOf);
+    if (!isSameFingerprint(session.fingerprint, sender.fingerprint)) session.partitions.wakeAll();
+    session.fingerprint = sender.fingerprint;
+    return this.#incremental(session, request, sender, topicNameOf);
   }
 
-  #full<A extends FetchPartitionResult>(partitions: FetchPartitions, fetcher: Fetcher): FetchContext<A> {
+  #full<A extends FetchPartitionResult>(partitions: CachedPartitions, sender: FetchSender): FetchContext<A> {
     return {
       error: undefined,
       partitions,
       active: partitions.active(),
       respond: (results) => {
         partitions.onWake = undefined;
-        const sessionId = this.#create(partitions, fetcher);
-        if (sessionId !== NO_SESSION) for (const result of results) recordSent(partitions, result, fetcher);
+        const sessionId = this.#create(partitions, sender);
+        if (sessionId !== NO_SESSION) for (const result of results) recordSent(partitions, result, sender);
         return { error: undefined, sessionId, results };
       },
     };
@@ -160,7 +160,7 @@ export class FetchSessionCache {
   #incremental<A extends FetchPartitionResult>(
     session: FetchSession,
     request: FetchRequest,
-    fetcher: Fetcher,
+    sender: FetchSender,
     topicNameOf: (id: Uuid) => string | undefined,
   ): FetchContext<A> {
     const { partitions } = session;
@@ -189,33 +189,37 @@ export class FetchSessionCache {
         if (session.epoch !== expectedEpoch) {
           return { error: 'INVALID_FETCH_SESSION_EPOCH', sessionId: session.id, results: [] };
         }
-        return { error: undefined, sessionId: session.id, results: this.#selectChanged(session, fetcher, results) };
+        return { error: undefined, sessionId: session.id, results: this.#selectChanged(session, sender, results) };
       },
     };
   }
 
-  #selectChanged<A extends FetchPartitionResult>(session: FetchSession, fetcher: Fetcher, results: readonly A[]): A[] {
+  #selectChanged<A extends FetchPartitionResult>(
+    session: FetchSession,
+    sender: FetchSender,
+    results: readonly A[],
+  ): A[] {
     const { partitions } = session;
     partitions.onWake = undefined;
     const isOpen = this.#sessions.get(session.id) === session;
     return results.filter((result) => {
       const mustRespond = hasChanges(result);
-      recordSent(partitions, result, isOpen ? fetcher : undefined);
+      recordSent(partitions, result, isOpen ? sender : undefined);
       // Partitions with records move to the end, so that all partitions are served despite the size limit.
       if (result.recordsSizeBytes > 0) partitions.moveToEnd(result.request);
       return mustRespond;
     });
   }
 
-  #create(partitions: FetchPartitions, fetcher: Fetcher): number {
+  #create(partitions: CachedPartitions, sender: FetchSender): number {
     const nowMs = this.#clock.nowMs();
-    if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(partitions.size, fetcher.isFollower, nowMs)) {
+    if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(partitions.size, sender.isFollower, nowMs)) {
       return NO_SESSION;
     }
     let id: number;
     do id = 1 + this.#random.int(0x7ffffffe);
     while (this.#sessions.has(id));
-    this.#sessions.set(id, new FetchSession(id, fetcher, partitions, nowMs));
+    this.#sessions.set(id, new FetchSession(id, sender, partitions, nowMs));
     return id;
   }
 
@@ -254,7 +258,7 @@ function compareValue(a: SessionValue, b: SessionValue): number {
 }
 
 function mergeRequest(
-  partitions: FetchPartitions,
+  partitions: CachedPartitions,
   request: FetchRequest,
   usesTopicIds: boolean,
   topicNameOf: (id: Uuid) => string | undefined,
@@ -271,7 +275,7 @@ function isSameFingerprint(a: FetchFingerprint, b: FetchFingerprint): boolean {
   return a !== undefined && b !== undefined && a.every((value, i) => value === b[i]);
 }
 
-function sessionless<A extends FetchPartitionResult>(partitions: FetchPartitions): FetchContext<A> {
+function sessionless<A extends FetchPartitionResult>(partitions: CachedPartitions): FetchContext<A> {
   return {
     error: undefined,
     partitions,
@@ -281,7 +285,7 @@ function sessionless<A extends FetchPartitionResult>(partitions: FetchPartitions
 }
 
 function failed<A extends FetchPartitionResult>(error: ErrorName): FetchContext<A> {
-  const partitions = new FetchPartitions();
+  const partitions = new CachedPartitions();
   return { error, partitions, active: [], respond: () => ({ error, sessionId: NO_SESSION, results: [] }) };
 }
 
@@ -298,15 +302,15 @@ function hasChanges(result: FetchPartitionResult): boolean {
 }
 
 /**
- * Records the offsets of a result, and marks its partition idle if it had nothing else. `fetcher` is undefined when the
+ * Records the offsets of a result, and marks its partition idle if it had nothing else. `sender` is undefined when the
  * session has ended.
  */
-function recordSent(partitions: FetchPartitions, result: FetchPartitionResult, fetcher: Fetcher | undefined): void {
+function recordSent(partitions: CachedPartitions, result: FetchPartitionResult, sender: FetchSender | undefined): void {
   const { request } = result;
   // After an error or a diverging epoch, the next successful result must be sent even if no offset has changed: the
   // follower has not used the offsets of this one.
   request.sentHighWatermark = result.errorCode !== 0 || result.hasDivergingEpoch ? -1 : result.highWatermark;
   request.sentLogStartOffset = result.logStartOffset;
-  const idleSet = hasChanges(result) ? undefined : fetcher?.idleSetFor(result);
+  const idleSet = hasChanges(result) ? undefined : sender?.idleSetFor(result);
   if (idleSet !== undefined) partitions.markIdle(request, idleSet);
 }

@@ -24,7 +24,7 @@ import { errorsIn } from '../../../common/protocol/response-errors.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../common/protocol/schema.ts';
 import type { VersionRange } from '../../../common/protocol/versions.ts';
 import { StringTooLongError, TruncatingWriter, Writer } from '../../../common/protocol/writer.ts';
-import type { EncodedResponse, ListenerType, ResponseSink } from '../listeners/connection-info.ts';
+import type { ListenerType, ResponseDetails, ResponseSink } from '../listeners/connection-info.ts';
 import { type Access, type DeclaredOperations, declaredOperations, type RequiredPermission } from './permissions.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
@@ -287,7 +287,7 @@ function makeReply<Q extends Fields, P extends Fields>(
   return reply;
 }
 
-interface Encoded extends EncodedResponse {
+interface Encoded extends ResponseDetails {
   readonly chunks: Uint8Array[];
 }
 

@@ -44,5 +44,5 @@ export interface RequestContext {
    * The injected error code for a partition of a fetch or an acknowledgement. Only set when a fault matches the
    * request.
    */
-  faultOf?: (topic: string, partition: number) => number | undefined;
+  injectedErrorOf?: (topic: string, partition: number) => number | undefined;
 }

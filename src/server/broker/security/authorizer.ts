@@ -3,7 +3,7 @@
  * it admits only super users.
  */
 
-import type { Settings } from '../../../common/network/settings.ts';
+import type { SettingsReader } from '../../../common/network/settings.ts';
 import { Authorizer } from '../../../common/security/acls/authorizer.ts';
 import { parseJaasConfig } from '../../../common/security/sasl/jaas.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
@@ -16,7 +16,7 @@ import type { AuthorizerConfig } from '../config/node-config.ts';
 export function notSuperUserWarning(
   { superUsers, allowsWithoutAcl }: AuthorizerConfig,
   controllerProtocol: string,
-  saslSettings: Settings | undefined,
+  saslSettings: SettingsReader | undefined,
 ): string | undefined {
   const jaasConfig = saslSettings?.string('sasl.jaas.config');
   const username = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;

@@ -11,7 +11,7 @@ import { type NodeSasl, openSasl, type SaslContext } from './sasl.ts';
 import type { NodeTls } from './tls.ts';
 
 /** The security settings of a node's inbound and outbound connections. */
-export interface NodeSecurity {
+export interface NodeSecurityContext {
   /** Undefined when the node does not use TLS. */
   readonly tls: NodeTls | undefined;
   readonly saslByListener: NodeSasl['byListener'];
@@ -20,7 +20,7 @@ export interface NodeSecurity {
 }
 
 /** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
-export async function openSecurity(options: SaslContext & FromNode<'loggers'>): Promise<NodeSecurity> {
+export async function openSecurity(options: SaslContext & FromNode<'loggers'>): Promise<NodeSecurityContext> {
   const { node, config, clock, logger, loggers, origins } = options;
   const names = tlsListenersOf(node);
   const tlsOptions = { node, config, clock, origins, logger: loggers.of('listeners') };

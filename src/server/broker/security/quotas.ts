@@ -5,7 +5,7 @@ import type { EntityName, Quota } from '../../../common/security/quotas/quota-ta
 import type { FromNode } from '../config/node-context.ts';
 
 /** Keeps the quotas of a node equal to those in the committed metadata. */
-export function followQuotas(
+export function addQuotaPublisher(
   quotas: ClientQuotas,
   { loader, addressOfHost }: FromNode<'loader' | 'addressOfHost'>,
 ): void {

@@ -5,7 +5,7 @@ import { tagErrorsWithSettings, withOrigins } from '../../../common/base/setting
 import { readConfig } from '../../../common/configs/config-definition.ts';
 import { BROKER_TABLE } from '../../../common/configs/config-tables.ts';
 import { readJaasFile } from '../../../common/network/sasl/jaas-file.ts';
-import type { Settings } from '../../../common/network/settings.ts';
+import type { SettingsReader } from '../../../common/network/settings.ts';
 import {
   clientModule,
   jaasConfigText,
@@ -16,9 +16,9 @@ import {
   parseJaasConfig,
   SCRAM_MODULE,
 } from '../../../common/security/sasl/jaas.ts';
-import { MECHANISMS, type Mechanism, type MechanismName } from '../../../common/security/sasl/mechanism.ts';
+import { MECHANISMS, type MechanismName, type SaslServerMechanism } from '../../../common/security/sasl/mechanism.ts';
 import { oauthBearerMechanism } from '../../../common/security/sasl/oauth-bearer.ts';
-import { outdatedCheck, plainMechanism, plainUsers } from '../../../common/security/sasl/plain.ts';
+import { outdatedJaasPasswordCheck, plainMechanism, plainUsers } from '../../../common/security/sasl/plain.ts';
 import { ScramMechanism, type ScramUsers } from '../../../common/security/sasl/scram.ts';
 import type { EnabledMechanism } from '../../../common/security/sasl/server-authenticator.ts';
 import { unsecuredToken, unsecuredValidator } from '../../../common/security/sasl/unsecured-tokens.ts';
@@ -35,8 +35,8 @@ export interface NodeSasl {
   /** The settings of each SASL listener, by name. */
   readonly byListener: ReadonlyMap<string, ListenerSasl>;
   /** The SASL client settings for connections to other brokers; undefined when those do not use SASL. */
-  readonly interBrokerSettings: Settings | undefined;
-  readonly controllerSettings: Settings | undefined;
+  readonly interBrokerSettings: SettingsReader | undefined;
+  readonly controllerSettings: SettingsReader | undefined;
 }
 
 const SECURITY = 'org.apache.kafka.common.security';
@@ -73,7 +73,7 @@ export async function openSasl(context: SaslContext): Promise<NodeSasl> {
   for (const { name, securityProtocol } of node.listeners) {
     if (securityProtocol.startsWith('SASL')) byListener.set(name, await openListenerSasl(context, name));
   }
-  const outboundSettings = (listenerName: string, option: string): Settings => {
+  const outboundSettings = (listenerName: string, option: string): SettingsReader => {
     const mechanism = parseMechanism(context.config.string(option), option, listenerName);
     if (byListener.get(listenerName)?.mechanisms.has(mechanism) === false) {
       throw configError(
@@ -136,17 +136,22 @@ async function openListenerSasl(context: SaslContext, listenerName: string): Pro
   };
 }
 
-async function openMechanism(context: SaslContext, configs: MechanismConfigs, signal: AbortSignal): Promise<Mechanism> {
+async function openMechanism(
+  context: SaslContext,
+  configs: MechanismConfigs,
+  signal: AbortSignal,
+): Promise<SaslServerMechanism> {
   const { mechanism, modules, prefix } = configs;
-  if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules), outdatedCheck(modules, context.users));
+  if (mechanism === 'PLAIN')
+    return plainMechanism(plainUsers(modules), outdatedJaasPasswordCheck(modules, context.users));
   if (mechanism !== 'OAUTHBEARER') {
     const { users, clock, random, config } = context;
     const tokenSecretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
     return new ScramMechanism(mechanism, { users, tokenSecretKey, clock, random });
   }
   if (configs.prefixed(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
-    const { openSignedTokens } = await import('./signed-token-config.ts');
-    return oauthBearerMechanism(await openSignedTokens(configs, context, signal));
+    const { createSignedTokenValidator } = await import('./signed-token-config.ts');
+    return oauthBearerMechanism(await createSignedTokenValidator(configs, context, signal));
   }
   const { options } = modules.find(({ className }) => className === OAUTH_BEARER_MODULE) ?? {};
   if (options === undefined)
@@ -169,7 +174,7 @@ async function openMechanism(context: SaslContext, configs: MechanismConfigs, si
   return oauthBearerMechanism(unsecuredValidator(options, context.clock));
 }
 
-function clientSettings(context: SaslContext, listenerName: string, mechanism: MechanismName): Settings {
+function clientSettings(context: SaslContext, listenerName: string, mechanism: MechanismName): SettingsReader {
   const configs = new MechanismConfigs(context, listenerName, mechanism);
   const module = clientModule(configs.modules, mechanism);
   const fixed = new Map([
@@ -181,12 +186,12 @@ function clientSettings(context: SaslContext, listenerName: string, mechanism: M
 }
 
 /** The configs of one mechanism on one listener: `listener.name.<listener>.<mechanism>.<config>` has priority. */
-class MechanismConfigs implements Settings {
+class MechanismConfigs implements SettingsReader {
   readonly mechanism: MechanismName;
   readonly prefix: string;
   readonly modules: readonly LoginModule[];
   readonly #properties: ReadonlyMap<string, string>;
-  readonly #listenerSettings: Settings;
+  readonly #listenerSettings: SettingsReader;
 
   /** Throws KafkaError INVALID_CONFIG when the JAAS configuration is missing, or when a config names an unknown class. */
   constructor({ config, javaOptions }: SaslContext, listenerName: string, mechanism: MechanismName) {

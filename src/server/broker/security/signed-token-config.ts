@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { configError } from '../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { fetchFromProvider, providerUrl } from '../../../common/network/sasl/identity-provider.ts';
-import type { Settings } from '../../../common/network/settings.ts';
+import type { SettingsReader } from '../../../common/network/settings.ts';
 import { KeySet } from '../../../common/security/sasl/key-set.ts';
 import type { TokenValidator } from '../../../common/security/sasl/oauth-bearer.ts';
 import { signedValidator } from '../../../common/security/sasl/signed-tokens.ts';
@@ -16,8 +16,8 @@ const TIMEOUT_MS = 10_000;
 const MIN_RELOAD_INTERVAL_MS = 10_000;
 
 /** Reads the configs for signed bearer tokens, and the keys of the provider. Rejects with KafkaError INVALID_CONFIG. */
-export async function openSignedTokens(
-  settings: Settings,
+export async function createSignedTokenValidator(
+  settings: SettingsReader,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<TokenValidator> {

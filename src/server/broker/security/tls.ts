@@ -4,7 +4,7 @@ import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
 import { settingsOfError, withOrigins } from '../../../common/base/setting-origins.ts';
 import { KEY_STORE_CONFIGS } from '../../../common/configs/config-tables.ts';
 import type { NodeRoute } from '../../../common/network/node-network.ts';
-import type { Settings } from '../../../common/network/settings.ts';
+import type { SettingsReader } from '../../../common/network/settings.ts';
 import { TlsConnector } from '../../../common/network/tls/connector.ts';
 import { tlsContext } from '../../../common/network/tls/context.ts';
 import { clientOptions } from '../../../common/network/tls/handshake.ts';
@@ -104,7 +104,7 @@ class ListenerTls {
   readonly #reader: StoreReader;
   readonly #options: NodeTlsOptions;
   /** The configs at the start. Only the stores can change later, as in Kafka. */
-  readonly #settings: Settings;
+  readonly #settings: SettingsReader;
   readonly #clientAuth: string;
   #loaded: LoadedStores;
 

@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { SHARE_VERSION } from '../../../common/configs/features.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -9,14 +9,14 @@ import type { Purgatory } from '../partitions/purgatory.ts';
 import { ShareConsumedRanges } from './consumed-ranges.ts';
 import { deliverySettings } from './delivery-settings.ts';
 import { describeSharePartition, type SharePartitionView } from './partition-view.ts';
-import { type LeaderOwner, ShareLeader, type ShareLeaderOptions } from './share-leader.ts';
+import { ShareLeader, type ShareLeaderGroup, type ShareLeaderOptions } from './share-leader.ts';
 import { FINAL_EPOCH, ShareSession } from './share-session.ts';
 
 export interface ShareDeliveryOptions extends ShareLeaderOptions {
   readonly purgatory: Purgatory;
 }
 
-interface DeliveryGroup extends LeaderOwner {
+interface DeliveryGroup extends ShareLeaderGroup {
   settings: DeliverySettings;
   readonly sessions: Map<string, ShareSession>;
   readonly leaders: Map<Partition, ShareLeader>;
@@ -137,7 +137,7 @@ export class ShareDelivery {
     for (const { leaders } of this.#groups.values()) leaders.get(partition)?.leadershipChanged();
   }
 
-  metadataChanged(changes: MetadataChanges): void {
+  metadataChanged(changes: MetadataDelta): void {
     if (changes.configs.size === 0 && !changes.parts.has('features')) return;
     const { config, image, purgatory } = this.#options;
     if (image.featureLevel(SHARE_VERSION) < 1) this.clear();

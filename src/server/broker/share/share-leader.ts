@@ -7,9 +7,9 @@ import { type AcquiredRecords, type AcquireRequest, lastNeededOffset } from '../
 import { LogBatches } from '../../share/partition/log-batches.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import { SharePartition, type SharePartitionHost } from '../../share/partition/share-partition.ts';
-import { InFlightWindow, type OffsetRange, sizeOf } from '../../share/partition/window.ts';
+import { type InclusiveOffsetRange, InFlightWindow, sizeOf } from '../../share/partition/window.ts';
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
-import type { BufferPool } from '../listeners/buffer-pool.ts';
+import type { NetworkBufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
 import type { ShareConsumedRange, ShareConsumedRanges } from './consumed-ranges.ts';
@@ -17,13 +17,13 @@ import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.t
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
-  readonly buffers: BufferPool;
-  readonly recent: RecentTraffic;
+  readonly buffers: NetworkBufferPool;
+  readonly recentTraffic: RecentTraffic;
   readonly includesPartialBatch: boolean;
 }
 
 /** The group of a share partition. */
-export interface LeaderOwner {
+export interface ShareLeaderGroup {
   readonly groupId: string;
   readonly settings: DeliverySettings;
   readonly consumedRanges: ShareConsumedRanges;
@@ -65,7 +65,7 @@ export class ShareLeader {
   readonly partition: Partition;
   readonly deadLetters: DeadLetterSender;
   readonly #options: ShareLeaderOptions;
-  readonly #group: LeaderOwner;
+  readonly #group: ShareLeaderGroup;
   readonly #key: SharePartitionKey;
   readonly #progress: ShareProgress;
   #leaderEpoch: number;
@@ -80,7 +80,7 @@ export class ShareLeader {
   #batchBytes = 0;
 
   /** Starts to load the state. */
-  constructor(options: ShareLeaderOptions, group: LeaderOwner, partition: Partition) {
+  constructor(options: ShareLeaderOptions, group: ShareLeaderGroup, partition: Partition) {
     this.partition = partition;
     this.deadLetters = new DeadLetterSender(options, group.groupId, partition, () => group.settings);
     this.#options = options;
@@ -139,11 +139,14 @@ export class ShareLeader {
   #changed(): void {
     const window = this.#share?.window;
     if (window !== undefined)
-      this.#options.recent.updateShareProgress(this.#progress, window.startOffset + window.deliveryCompleteCount);
+      this.#options.recentTraffic.updateShareProgress(
+        this.#progress,
+        window.startOffset + window.deliveryCompleteCount,
+      );
     this.#group.changed(this);
   }
 
-  #recordDrop(records: OffsetRange): void {
+  #recordDrop(records: InclusiveOffsetRange): void {
     // Ignores records from before the test API's last restore or clear: their locks can expire later.
     if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
     const { offset = records.firstOffset, count = 0 } = this.#consumedRange.drops ?? {};
@@ -199,13 +202,13 @@ export class ShareLeader {
   }
 
   /** Reads records and locks them. Throws the errors of the log. */
-  deliver(demand: AcquireRequest, maxBytes: number, minOneBatch: boolean): DeliveredRecords | undefined {
+  deliver(request: AcquireRequest, maxBytes: number, minOneBatch: boolean): DeliveredRecords | undefined {
     const share = this.#share;
     const fetchOffset = this.fetchOffset();
     if (share === undefined || fetchOffset === undefined) return undefined;
     const { settings } = this.#group;
     const { log, traffic } = this.partition;
-    const neededEnd = Math.min(this.endOffset, lastNeededOffset(share.window, settings, demand) + 1);
+    const neededEnd = Math.min(this.endOffset, lastNeededOffset(share.window, settings, request) + 1);
     const { chunks, baseOffset, nextOffset } = this.#read(fetchOffset, neededEnd, maxBytes, minOneBatch);
     const [bytes] = chunks;
     if (bytes === undefined) return undefined;
@@ -216,7 +219,7 @@ export class ShareLeader {
     this.#recordBytes = bytes.length / sizeOf(batches);
     this.#batchBytes = bytes.length / batches.count;
     if (this.#mustStoreStart) this.#storeStart(share.window);
-    const acquiredRecords = share.acquire(demand, batches);
+    const acquiredRecords = share.acquire(request, batches);
     const [first] = acquiredRecords;
     const last = acquiredRecords.at(-1);
     if (first === undefined || last === undefined) {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { SHARE_STATE_TOPIC } from '../../../common/base/internal-topics.ts';
-import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
 import type { Persister, SharePartitionKey } from '../../share/persister.ts';
 import { RoutingPersister } from '../../share/state/routing-persister.ts';
 import { ShareCoordinator } from '../../share/state/share-coordinator.ts';
@@ -60,7 +60,7 @@ export class ShareState {
     this.persister = new RoutingPersister({ clock, exists, coordinatorOf: (name) => this.#coordinatorOf(name) });
   }
 
-  metadataChanged({ createdTopics, deletedTopics, partitions }: MetadataChanges): void {
+  metadataChanged({ createdTopics, deletedTopics, partitions }: MetadataDelta): void {
     if (deletedTopics.size > 0) this.coordinator.onTopicsDeleted();
     if (createdTopics.size + partitions.size > 0) this.persister.leadersChanged();
   }

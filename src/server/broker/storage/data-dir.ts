@@ -96,13 +96,13 @@ export interface OpenDataDirsOptions extends FromNode<'nodeId' | 'clock' | 'rand
   /** The directory id of the first directory. A new directory gets it, and an existing one must have it. Default: random. */
   readonly directoryId?: Uuid | undefined;
   /** How to format the metadata log of a new directory. */
-  readonly newQuorum: NewQuorum;
+  readonly newQuorum: QuorumFormatMode;
   /** The features of a new cluster. Default: all, at their latest levels. */
   readonly featureLevels?: ReadonlyMap<string, number> | undefined;
 }
 
 /** The way in which the metadata log is prepared, like the options of `kafka-storage format`. */
-export type NewQuorum =
+export type QuorumFormatMode =
   /** The node is not a controller and needs no preparation. */
   | { readonly kind: 'none' }
   /** `controller.quorum.voters` lists the voters (kraft.version 0). */
@@ -294,7 +294,11 @@ function writeBootstrap(options: OpenDataDirsOptions, directory: string, directo
   });
 }
 
-function votersOf(newQuorum: NewQuorum, nodeId: number, directoryId: Uuid): readonly BootstrapVoter[] | undefined {
+function votersOf(
+  newQuorum: QuorumFormatMode,
+  nodeId: number,
+  directoryId: Uuid,
+): readonly BootstrapVoter[] | undefined {
   if (newQuorum.kind === 'standalone') return [{ id: nodeId, directoryId, endpoints: [newQuorum.endpoint] }];
   return newQuorum.kind === 'dynamic' ? newQuorum.voters : undefined;
 }

@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import type { TopicPartitions } from '../../../common/base/partition-set.ts';
+import type { NamedTopicPartitions } from '../../../common/base/partition-set.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
-import type { PartitionErrors } from '../../transaction-coordinator/types.ts';
+import type { PartitionErrorLookup } from '../../transaction-coordinator/types.ts';
 
 /** A request takes no further item after this number of partitions. */
 const MAX_PARTITIONS = 2000;
@@ -15,7 +15,7 @@ export class BatchErrors<K> {
     getOrInsert(topics, topic, () => new Map()).set(partition, errorCode);
   }
 
-  of(key: K): PartitionErrors {
+  of(key: K): PartitionErrorLookup {
     const topics = this.#byKey.get(key);
     return (topic, partition) => topics?.get(topic)?.get(partition) ?? ErrorCode.NETWORK_EXCEPTION;
   }
@@ -31,14 +31,14 @@ type SendBatch<K, T> = (brokerId: number, items: T[], done: (errors: BatchErrors
 interface Queued<K, T> {
   readonly key: K;
   readonly item: T;
-  readonly done: (errors: PartitionErrors) => void;
+  readonly done: (errors: PartitionErrorLookup) => void;
 }
 
 /**
  * Sends the items of many transactions to other brokers. A broker gets one request at a time; the items that arrive
  * meanwhile share the next one. Items with the same key never share a request, because the response names only the key.
  */
-export class BatchQueue<K, T extends { readonly topics: readonly TopicPartitions[] }> {
+export class BatchQueue<K, T extends { readonly topics: readonly NamedTopicPartitions[] }> {
   readonly #send: SendBatch<K, T>;
   /** The waiting items of the brokers that have a request in flight. */
   readonly #queues = new Map<number, Set<Queued<K, T>>>();
@@ -48,7 +48,7 @@ export class BatchQueue<K, T extends { readonly topics: readonly TopicPartitions
   }
 
   /** Sends an item. Its partitions get NETWORK_EXCEPTION when the broker does not respond. */
-  add(brokerId: number, key: K, item: T, done: (errors: PartitionErrors) => void): void {
+  add(brokerId: number, key: K, item: T, done: (errors: PartitionErrorLookup) => void): void {
     const isIdle = !this.#queues.has(brokerId);
     const queue = getOrInsert(this.#queues, brokerId, () => new Set()).add({ key, item, done });
     if (isIdle) this.#sendNext(brokerId, queue);

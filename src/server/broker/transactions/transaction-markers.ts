@@ -1,14 +1,14 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { saturated } from '../../../common/base/java/exact-int64.ts';
+import { toSaturatedNumber } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import { PartitionSet, type TopicPartitions } from '../../../common/base/partition-set.ts';
+import { type NamedTopicPartitions, PartitionSet } from '../../../common/base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from '../../../common/protocol/messages/27-write-txn-markers.ts';
 import { buildEndTransactionMarker } from '../../../common/records/control-record.ts';
-import type { Marker, MarkerCallback } from '../../transaction-coordinator/types.ts';
+import type { MarkerCallback, PendingTransactionMarker } from '../../transaction-coordinator/types.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -24,8 +24,8 @@ export interface TransactionMarkersOptions extends FromNode<'nodeId' | 'clock' |
 }
 
 interface MarkerToSend {
-  readonly marker: Marker;
-  readonly topics: readonly TopicPartitions[];
+  readonly marker: PendingTransactionMarker;
+  readonly topics: readonly NamedTopicPartitions[];
 }
 
 /** Writes the markers that end transactions: to the logs of this broker, and with WriteTxnMarkers to other brokers. */
@@ -38,7 +38,7 @@ export class TransactionMarkers {
   }
 
   /** Has a marker written by the leader of each partition. */
-  send(marker: Marker, topics: readonly TopicPartitions[], report: MarkerCallback): void {
+  send(marker: PendingTransactionMarker, topics: readonly NamedTopicPartitions[], report: MarkerCallback): void {
     const { nodeId, channel } = this.#options;
     const byLeader = new Map<number, PartitionSet>();
     for (const { name, partitions } of topics) {
@@ -60,7 +60,7 @@ export class TransactionMarkers {
   }
 
   /** Writes a marker to a partition that this broker leads, and waits for the replicas. */
-  write(marker: Marker, topic: string, index: number, report: MarkerCallback): void {
+  write(marker: PendingTransactionMarker, topic: string, index: number, report: MarkerCallback): void {
     const { replicaManager, requestTimeoutMs, logger } = this.#options;
     const partition = replicaManager.get(topic, index);
     let requiredOffset: number;
@@ -82,7 +82,7 @@ export class TransactionMarkers {
     replicaManager.purgatory.waitOrComplete({ isReady, complete }, [partition], requestTimeoutMs);
   }
 
-  #append(partition: Partition, marker: Marker): number {
+  #append(partition: Partition, marker: PendingTransactionMarker): number {
     const { replicaManager, coordinators, clock } = this.#options;
     const { producerId, isCommit, transactionVersion } = marker;
     const batch = buildEndTransactionMarker(clock.nowMs(), marker);
@@ -109,7 +109,7 @@ export class TransactionMarkers {
       for (const { producerId, topics } of response.markers) {
         for (const { name, partitions } of topics) {
           for (const { partitionIndex, errorCode } of partitions)
-            errors.set(saturated(producerId), name, partitionIndex, errorCode);
+            errors.set(toSaturatedNumber(producerId), name, partitionIndex, errorCode);
         }
       }
       done(errors);

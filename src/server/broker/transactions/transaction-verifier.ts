@@ -14,7 +14,7 @@ import {
   type TransactionalProducer,
   type TransactionCoordinator,
 } from '../../transaction-coordinator/transaction-coordinator.ts';
-import type { PartitionErrors } from '../../transaction-coordinator/types.ts';
+import type { PartitionErrorLookup } from '../../transaction-coordinator/types.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
@@ -87,7 +87,7 @@ export class TransactionVerifier {
     };
     const sizeBytes = request.sizeBytes + OVERHEAD_BYTES;
     const retryUntilMs = clock.monotonicMs() + config.number('add.partitions.to.txn.retry.backoff.max.ms');
-    const onResponse = (errorOf: PartitionErrors): void => {
+    const onResponse = (errorOf: PartitionErrorLookup): void => {
       for (const write of guarded) {
         write.errorCode = producerErrorCode(
           errorOf(write.partition.topic, write.partition.partition),
@@ -113,7 +113,7 @@ export class TransactionVerifier {
     purgatory.waitOrComplete({ isReady: () => false, complete }, [this], backoffMs);
   }
 
-  #sendToCoordinator(transaction: PartitionsToAdd, done: (errors: PartitionErrors) => void): void {
+  #sendToCoordinator(transaction: PartitionsToAdd, done: (errors: PartitionErrorLookup) => void): void {
     const { nodeId, coordinator, channel } = this.#options;
     const leader = channel.leaderOf(TRANSACTIONS_TOPIC, coordinator.runtime.partitionFor(transaction.transactionalId));
     if (leader === undefined) done(() => ErrorCode.COORDINATOR_NOT_AVAILABLE);

@@ -3,7 +3,7 @@ import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import type { JoinGroupResponseInput } from '../../../common/protocol/messages/11-join-group.ts';
 import type { SyncGroupResponseInput } from '../../../common/protocol/messages/14-sync-group.ts';
 import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 
 /** An assignment strategy that a member supports, with its metadata. Members list them in order of preference. */
 export interface MemberProtocol {
@@ -39,9 +39,9 @@ export class ClassicGroupMember {
   /** True until the member gets the response to its first JoinGroup. It does not know its id yet and sends no heartbeats. */
   isNew = false;
   /** The reply to a JoinGroup that waits for the rebalance. Only ClassicGroup sets it, because it counts these replies. */
-  awaitingJoin: Reply<JoinGroupResponseInput> | null = null;
+  awaitingJoin: CoordinatorReply<JoinGroupResponseInput> | null = null;
   /** The reply to a SyncGroup that waits for the leader's assignment. */
-  awaitingSync: Reply<SyncGroupResponseInput> | null = null;
+  awaitingSync: CoordinatorReply<SyncGroupResponseInput> | null = null;
   readonly heartbeatTimer = new TimerSlot();
 
   constructor(options: ClassicGroupMemberOptions) {

@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { JoinGroupResponseInput } from '../../../common/protocol/messages/11-join-group.ts';
 import type { SyncGroupResponseInput } from '../../../common/protocol/messages/14-sync-group.ts';
 import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
-import type { CoordinatorRecord, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorRecord, CoordinatorReply } from '../../coordinator-common/types.ts';
 import type { Group } from '../group.ts';
 import { newGroupMetadataTombstone } from '../group-records.ts';
 import { isAnonymousTransaction, type OffsetsToCommit } from '../offsets/commit.ts';
@@ -149,7 +149,7 @@ export class ClassicGroup implements Group {
     return protocols.some(({ name }) => (this.#supportedProtocols.get(name) ?? 0) === this.members.size);
   }
 
-  add(member: ClassicGroupMember, awaitingJoin: Reply<JoinGroupResponseInput> | null): void {
+  add(member: ClassicGroupMember, awaitingJoin: CoordinatorReply<JoinGroupResponseInput> | null): void {
     if (member.groupInstanceId !== null) this.staticMembers.set(member.groupInstanceId, member.memberId);
     if (this.members.size === 0) this.protocolType = member.protocolType;
     this.leaderId ??= member.memberId;
@@ -184,7 +184,7 @@ export class ClassicGroup implements Group {
     protocols: readonly MemberProtocol[],
     rebalanceTimeoutMs: number,
     sessionTimeoutMs: number,
-    awaitingJoin: Reply<JoinGroupResponseInput> | null,
+    awaitingJoin: CoordinatorReply<JoinGroupResponseInput> | null,
   ): void {
     this.#countProtocols(member, -1);
     member.supportedProtocols = protocols;
@@ -357,7 +357,7 @@ export class ClassicGroup implements Group {
     for (const member of this.members.values()) member.heartbeatTimer.cancel();
   }
 
-  #setAwaitingJoin(member: ClassicGroupMember, reply: Reply<JoinGroupResponseInput> | null): void {
+  #setAwaitingJoin(member: ClassicGroupMember, reply: CoordinatorReply<JoinGroupResponseInput> | null): void {
     const previous = member.awaitingJoin;
     if (previous !== null) this.#awaitingJoinCount--;
     if (reply !== null) this.#awaitingJoinCount++;

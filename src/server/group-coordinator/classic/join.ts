@@ -6,7 +6,7 @@ import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts'
 import type { JoinGroupRequest, JoinGroupResponseInput } from '../../../common/protocol/messages/11-join-group.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
-import type { CoordinatorRecord, CoordinatorResult, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorRecord, CoordinatorReply, CoordinatorResult } from '../../coordinator-common/types.ts';
 import type { Group } from '../group.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
@@ -35,7 +35,7 @@ const MAX_PENDING_MEMBERS = 10_000;
 interface JoinAttempt {
   readonly request: JoinGroupRequest;
   readonly context: GroupRequestContext;
-  readonly reply: Reply<JoinGroupResponseInput>;
+  readonly reply: CoordinatorReply<JoinGroupResponseInput>;
   readonly rebalanceTimeoutMs: number;
   readonly protocols: readonly MemberProtocol[];
 }
@@ -45,7 +45,7 @@ export function joinClassicGroup(
   ctx: ShardContext,
   request: JoinGroupRequest,
   context: GroupRequestContext,
-  reply: Reply<JoinGroupResponseInput>,
+  reply: CoordinatorReply<JoinGroupResponseInput>,
 ): void {
   const { groupId, memberId } = request;
   const existingGroup = ctx.groups.get(groupId);
@@ -89,7 +89,7 @@ function createGroup(
   group: ClassicGroup,
   replaced: Group | undefined,
   conversion: readonly CoordinatorRecord[],
-  reply: Reply<JoinGroupResponseInput>,
+  reply: CoordinatorReply<JoinGroupResponseInput>,
 ): CoordinatorResult {
   return {
     records: [...conversion, newEmptyGroupRecord(group)],

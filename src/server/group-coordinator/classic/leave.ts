@@ -3,7 +3,7 @@
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type { LeaveGroupResponseInput } from '../../../common/protocol/messages/13-leave-group.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
-import type { CoordinatorResult, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply, CoordinatorResult } from '../../coordinator-common/types.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ClassicGroup } from './classic-group.ts';
 import { clientReason } from './client-reason.ts';
@@ -22,7 +22,7 @@ export function leaveClassicGroup(
   ctx: ShardContext,
   groupId: string,
   leaving: readonly LeavingMember[],
-  reply: Reply<LeaveGroupResponseInput>,
+  reply: CoordinatorReply<LeaveGroupResponseInput>,
 ): void {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof ClassicGroup)) {

@@ -5,7 +5,7 @@ import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts'
 import type { HeartbeatRequest } from '../../../common/protocol/messages/12-heartbeat.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../../../common/protocol/messages/14-sync-group.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
-import type { CoordinatorResult, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply, CoordinatorResult } from '../../coordinator-common/types.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ClassicGroup } from './classic-group.ts';
 import type { ClassicGroupMember } from './classic-group-member.ts';
@@ -22,7 +22,7 @@ import { readAssignedPartitions } from './subscription.ts';
 export function syncClassicGroup(
   ctx: ShardContext,
   request: SyncGroupRequest,
-  reply: Reply<SyncGroupResponseInput>,
+  reply: CoordinatorReply<SyncGroupResponseInput>,
 ): void {
   const group = ctx.groups.get(request.groupId);
   if (!(group instanceof ClassicGroup) || group.isEmpty) {
@@ -57,7 +57,7 @@ function sync(
   ctx: ShardContext,
   group: ClassicGroup,
   request: SyncGroupRequest,
-  reply: Reply<SyncGroupResponseInput>,
+  reply: CoordinatorReply<SyncGroupResponseInput>,
 ): CoordinatorResult {
   const member = group.validateMember(request.memberId, request.groupInstanceId);
   switch (group.state) {

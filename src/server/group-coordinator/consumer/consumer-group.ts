@@ -9,7 +9,7 @@ import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
-import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
+import { NO_PARTITIONS, type PartitionsByTopicId, partitionsOfList, sortedNames } from '../modern/partitions.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type {
@@ -48,7 +48,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   metadataHash = NO_METADATA_HASH;
   /** Member ids by instance id. */
   readonly staticMembers = new Map<string, string>();
-  readonly targetAssignments = new Map<string, TopicPartitions>();
+  readonly targetAssignments = new Map<string, PartitionsByTopicId>();
   readonly regularExpressions = new Map<string, ResolvedRegularExpression>();
   /** The timer for resolving the group's regular expressions; set while a resolution is scheduled or running. */
   readonly regexTimer = new TimerSlot();
@@ -80,7 +80,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
     return this.members.get(this.staticMembers.get(instanceId) ?? '');
   }
 
-  targetAssignment(memberId: string): TopicPartitions {
+  targetAssignment(memberId: string): PartitionsByTopicId {
     return this.targetAssignments.get(memberId) ?? NO_PARTITIONS;
   }
 

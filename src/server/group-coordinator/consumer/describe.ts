@@ -3,7 +3,7 @@
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { ConsumerGroupDescribeResponseInput } from '../../../common/protocol/messages/69-consumer-group-describe.ts';
-import { notFoundText } from '../modern/errors.ts';
+import { groupNotFoundMessage } from '../modern/errors.ts';
 import { namedPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupMetadataView } from '../types.ts';
@@ -19,7 +19,7 @@ const CONSUMER_MEMBER = 1;
 export function describeConsumerGroup(ctx: ShardContext, groupId: string): ConsumerGroupDescription {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof ConsumerGroup)) {
-    const errorMessage = notFoundText(groupId, group, 'consumer');
+    const errorMessage = groupNotFoundMessage(groupId, group, 'consumer');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   return {

@@ -7,11 +7,11 @@ import type {
   ConsumerGroupHeartbeatResponseInput,
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
-import type { CoordinatorRecord, CoordinatorWrite, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
-import { settingsOf } from '../modern/settings.ts';
+import { groupSettingsOf } from '../modern/settings.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
@@ -20,7 +20,7 @@ import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH }
 import { type MemberUpdate, maybeReconcile, updateSubscription } from './member-update.ts';
 import { leave } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
-import { type Subscriber, subscribeDynamic, subscribeStatic } from './subscribe.ts';
+import { type SubscribedMember, subscribeDynamic, subscribeStatic } from './subscribe.ts';
 import { updateTargetAssignment } from './target-assignment.ts';
 import { scheduleResolution } from './topics/regex-subscription.ts';
 
@@ -74,7 +74,7 @@ export function consumerGroupHeartbeat(
   ctx: ShardContext,
   request: ConsumerGroupHeartbeatRequest,
   context: GroupRequestContext,
-  reply: Reply<ConsumerGroupHeartbeatResponseInput>,
+  reply: CoordinatorReply<ConsumerGroupHeartbeatResponseInput>,
 ): void {
   const { memberEpoch } = request;
   const isLeaving = memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
@@ -123,7 +123,7 @@ function handleHeartbeat(
     response: {
       memberId,
       memberEpoch: next.memberEpoch,
-      heartbeatIntervalMs: settingsOf(ctx, group).heartbeatIntervalMs,
+      heartbeatIntervalMs: groupSettingsOf(ctx, group).heartbeatIntervalMs,
       ...(includesAssignment ? { assignment: { topicPartitions: listPartitions(next.assignedPartitions) } } : {}),
     },
   };
@@ -178,7 +178,7 @@ function subscribe(
   request: ConsumerGroupHeartbeatRequest,
   memberId: string,
   records: CoordinatorRecord[],
-): Subscriber {
+): SubscribedMember {
   const { instanceId, memberEpoch, topicPartitions } = request;
   const isJoining = memberEpoch === 0;
   if (instanceId !== null && isJoining) return subscribeStatic(group, memberId, instanceId, false, records);

@@ -4,7 +4,7 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { copyCapacity, partitionOrder } from '../modern/hash-order.ts';
-import type { TopicPartitions } from '../modern/partitions.ts';
+import type { PartitionsByTopicId } from '../modern/partitions.ts';
 import type { ConsumerGroupMember, PartitionEpochs } from './consumer-member.ts';
 
 /** The partitions that a heartbeat reports. */
@@ -13,7 +13,7 @@ export type OwnedPartitions = readonly { readonly topicId: Uuid; readonly partit
 export interface ReconcileOptions {
   readonly member: ConsumerGroupMember;
   readonly targetEpoch: number;
-  readonly target: TopicPartitions;
+  readonly target: PartitionsByTopicId;
   /**
    * The ids of the topics that the member subscribes to now. Partitions of all other topics are revoked immediately.
    */

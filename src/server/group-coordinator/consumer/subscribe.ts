@@ -12,14 +12,14 @@ import {
   newTargetAssignmentRecord,
 } from './consumer-records.ts';
 
-export interface Subscriber {
+export interface SubscribedMember {
   readonly member: ConsumerGroupMember;
   /** The id of the static member that this member replaces. */
   readonly replacedId: string | null;
 }
 
 /** Finds or creates a member without an instance id. Throws UNKNOWN_MEMBER_ID when it is unknown and may not join. */
-export function subscribeDynamic(group: ConsumerGroup, memberId: string, mayJoin: boolean): Subscriber {
+export function subscribeDynamic(group: ConsumerGroup, memberId: string, mayJoin: boolean): SubscribedMember {
   const knownMember = mayJoin ? group.members.get(memberId) : group.member(memberId);
   return { member: knownMember ?? newConsumerGroupMember(memberId), replacedId: null };
 }
@@ -34,7 +34,7 @@ export function subscribeStatic(
   instanceId: string,
   isClassic: boolean,
   records: CoordinatorRecord[],
-): Subscriber {
+): SubscribedMember {
   const currentMember = group.staticMember(instanceId);
   if (currentMember === undefined) return subscribeDynamic(group, memberId, true);
   if (!isClassic && currentMember.classicMemberMetadata === null) requireReleased(currentMember, memberId);

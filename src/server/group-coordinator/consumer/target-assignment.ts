@@ -9,7 +9,7 @@ import {
   hasSamePartitions,
   listPartitions,
   NO_PARTITIONS,
-  type TopicPartitions,
+  type PartitionsByTopicId,
 } from '../modern/partitions.ts';
 import { assignmentDelayMs } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
@@ -34,7 +34,7 @@ export interface PendingGroupState {
 
 export interface TargetAssignment {
   readonly epoch: number;
-  readonly partitions: TopicPartitions;
+  readonly partitions: PartitionsByTopicId;
 }
 
 /** The member's current target. A new static member has the target of the member that it replaces. */

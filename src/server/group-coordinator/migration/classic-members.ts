@@ -9,7 +9,7 @@ import type { HeartbeatRequest } from '../../../common/protocol/messages/12-hear
 import type { LeaveGroupResponseInput } from '../../../common/protocol/messages/13-leave-group.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../../../common/protocol/messages/14-sync-group.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
-import type { CoordinatorRecord, CoordinatorWrite, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { copyProtocols, type MemberProtocol } from '../classic/classic-group-member.ts';
 import { clientReason } from '../classic/client-reason.ts';
 import type { LeavingMember } from '../classic/leave.ts';
@@ -43,7 +43,7 @@ export function joinConsumerGroup(
   group: ConsumerGroup,
   request: JoinGroupRequest,
   context: GroupRequestContext,
-  reply: Reply<JoinGroupResponseInput>,
+  reply: CoordinatorReply<JoinGroupResponseInput>,
 ): void {
   const { groupInstanceId } = request;
   requireMigration(ctx, group);
@@ -184,7 +184,7 @@ export function syncConsumerGroup(
   ctx: ShardContext,
   group: ConsumerGroup,
   request: SyncGroupRequest,
-  reply: Reply<SyncGroupResponseInput>,
+  reply: CoordinatorReply<SyncGroupResponseInput>,
 ): void {
   const { protocolType, protocolName } = request;
   const { member, classic } = classicMember(group, request);
@@ -245,7 +245,7 @@ export function leaveConsumerGroup(
   ctx: ShardContext,
   group: ConsumerGroup,
   leaving: readonly LeavingMember[],
-  reply: Reply<LeaveGroupResponseInput>,
+  reply: CoordinatorReply<LeaveGroupResponseInput>,
 ): void {
   const leavingMembers = new Set<ConsumerGroupMember>();
   const members = leaving.map(({ memberId, groupInstanceId, reason }) => {

@@ -7,7 +7,7 @@ import type { JoinGroupRequest, JoinGroupResponseInput } from '../../../common/p
 import type { HeartbeatRequest } from '../../../common/protocol/messages/12-heartbeat.ts';
 import type { LeaveGroupResponseInput } from '../../../common/protocol/messages/13-leave-group.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../../../common/protocol/messages/14-sync-group.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import { joinClassicGroup } from '../classic/join.ts';
 import { type LeavingMember, leaveClassicGroup } from '../classic/leave.ts';
 import { heartbeatClassicGroup, syncClassicGroup } from '../classic/sync.ts';
@@ -21,7 +21,7 @@ export function joinGroup(
   ctx: ShardContext,
   request: JoinGroupRequest,
   context: GroupRequestContext,
-  reply: Reply<JoinGroupResponseInput>,
+  reply: CoordinatorReply<JoinGroupResponseInput>,
 ): void {
   const group = ctx.groups.get(request.groupId);
   if (group instanceof ConsumerGroup && !group.isEmpty) joinConsumerGroup(ctx, group, request, context, reply);
@@ -29,7 +29,11 @@ export function joinGroup(
 }
 
 /** Responds with the member's assignment. */
-export function syncGroup(ctx: ShardContext, request: SyncGroupRequest, reply: Reply<SyncGroupResponseInput>): void {
+export function syncGroup(
+  ctx: ShardContext,
+  request: SyncGroupRequest,
+  reply: CoordinatorReply<SyncGroupResponseInput>,
+): void {
   const group = ctx.groups.get(request.groupId);
   if (group instanceof ConsumerGroup) syncConsumerGroup(ctx, group, request, reply);
   else syncClassicGroup(ctx, request, reply);
@@ -47,7 +51,7 @@ export function leaveGroup(
   ctx: ShardContext,
   groupId: string,
   leaving: readonly LeavingMember[],
-  reply: Reply<LeaveGroupResponseInput>,
+  reply: CoordinatorReply<LeaveGroupResponseInput>,
 ): void {
   const group = ctx.groups.get(groupId);
   if (group instanceof ConsumerGroup) leaveConsumerGroup(ctx, group, leaving, reply);

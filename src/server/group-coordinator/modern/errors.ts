@@ -19,6 +19,6 @@ export function fencedEpochError(type: ModernGroupType, receivedEpoch: number, m
 }
 
 /** The message for a group that does not exist, or that has another type. */
-export function notFoundText(groupId: string, found: Group | undefined, type: ModernGroupType): string {
+export function groupNotFoundMessage(groupId: string, found: Group | undefined, type: ModernGroupType): string {
   return `Group ${groupId} ${found === undefined ? 'not found' : `is not a ${type} group`}.`;
 }

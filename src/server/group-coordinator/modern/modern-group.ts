@@ -5,7 +5,7 @@ import type { CommitCallback, CoordinatorRecord, CoordinatorWrite } from '../../
 import type { ModernGroupType } from '../group.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { CommonRecords } from './common-records.ts';
-import { settingsOf } from './settings.ts';
+import { groupSettingsOf } from './settings.ts';
 
 interface Member {
   readonly memberId: string;
@@ -108,7 +108,7 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Restarts a member's session timer. Members of the classic protocol have their own timeout. */
-  scheduleSession(ctx: ShardContext, memberId: string, timeoutMs = settingsOf(ctx, this).sessionTimeoutMs): void {
+  scheduleSession(ctx: ShardContext, memberId: string, timeoutMs = groupSettingsOf(ctx, this).sessionTimeoutMs): void {
     const expire = () => this.expire(ctx, memberId, 'it sent no heartbeat in time');
     this.timersOf(memberId).session.set(ctx.timers, timeoutMs, expire);
   }

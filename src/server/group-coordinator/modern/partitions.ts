@@ -5,7 +5,7 @@ import type { GroupMetadataView } from '../types.ts';
 import { partitionOrder, topicIdOrder } from './hash-order.ts';
 
 /** Partitions by topic id. */
-export type TopicPartitions = ReadonlyMap<Uuid, ReadonlySet<number>>;
+export type PartitionsByTopicId = ReadonlyMap<Uuid, ReadonlySet<number>>;
 /** Partitions by topic id, as sets or as the keys of maps. */
 type KeyedPartitions = ReadonlyMap<Uuid, Pick<ReadonlySet<number>, 'size' | 'has' | 'keys'>>;
 
@@ -14,7 +14,7 @@ interface Subscription {
   readonly subscribedTopicNames: readonly string[];
 }
 
-export const NO_PARTITIONS: TopicPartitions = new Map();
+export const NO_PARTITIONS: PartitionsByTopicId = new Map();
 
 /** Sorts topic names and removes duplicates, for {@link Subscription.subscribedTopicNames}. */
 export function sortedNames(names: readonly string[]): string[] {
@@ -74,16 +74,21 @@ export function namedPartitions(partitions: KeyedPartitions, metadata: GroupMeta
 }
 
 /** The reverse of {@link listPartitions}. */
-export function partitionsOfList(list: readonly { topicId: Uuid; partitions: readonly number[] }[]): TopicPartitions {
+export function partitionsOfList(
+  list: readonly { topicId: Uuid; partitions: readonly number[] }[],
+): PartitionsByTopicId {
   return new Map(list.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
 }
 
-export function copyPartitions(partitions: TopicPartitions): Map<Uuid, Set<number>> {
+export function copyPartitions(partitions: PartitionsByTopicId): Map<Uuid, Set<number>> {
   const copy = new Map<Uuid, Set<number>>();
   for (const [topicId, indexes] of partitions) copy.set(topicId, new Set(indexes));
   return copy;
 }
 
-export function filterTopics(partitions: TopicPartitions, predicate: (topicId: Uuid) => boolean): TopicPartitions {
+export function filterTopics(
+  partitions: PartitionsByTopicId,
+  predicate: (topicId: Uuid) => boolean,
+): PartitionsByTopicId {
   return new Map([...partitions].filter(([topicId]) => predicate(topicId)));
 }

@@ -19,7 +19,7 @@ export interface GroupSettings {
  * The group's own configs, or the broker's if the group has none. As in Kafka, a group's value is limited to the broker's
  * current bounds, because the bounds may have changed after the value was set.
  */
-export function settingsOf({ config, metadata }: ShardContext, { groupId, type }: NamedGroup): GroupSettings {
+export function groupSettingsOf({ config, metadata }: ShardContext, { groupId, type }: NamedGroup): GroupSettings {
   const configs = metadata.groupConfigs(groupId);
   const setting = (name: string, { value, min, max }: BoundedSetting): number => {
     const text = configs.size === 0 ? undefined : configs.get(`${type}.${name}`);
@@ -37,7 +37,7 @@ export function assignmentDelayMs(
   ctx: ShardContext,
   group: NamedGroup & { readonly assignmentTimestampMs: number },
 ): number {
-  const intervalMs = settingsOf(ctx, group).assignmentIntervalMs;
+  const intervalMs = groupSettingsOf(ctx, group).assignmentIntervalMs;
   if (group.assignmentTimestampMs === 0 || intervalMs === 0) return 0;
   return Math.max(0, group.assignmentTimestampMs + intervalMs - ctx.clock.nowMs());
 }

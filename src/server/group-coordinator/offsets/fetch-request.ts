@@ -82,7 +82,10 @@ function failedTopic({ name, topicId, partitionIndexes }: TopicToFetch, errorCod
 }
 
 /** Builds the response for the request's version. */
-export function fetchResponse(groups: readonly FetchedGroup[], apiVersion: number): OffsetFetchResponseInput {
+export function buildOffsetFetchResponse(
+  groups: readonly FetchedGroup[],
+  apiVersion: number,
+): OffsetFetchResponseInput {
   if (apiVersion >= FIRST_VERSION_WITH_SEVERAL_GROUPS) return { groups };
   const [group] = groups;
   return { errorCode: group?.errorCode ?? 0, topics: group?.topics ?? [] };

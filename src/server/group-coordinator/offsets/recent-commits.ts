@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/base/clock.ts';
-import { RecentValues, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
+import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
 import type { OffsetSlot } from './offset-store.ts';
 
 /** The number of offset changes retained per partition. Changes in quick succession are coalesced. */
@@ -33,7 +33,7 @@ function recordChange(changes: number[], timeMs: number, offset: number): void {
  * status.
  */
 export class RecentCommits {
-  readonly values = new RecentValues<OffsetSlot>(({ committed }) => [committed?.offset ?? -1]);
+  readonly values = new MetricHistory<OffsetSlot>(({ committed }) => [committed?.offset ?? -1]);
   readonly #clock: Clock;
   /** Avoids reading the clock for each old record while a partition loads. */
   #cachedNowMs = 0;

@@ -8,7 +8,7 @@ import type {
 } from '../../../common/protocol/messages/28-txn-offset-commit.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRuntime } from '../../coordinator-common/runtime.ts';
-import type { CoordinatorState, Reply, VerifiedProducer } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply, CoordinatorState, VerifiedProducer } from '../../coordinator-common/types.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupAccess, GroupMetadataView } from '../types.ts';
 import { commitOffsets, type OffsetsToCommit } from './commit.ts';
@@ -33,7 +33,7 @@ export function commitInTransaction(
   { runtime, metadata, access, verify, connection }: CommitEnvironment,
   request: TxnOffsetCommitRequest,
   apiVersion: number,
-  reply: Reply<TxnOffsetCommitResponseInput>,
+  reply: CoordinatorReply<TxnOffsetCommitResponseInput>,
 ): void {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
   const { topics, responseBuilder } = existingTopicsToCommit(

@@ -12,7 +12,7 @@ import type {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponseInput,
 } from '../../../common/protocol/messages/92-delete-share-group-offsets.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import { errorFields } from '../responses.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { findShareGroup, NO_STATE_PARTITIONS, ShareGroup, shareGroup } from './share-group.ts';
@@ -22,7 +22,7 @@ import { deleteState, initializeState, type PartitionStartOffset, topicsWithStat
 export function alterOffsets(
   ctx: ShardContext,
   { groupId, topics }: AlterShareGroupOffsetsRequest,
-  reply: Reply<AlterShareGroupOffsetsResponseInput>,
+  reply: CoordinatorReply<AlterShareGroupOffsetsResponseInput>,
 ): void {
   const group = findShareGroup(ctx, groupId) ?? new ShareGroup(groupId);
   if (!group.isEmpty) throw new KafkaError('NON_EMPTY_GROUP');
@@ -59,7 +59,7 @@ export function alterOffsets(
 export function deleteOffsets(
   ctx: ShardContext,
   { groupId, topics }: DeleteShareGroupOffsetsRequest,
-  reply: Reply<DeleteShareGroupOffsetsResponseInput>,
+  reply: CoordinatorReply<DeleteShareGroupOffsetsResponseInput>,
 ): void {
   const group = shareGroup(ctx, groupId);
   if (!group.isEmpty) throw new KafkaError('NON_EMPTY_GROUP');

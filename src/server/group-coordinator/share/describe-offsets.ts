@@ -10,7 +10,7 @@ import type {
   DescribeShareGroupOffsetsRequest,
   DescribeShareGroupOffsetsResponseInput,
 } from '../../../common/protocol/messages/90-describe-share-group-offsets.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import type { ShareStateSummary } from '../../share/persister.ts';
 import { errorFields } from '../responses.ts';
 import type { GroupCoordinatorOptions } from '../types.ts';
@@ -30,7 +30,7 @@ export function describeOffsets(
   services: Services,
   request: DescribeShareGroupOffsetsRequest,
   allTopicsOf: (groupId: string) => RequestedTopics,
-  reply: Reply<DescribeShareGroupOffsetsResponseInput>,
+  reply: CoordinatorReply<DescribeShareGroupOffsetsResponseInput>,
 ): void {
   const { metadata } = services;
   const infoByTopic = new Map<string, TopicInfo>();

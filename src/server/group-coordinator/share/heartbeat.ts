@@ -7,7 +7,7 @@ import type {
   ShareGroupHeartbeatResponseInput,
 } from '../../../common/protocol/messages/76-share-group-heartbeat.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
-import type { CoordinatorRecord, CoordinatorWrite, Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import {
   existingTopicIds,
@@ -16,11 +16,11 @@ import {
   hasSameTopics,
   NO_PARTITIONS,
   namedPartitions,
+  type PartitionsByTopicId,
   sortedNames,
-  type TopicPartitions,
   toTopicPartitions,
 } from '../modern/partitions.ts';
-import { assignmentDelayMs, settingsOf } from '../modern/settings.ts';
+import { assignmentDelayMs, groupSettingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { findShareGroup, ShareGroup, shareGroup } from './share-group.ts';
@@ -53,7 +53,7 @@ interface GroupUpdate {
   readonly groupEpoch: number;
   readonly assignmentEpoch: number;
   /** The target of the member that sent the heartbeat. */
-  readonly target: TopicPartitions;
+  readonly target: PartitionsByTopicId;
   /** The partitions to initialise now. */
   readonly starts: readonly PartitionStartOffset[];
   readonly uninitializedSinceMs: number | undefined;
@@ -64,7 +64,7 @@ export function shareGroupHeartbeat(
   ctx: ShardContext,
   request: ShareGroupHeartbeatRequest,
   context: GroupRequestContext,
-  reply: Reply<ShareGroupHeartbeatResponseInput>,
+  reply: CoordinatorReply<ShareGroupHeartbeatResponseInput>,
 ): void {
   validateHeartbeat(request);
   const result =
@@ -199,7 +199,7 @@ function updateGroup(
   return { ...update, assignmentEpoch: groupEpoch, target: newTargets.get(updated.memberId) ?? target };
 }
 
-function isAllAssigned(group: ShareGroup, assignable: TopicPartitions): boolean {
+function isAllAssigned(group: ShareGroup, assignable: PartitionsByTopicId): boolean {
   return [...assignable].every(([topicId, partitions]) => {
     const unassigned = new Set(partitions);
     for (const target of group.targetAssignments.values()) {
@@ -214,9 +214,9 @@ function assign(
   ctx: ShardContext,
   { groupId, targetAssignments }: ShareGroup,
   members: readonly ShareGroupMember[],
-  assignable: TopicPartitions,
+  assignable: PartitionsByTopicId,
   records: CoordinatorRecord[],
-): Map<string, TopicPartitions> {
+): Map<string, PartitionsByTopicId> {
   // Usually all members have the same topics, and so share one set of ids.
   let topicIds: ReadonlySet<Uuid> = new Set();
   let previous: ShareGroupMember | undefined;
@@ -266,10 +266,10 @@ function heartbeatIntervalMs(
   update: GroupUpdate,
   member: ShareGroupMember,
 ): number {
-  if (!ctx.config.expeditesShareAssignments) return settingsOf(ctx, group).heartbeatIntervalMs;
+  if (!ctx.config.expeditesShareAssignments) return groupSettingsOf(ctx, group).heartbeatIntervalMs;
   const { uninitializedSinceMs, assignmentEpoch, groupEpoch } = update;
   let waitMs = Infinity;
   if (uninitializedSinceMs !== undefined) waitMs = Math.ceil(ctx.clock.monotonicMs() - uninitializedSinceMs);
   else if (assignmentEpoch < groupEpoch && member.assignedPartitions.size === 0) waitMs = assignmentDelayMs(ctx, group);
-  return Math.min(settingsOf(ctx, group).heartbeatIntervalMs, Math.max(waitMs, MIN_HEARTBEAT_INTERVAL_MS));
+  return Math.min(groupSettingsOf(ctx, group).heartbeatIntervalMs, Math.max(waitMs, MIN_HEARTBEAT_INTERVAL_MS));
 }

@@ -5,7 +5,7 @@ import type { Group } from '../group.ts';
 import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
-import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
+import { NO_PARTITIONS, type PartitionsByTopicId, partitionsOfList, sortedNames } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { newShareGroupMember, type ShareGroupMember } from './share-member.ts';
 import {
@@ -33,7 +33,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   groupEpoch = 1;
   metadataHash = NO_METADATA_HASH;
   statePartitions = NO_STATE_PARTITIONS;
-  readonly targetAssignments = new Map<string, TopicPartitions>();
+  readonly targetAssignments = new Map<string, PartitionsByTopicId>();
   readonly byTopic = new MemberCounts((member: ShareGroupMember) => member.subscribedTopicNames);
 
   // The following fields are not stored.

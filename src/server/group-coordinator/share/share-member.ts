@@ -1,4 +1,4 @@
-import { NO_PARTITIONS, type TopicPartitions } from '../modern/partitions.ts';
+import { NO_PARTITIONS, type PartitionsByTopicId } from '../modern/partitions.ts';
 
 /** A member of a share group. The object is never modified; a change creates a new one. */
 export interface ShareGroupMember {
@@ -10,7 +10,7 @@ export interface ShareGroupMember {
   readonly subscribedTopicNames: readonly string[];
   readonly memberEpoch: number;
   readonly previousMemberEpoch: number;
-  readonly assignedPartitions: TopicPartitions;
+  readonly assignedPartitions: PartitionsByTopicId;
 }
 
 export function newShareGroupMember(memberId: string): ShareGroupMember {

@@ -6,7 +6,7 @@ import { data, int32 } from '../../../common/protocol/schema.ts';
 import { decodeValue, encodeKey, encodeValue, tombstone } from '../../coordinator-common/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator-common/types.ts';
 import { commonRecordsOf } from '../modern/common-records.ts';
-import { listPartitions, type TopicPartitions } from '../modern/partitions.ts';
+import { listPartitions, type PartitionsByTopicId } from '../modern/partitions.ts';
 import {
   shareGroupCurrentMemberAssignmentKey,
   shareGroupCurrentMemberAssignmentValue,
@@ -65,7 +65,7 @@ export const { memberTombstones, newTargetAssignmentEpochRecord } = commonRecord
 export function newTargetAssignmentRecord(
   groupId: string,
   memberId: string,
-  target: TopicPartitions,
+  target: PartitionsByTopicId,
 ): CoordinatorRecord {
   return {
     key: encodeKey(shareGroupTargetAssignmentMemberKey, { groupId, memberId }),
@@ -88,9 +88,9 @@ export function newCurrentAssignmentRecord(groupId: string, member: ShareGroupMe
 
 /** The partitions for which the group has, or may have, state at the share coordinator. */
 export interface StatePartitions {
-  readonly initializing: TopicPartitions;
+  readonly initializing: PartitionsByTopicId;
   /** Only these partitions are assigned to members. */
-  readonly initialized: TopicPartitions;
+  readonly initialized: PartitionsByTopicId;
   readonly deleting: readonly Uuid[];
 }
 

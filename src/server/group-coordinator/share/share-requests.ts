@@ -18,9 +18,9 @@ import type {
   DeleteShareGroupOffsetsResponseInput,
 } from '../../../common/protocol/messages/92-delete-share-group-offsets.ts';
 import type { CoordinatorRuntime } from '../../coordinator-common/runtime.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import { describeEach } from '../modern/describe.ts';
-import { notFoundText } from '../modern/errors.ts';
+import { groupNotFoundMessage } from '../modern/errors.ts';
 import { namedPartitions } from '../modern/partitions.ts';
 import { errorFields, errorResponseWithMessage } from '../responses.ts';
 import type { GroupShard } from '../shard.ts';
@@ -45,7 +45,7 @@ export class ShareRequests {
   heartbeat(
     request: ShareGroupHeartbeatRequest,
     context: GroupRequestContext,
-    reply: Reply<ShareGroupHeartbeatResponseInput>,
+    reply: CoordinatorReply<ShareGroupHeartbeatResponseInput>,
   ): void {
     this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) =>
       shareGroupHeartbeat(shard, request, context, respond),
@@ -59,7 +59,7 @@ export class ShareRequests {
   describeOffsets(
     request: DescribeShareGroupOffsetsRequest,
     _context: GroupRequestContext,
-    reply: Reply<DescribeShareGroupOffsetsResponseInput>,
+    reply: CoordinatorReply<DescribeShareGroupOffsetsResponseInput>,
   ): void {
     const allTopicsOf = (groupId: string): RequestedTopics => {
       const { groups, metadata } = this.#runtime.stateFor(groupId);
@@ -72,7 +72,7 @@ export class ShareRequests {
   alterOffsets(
     request: AlterShareGroupOffsetsRequest,
     _context: GroupRequestContext,
-    reply: Reply<AlterShareGroupOffsetsResponseInput>,
+    reply: CoordinatorReply<AlterShareGroupOffsetsResponseInput>,
   ): void {
     const { groupId } = request;
     if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
@@ -83,7 +83,7 @@ export class ShareRequests {
   deleteOffsets(
     request: DeleteShareGroupOffsetsRequest,
     _context: GroupRequestContext,
-    reply: Reply<DeleteShareGroupOffsetsResponseInput>,
+    reply: CoordinatorReply<DeleteShareGroupOffsetsResponseInput>,
   ): void {
     const { groupId } = request;
     if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
@@ -95,7 +95,7 @@ export class ShareRequests {
 function describeShareGroup({ groups, metadata }: ShardContext, groupId: string) {
   const group = groups.get(groupId);
   if (!(group instanceof ShareGroup)) {
-    const errorMessage = notFoundText(groupId, group, 'share');
+    const errorMessage = groupNotFoundMessage(groupId, group, 'share');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   const { state: groupState, groupEpoch, assignmentEpoch } = group;

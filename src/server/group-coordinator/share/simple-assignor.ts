@@ -5,7 +5,7 @@
 
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
-import { copyPartitions, type TopicPartitions } from '../modern/partitions.ts';
+import { copyPartitions, type PartitionsByTopicId } from '../modern/partitions.ts';
 
 export const SIMPLE_ASSIGNOR = 'simple';
 const CLASS_NAME = 'org.apache.kafka.coordinator.group.assignor.SimpleAssignor';
@@ -17,29 +17,29 @@ export function validateShareAssignors(configured: readonly string[]): void {
   throw new RangeError(`group.share.assignors can only name simple, received ${JSON.stringify(text)}`);
 }
 
-export interface Subscriber {
+export interface ShareMemberSpec {
   readonly memberId: string;
   readonly topicIds: ReadonlySet<Uuid>;
   /** The member's current target assignment. */
-  readonly current: TopicPartitions;
+  readonly current: PartitionsByTopicId;
 }
 
 /** A member during the assignment. Most members do not change, so the partitions are copied at the first change. */
 class MemberAssignmentBuilder {
-  readonly subscriber: Subscriber;
+  readonly subscriber: ShareMemberSpec;
   /** Its partition count in the pool being assigned, and in the previous pools. */
   count = 0;
   earlierCount = 0;
   #copy: Map<Uuid, Set<number>> | undefined;
 
-  constructor(subscriber: Subscriber, assignable: TopicPartitions) {
+  constructor(subscriber: ShareMemberSpec, assignable: PartitionsByTopicId) {
     this.subscriber = subscriber;
     for (const topicId of subscriber.current.keys()) {
       if (!assignable.has(topicId) || !subscriber.topicIds.has(topicId)) this.#mutableTarget().delete(topicId);
     }
   }
 
-  get target(): TopicPartitions {
+  get target(): PartitionsByTopicId {
     return this.#copy ?? this.subscriber.current;
   }
 
@@ -76,9 +76,9 @@ interface OpenSlot {
  * subscriptions are homogeneous.
  */
 export function assignSimple(
-  subscribers: readonly Subscriber[],
-  partitions: TopicPartitions,
-): Map<string, TopicPartitions> {
+  subscribers: readonly ShareMemberSpec[],
+  partitions: PartitionsByTopicId,
+): Map<string, PartitionsByTopicId> {
   const members = subscribers.map((subscriber) => new MemberAssignmentBuilder(subscriber, partitions));
   const subscribedTo = (topicId: Uuid) => members.filter(({ subscriber }) => subscriber.topicIds.has(topicId));
   if ([...partitions.keys()].every((topicId) => subscribedTo(topicId).length === members.length)) {
@@ -97,7 +97,7 @@ export function assignSimple(
  * Assigns a pool of partitions that are balanced together. Each member gets its quota, and some get one extra
  * partition.
  */
-function assignPool(members: readonly MemberAssignmentBuilder[], pool: TopicPartitions): void {
+function assignPool(members: readonly MemberAssignmentBuilder[], pool: PartitionsByTopicId): void {
   const partitionCount = [...pool.values()].reduce((sum, { size }) => sum + size, 0);
   if (partitionCount === 0 || members.length === 0) return;
   const membersPerPartition = Math.ceil(members.length / partitionCount);

@@ -11,7 +11,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { coordinatorError } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
-import { copyPartitions, filterTopics, type TopicPartitions } from '../modern/partitions.ts';
+import { copyPartitions, filterTopics, type PartitionsByTopicId } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ShareGroup, shareGroup } from './share-group.ts';
 import { newStatePartitionsRecord, type StatePartitions } from './share-records.ts';
@@ -209,10 +209,10 @@ function changeRecord(ctx: ShardContext, group: ShareGroup, change: Partial<Stat
 }
 
 function updatePartitions(
-  partitions: TopicPartitions,
+  partitions: PartitionsByTopicId,
   operation: 'add' | 'delete',
   starts: readonly PartitionStartOffset[],
-): TopicPartitions {
+): PartitionsByTopicId {
   const copy = copyPartitions(partitions);
   for (const { topicId, partition } of starts) getOrInsert(copy, topicId, () => new Set())[operation](partition);
   return filterTopics(copy, (topicId) => copy.get(topicId)?.size !== 0);

@@ -3,7 +3,7 @@
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { StreamsGroupDescribeResponseInput } from '../../../common/protocol/messages/89-streams-group-describe.ts';
-import { notFoundText } from '../modern/errors.ts';
+import { groupNotFoundMessage } from '../modern/errors.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { StreamsGroup } from './streams-group.ts';
 import type { StreamsGroupMember } from './streams-member.ts';
@@ -23,7 +23,7 @@ export function describeStreamsGroup(
 ): StreamsGroupDescription {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof StreamsGroup)) {
-    const errorMessage = notFoundText(groupId, group, 'streams');
+    const errorMessage = groupNotFoundMessage(groupId, group, 'streams');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   const topologyDescription = group.description.value ?? null;

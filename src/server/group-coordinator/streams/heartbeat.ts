@@ -11,7 +11,7 @@ import type {
   StreamsGroupHeartbeatResponseInput,
 } from '../../../common/protocol/messages/88-streams-group-heartbeat.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
-import { settingsOf } from '../modern/settings.ts';
+import { groupSettingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
@@ -179,7 +179,7 @@ function responseOf(ctx: ShardContext, transition: HeartbeatTransition, apiVersi
   return {
     memberId: after.memberId,
     memberEpoch: after.memberEpoch,
-    heartbeatIntervalMs: settingsOf(ctx, group).heartbeatIntervalMs,
+    heartbeatIntervalMs: groupSettingsOf(ctx, group).heartbeatIntervalMs,
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: statusesOf(transition, apiVersion),

@@ -6,7 +6,7 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../../common/base/java/hash.ts';
 import { type AssignedTask, compareTasks, type Task, type TaskOffsets, type Tasks, taskId, withRole } from './tasks.ts';
 
-export interface MemberSpec {
+export interface StreamsMemberSpec {
   readonly memberId: string;
   readonly processId: string;
   readonly tasks: Tasks;
@@ -30,7 +30,7 @@ interface Process {
 }
 
 interface Thread {
-  readonly member: MemberSpec;
+  readonly member: StreamsMemberSpec;
   readonly process: Process;
   readonly tasks: AssignedTask[];
 }
@@ -65,7 +65,7 @@ export class StickyAssignor {
     this.#positions = new Map(this.#tasks.map(({ id }, position) => [id, position]));
   }
 
-  assign(members: readonly MemberSpec[], standbyReplicas: number): readonly Pick<Thread, 'member' | 'tasks'>[] {
+  assign(members: readonly StreamsMemberSpec[], standbyReplicas: number): readonly Pick<Thread, 'member' | 'tasks'>[] {
     const slots = this.#tasks.map((task): Slot => ({ task, owner: undefined, stateHolders: [], processes: [] }));
     const stateful = standbyReplicas === 0 ? [] : slots.filter(({ task }) => task.isStateful);
     const placement = new Placement(members, slots.length, stateful.length * standbyReplicas);
@@ -131,7 +131,7 @@ class Placement {
   readonly #activeQuota: TaskQuota;
   readonly #totalQuota: TaskQuota;
 
-  constructor(members: readonly MemberSpec[], activeCount: number, standbyCount: number) {
+  constructor(members: readonly StreamsMemberSpec[], activeCount: number, standbyCount: number) {
     const processes = new Map<string, Process>();
     this.threads = inHashMapOrder(members, (member) => member.memberId).map((member) => {
       const { processId } = member;

@@ -3,7 +3,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import type { Group } from '../group.ts';
-import { notFoundText } from '../modern/errors.ts';
+import { groupNotFoundMessage } from '../modern/errors.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
@@ -228,5 +228,5 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
 export function requireStreamsGroup(ctx: ShardContext, groupId: string): StreamsGroup {
   const group = ctx.groups.get(groupId);
   if (group instanceof StreamsGroup) return group;
-  throw new KafkaError('GROUP_ID_NOT_FOUND', notFoundText(groupId, group, 'streams'));
+  throw new KafkaError('GROUP_ID_NOT_FOUND', groupNotFoundMessage(groupId, group, 'streams'));
 }

@@ -7,7 +7,7 @@ import type {
 } from '../../../common/protocol/messages/93-streams-group-topology-description-update.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRuntime } from '../../coordinator-common/runtime.ts';
-import type { Reply } from '../../coordinator-common/types.ts';
+import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import { describeEach } from '../modern/describe.ts';
 import { requireNotEmpty } from '../modern/errors.ts';
 import { errorResponse, errorResponseWithMessage } from '../responses.ts';
@@ -30,7 +30,11 @@ export class StreamsRequests {
     this.#config = config;
   }
 
-  heartbeat(request: StreamsGroupHeartbeatRequest, context: GroupRequestContext, reply: Reply<HeartbeatResult>): void {
+  heartbeat(
+    request: StreamsGroupHeartbeatRequest,
+    context: GroupRequestContext,
+    reply: CoordinatorReply<HeartbeatResult>,
+  ): void {
     if (rejectIfInvalid(reply, () => validateHeartbeat(request))) return;
     this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       const decision = decideHeartbeat(shard, request, context);
@@ -49,7 +53,7 @@ export class StreamsRequests {
   updateDescription(
     request: StreamsGroupTopologyDescriptionUpdateRequest,
     _context: GroupRequestContext,
-    reply: Reply<StreamsGroupTopologyDescriptionUpdateResponseInput>,
+    reply: CoordinatorReply<StreamsGroupTopologyDescriptionUpdateResponseInput>,
   ): void {
     const { groupId } = request;
     const validate = (): void => {
@@ -69,7 +73,10 @@ export class StreamsRequests {
 }
 
 // Every broker rejects an invalid request, not only the coordinator.
-function rejectIfInvalid(reply: Reply<ReturnType<typeof errorResponseWithMessage>>, validate: () => void): boolean {
+function rejectIfInvalid(
+  reply: CoordinatorReply<ReturnType<typeof errorResponseWithMessage>>,
+  validate: () => void,
+): boolean {
   try {
     validate();
     return false;

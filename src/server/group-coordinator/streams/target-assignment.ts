@@ -3,7 +3,7 @@ import type { CoordinatorRecord } from '../../coordinator-common/types.ts';
 import { assignmentDelayMs } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { HeartbeatSender } from './membership.ts';
-import type { MemberSpec } from './sticky-assignor.ts';
+import type { StreamsMemberSpec } from './sticky-assignor.ts';
 import type { ResolvedTopology, StreamsGroup } from './streams-group.ts';
 import {
   newGroupMetadataRecord,
@@ -84,7 +84,7 @@ export function scheduleFirstAssignment(ctx: ShardContext, group: StreamsGroup, 
 /** Adds records for the targets that change. Returns the sender's target. */
 function assign(ctx: ShardContext, update: PendingGroupUpdate, epoch: number, sender?: UpdatedSender): Tasks {
   const { group, resolvedTopology, records } = update;
-  const members: MemberSpec[] = [];
+  const members: StreamsMemberSpec[] = [];
   for (const { memberId, processId, tasks } of group.members.values()) {
     if (memberId === sender?.previousMemberId || memberId === sender?.member.memberId) continue;
     members.push({ memberId, processId, tasks, taskOffsets: group.reportedOffsets.get(memberId)?.taskOffsets });

@@ -76,7 +76,7 @@ export function configureTopology(topology: Topology, existingCount: PartitionCo
   const sources = new Set(subtopologies.flatMap((sub) => sub.sourceTopics));
   const missingSources = [...sources].filter((topic) => existingCount(topic) === 0).sort();
   if (missingSources.length > 0) {
-    return notReady(StatusCode.MISSING_SOURCE_TOPICS, `Source topics ${summarize(missingSources)} are missing.`);
+    return notReady(StatusCode.MISSING_SOURCE_TOPICS, `Source topics ${summarizeNames(missingSources)} are missing.`);
   }
   const internalCounts = repartitionCounts(subtopologies, existingCount);
   const count: PartitionCount = (topic) => existingCount(topic) || (internalCounts.get(topic) ?? 0);
@@ -117,7 +117,7 @@ function compareInternalTopics(configured: ConfiguredSubtopology[], existingCoun
       );
     }
   }
-  const statusDetail = `Internal topics are missing: ${summarize(missingTopics.map(({ name }) => name))}`;
+  const statusDetail = `Internal topics are missing: ${summarizeNames(missingTopics.map(({ name }) => name))}`;
   return {
     subtopologies: new Map(configured.map((sub) => [sub.subtopologyId, sub])),
     missingTopics,
@@ -208,7 +208,7 @@ function notReady(statusCode: number, statusDetail: string): ConfiguredTopology 
 }
 
 /** Lists the first few texts, and counts the others. */
-export function summarize(texts: readonly string[], others = 'additional topics'): string {
+export function summarizeNames(texts: readonly string[], others = 'additional topics'): string {
   const head = texts.slice(0, MAX_NAMES_IN_STATUS).join(', ');
   return texts.length > MAX_NAMES_IN_STATUS ? `${head} and ${texts.length - MAX_NAMES_IN_STATUS} ${others}` : head;
 }

@@ -52,7 +52,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     inDoubtRanges,
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.inDoubtRanges.length <= inDoubtRanges.length,
-    checkOutcomes: (offset) => repairer.outcomes.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
+    checkOutcomes: (offset) => repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
     finishRenames: () => core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames()),
     replace: (oldSegments, cleaned) => {
       core.withStorageErrors('replacing compacted segments', () => {

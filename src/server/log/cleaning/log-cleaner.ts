@@ -139,7 +139,7 @@ export class LogCleaner {
    * Compacts a log as if `elapsedMs` had passed without new records, with the cleaner running continuously. It rolls
    * the active segment, and runs synchronously.
    */
-  cleanAfter(log: PartitionLog, elapsedMs: number): void {
+  cleanAsIfElapsed(log: PartitionLog, elapsedMs: number): void {
     this.abortCleaning(log);
     log.roll();
     const { deleteRetentionMs } = log.config;

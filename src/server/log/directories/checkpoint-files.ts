@@ -9,14 +9,14 @@ export const REPLICATION_OFFSET_CHECKPOINT = 'replication-offset-checkpoint';
 export const CLEANER_OFFSET_CHECKPOINT = 'cleaner-offset-checkpoint';
 
 /** Offsets by `topic-partition`. */
-export type OffsetsByPartition = Map<string, number>;
+export type CheckpointEntries = Map<string, number>;
 
 /**
  * Reads a text checkpoint of offsets. Offsets of 0 are left out, and a missing file has no entries. In a broken file,
  * as in Kafka, offsets that cannot be read count as 0, and the error is logged.
  */
-export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logger: Logger): OffsetsByPartition {
-  const offsets: OffsetsByPartition = new Map();
+export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logger: Logger): CheckpointEntries {
+  const offsets: CheckpointEntries = new Map();
   if (!fileSystem.exists(path)) return offsets;
   const text = fileSystem.readFile(path).toString();
   const rows = parseCheckpointRows(text, 3);

@@ -7,12 +7,12 @@ import { decodeProperties } from '../../../common/configs/properties.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import {
+  type CheckpointEntries,
   CLEANER_OFFSET_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
   type LogBlock,
   OffsetCheckpoint,
   type OffsetOf,
-  type OffsetsByPartition,
   RECOVERY_POINT_CHECKPOINT,
   REPLICATION_OFFSET_CHECKPOINT,
   readOffsetCheckpoint,
@@ -24,10 +24,10 @@ const LOGS_PER_BLOCK = 64;
 
 /** The contents of a data directory's checkpoint files at startup. */
 export interface CheckpointedOffsets {
-  readonly recoveryPoints: OffsetsByPartition;
-  readonly logStartOffsets: OffsetsByPartition;
-  readonly highWatermarks: OffsetsByPartition;
-  readonly cleanerOffsets: OffsetsByPartition;
+  readonly recoveryPoints: CheckpointEntries;
+  readonly logStartOffsets: CheckpointEntries;
+  readonly highWatermarks: CheckpointEntries;
+  readonly cleanerOffsets: CheckpointEntries;
 }
 
 const recoveryPointOf: OffsetOf = (log) => log.recoveryPoint;
@@ -139,7 +139,7 @@ export class DataDirectory {
 
   /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
   hadRecords(name: string): boolean {
-    return Object.values(this.initialOffsets).some((offsets: OffsetsByPartition) => offsets.has(name));
+    return Object.values(this.initialOffsets).some((offsets: CheckpointEntries) => offsets.has(name));
   }
 
   /** The end offset of the log `name` according to the checkpoints. `log` is undefined if it is missing on disk. */

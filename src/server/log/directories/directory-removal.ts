@@ -6,7 +6,7 @@ import {
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import { LOG_SUFFIX, type LogDirSuffix, logDirNameWithSuffix } from '../segments/log-files.ts';
-import { PartitionMetadata } from './partition-metadata.ts';
+import { PartitionMetadataFile } from './partition-metadata.ts';
 
 /** Removes the directory of a deleted partition after `delayMs`. If this process ends before, the next start does it. */
 export function removeLater(environment: LogEnvironment, directory: string, delayMs: number): void {
@@ -44,7 +44,7 @@ export function removeStaleDirectory(
 ): void {
   const { fileSystem, filePool } = environment;
   const directory = `${dataDirectory}/${log.topic}-${log.partition}`;
-  const { topicId } = PartitionMetadata.read(fileSystem, directory, true);
+  const { topicId } = PartitionMetadataFile.read(fileSystem, directory, true);
   if (topicId === undefined || topicId === log.topicId || isInUse(topicId)) return;
   const hasRecords = (name: string): boolean =>
     name.includes(LOG_SUFFIX) && fileSystem.fileSizeBytes(`${directory}/${name}`) > 0;

@@ -34,7 +34,7 @@ function isDamagedCopy(actual: Buffer, expected: Buffer): boolean {
  * The file is synced before the first record, so creating thousands of partitions needs no sync. Records without this file may belong
  * to a deleted topic of the same name: a follower moves them aside, and a leader rejects the partition until an operator decides.
  */
-export class PartitionMetadata {
+export class PartitionMetadataFile {
   readonly #fileSystem: FileSystem;
   #directory: string;
   #topicId: Uuid | undefined;
@@ -49,20 +49,20 @@ export class PartitionMetadata {
   }
 
   /** Describes a log that has never had a record, without touching the disk. */
-  static unwritten(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined): PartitionMetadata {
-    return new PartitionMetadata(fileSystem, directory, topicId, false);
+  static unwritten(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined): PartitionMetadataFile {
+    return new PartitionMetadataFile(fileSystem, directory, topicId, false);
   }
 
   /** @param isUnused true when the log has never had a record; all other logs synced the file before their first one */
-  static read(fileSystem: FileSystem, directory: string, isUnused: boolean): PartitionMetadata {
+  static read(fileSystem: FileSystem, directory: string, isUnused: boolean): PartitionMetadataFile {
     const path = `${directory}/${PARTITION_METADATA}`;
     const topicId = fileSystem.exists(path) ? parseTopicId(fileSystem.readFile(path).toString()) : undefined;
-    return new PartitionMetadata(fileSystem, directory, topicId, !isUnused);
+    return new PartitionMetadataFile(fileSystem, directory, topicId, !isUnused);
   }
 
   /** Throws INCONSISTENT_TOPIC_ID when the file in a directory names another topic. Changes nothing. */
   static checkOwner(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
-    const found = PartitionMetadata.read(fileSystem, directory, true);
+    const found = PartitionMetadataFile.read(fileSystem, directory, true);
     if (found.belongsTo(topicId) === false) throw found.#topicMismatchError(topicId);
   }
 

@@ -21,14 +21,14 @@ import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
  * expired before. If a repair restores transactional batches, the log is replayed from there.
  */
 export class LogRepairer {
-  readonly outcomes: TransactionOutcomeChecker;
+  readonly outcomeChecker: TransactionOutcomeChecker;
   readonly #core: LogCore;
   /** The first offset of each in-doubt range by the offset of its damage, for one generation of the log. */
   #inDoubtCache: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
     this.#core = core;
-    this.outcomes = new TransactionOutcomeChecker(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
+    this.outcomeChecker = new TransactionOutcomeChecker(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
   }
 
   /** The damaged parts of the log in ascending order. */
@@ -68,7 +68,7 @@ export class LogRepairer {
   readCommittedEndOffset(fetchOffset: number, maxBytes: number): number {
     const { lastStableOffset, logStartOffset, directory } = this.#core;
     let stableEnd = lastStableOffset;
-    if (fetchOffset < stableEnd) stableEnd = Math.min(stableEnd, this.outcomes.check(fetchOffset, maxBytes));
+    if (fetchOffset < stableEnd) stableEnd = Math.min(stableEnd, this.outcomeChecker.check(fetchOffset, maxBytes));
     for (const { firstOffset, endOffset } of this.inDoubtRanges) {
       if (fetchOffset >= endOffset || fetchOffset < logStartOffset) continue;
       if (fetchOffset >= firstOffset)

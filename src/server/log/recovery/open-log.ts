@@ -1,4 +1,4 @@
-import { PartitionMetadata } from '../directories/partition-metadata.ts';
+import { PartitionMetadataFile } from '../directories/partition-metadata.ts';
 import { LogCore, withStorageErrors } from '../log-core.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
@@ -24,18 +24,18 @@ export function openLogCore(options: OpenLogOptions): LogCore {
   return withStorageErrors(`opening the log in ${directory}`, () => {
     const isNew = !fileSystem.exists(directory);
     if (isNew && options.defersDirectory === true) {
-      const metadata = PartitionMetadata.unwritten(fileSystem, directory, topicId);
+      const metadata = PartitionMetadataFile.unwritten(fileSystem, directory, topicId);
       return new LogCore(options, new LogLoader(options).emptyLog(), 'deferred', metadata);
     }
     if (isNew) fileSystem.makeDirectory(directory);
     // Loading changes files, so it must not begin in the directory of another topic.
-    else if (topicId !== undefined) PartitionMetadata.checkOwner(fileSystem, directory, topicId);
+    else if (topicId !== undefined) PartitionMetadataFile.checkOwner(fileSystem, directory, topicId);
     const loaded = new LogLoader(options).load(isNew);
     const isUnused = loaded.logEndOffset === 0 && loaded.epochs.latestEpoch === undefined;
     const metadata =
       isNew || (isUnused && topicId !== undefined)
-        ? PartitionMetadata.unwritten(fileSystem, directory, topicId).write()
-        : PartitionMetadata.read(fileSystem, directory, isUnused);
+        ? PartitionMetadataFile.unwritten(fileSystem, directory, topicId).write()
+        : PartitionMetadataFile.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'existing', metadata);
     recheckRecordedDamage(core);

@@ -21,7 +21,7 @@ export interface ScannedSegment extends SearchRange {
 }
 
 const HEADERS_CHUNK_BYTES = 4096;
-const WHOLE_CHUNK_BYTES = 1024 * 1024;
+const FULL_CHUNK_BYTES = 1024 * 1024;
 const NO_DAMAGE: readonly DamagedRange[] = [];
 
 /**
@@ -129,7 +129,7 @@ export class SegmentScanner {
   }
 
   #fill(bytes: number): void {
-    const chunk = this.#depth === 'headers' ? Math.max(HEADERS_CHUNK_BYTES, this.#readAheadBytes) : WHOLE_CHUNK_BYTES;
+    const chunk = this.#depth === 'headers' ? Math.max(HEADERS_CHUNK_BYTES, this.#readAheadBytes) : FULL_CHUNK_BYTES;
     const length = Math.min(Math.max(bytes, chunk), this.#segment.endPosition - this.position);
     if (this.#isBorrowed) this.buffer = EMPTY_BUFFER;
     this.#isBorrowed = false;

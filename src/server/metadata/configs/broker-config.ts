@@ -1,6 +1,10 @@
 import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
 import { tagErrorsWithSettings } from '../../../common/base/setting-origins.ts';
-import { type ConfigDefinition, type ConfigValue, readConfig } from '../../../common/configs/config-definition.ts';
+import {
+  type ConfigDefinition,
+  type ParsedConfigValue,
+  readConfig,
+} from '../../../common/configs/config-definition.ts';
 import {
   BROKER_TABLE,
   brokerConfigNames,
@@ -45,7 +49,7 @@ export class BrokerConfig {
   #dynamicDefault: Properties = NO_PROPERTIES;
   #dynamicBroker: Properties = NO_PROPERTIES;
   #shared: Properties = NO_PROPERTIES;
-  readonly #values = new Map<string, ConfigValue | null>();
+  readonly #values = new Map<string, ParsedConfigValue | null>();
 
   /**
    * Throws KafkaError INVALID_CONFIG when a known property has an invalid value. Unknown properties are kept, as in Kafka.
@@ -141,7 +145,7 @@ export class BrokerConfig {
   }
 
   /** The effective value of a config; null when it has none. Also accepts `listener.name.<listener>.<config>`. */
-  value(name: string): ConfigValue | null {
+  value(name: string): ParsedConfigValue | null {
     const cached = this.#values.get(name);
     if (cached !== undefined) return cached;
     const value = tagErrorsWithSettings([name], () => readConfig(definitionOf(name), this.#text(name)));
@@ -222,7 +226,11 @@ interface TypeByName {
   string: string;
 }
 
-function requireType<T extends keyof TypeByName>(name: string, value: ConfigValue | null, type: T): TypeByName[T] {
+function requireType<T extends keyof TypeByName>(
+  name: string,
+  value: ParsedConfigValue | null,
+  type: T,
+): TypeByName[T] {
   if (value === null) {
     throw new KafkaError('INVALID_CONFIG', `Missing required configuration "${name}" which has no default value.`);
   }

@@ -1,7 +1,7 @@
 /** Checks of new configs, made by the controller and the brokers before the configs are written. */
 
 import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
-import { type ConfigValue, readConfig } from '../../../common/configs/config-definition.ts';
+import { type ParsedConfigValue, readConfig } from '../../../common/configs/config-definition.ts';
 import {
   BROKER_TABLE,
   CLIENT_METRICS_TABLE,
@@ -119,7 +119,7 @@ const SESSION_AND_HEARTBEAT: readonly (readonly [session: string, heartbeat: str
 ];
 
 /** The effective value of a group config: from the group, else from the broker, else Kafka's default. */
-export function groupConfigValue(name: string, configs: Properties, broker: BrokerConfig): ConfigValue | null {
+export function groupConfigValue(name: string, configs: Properties, broker: BrokerConfig): ParsedConfigValue | null {
   const definition = GROUP_TABLE.get(name);
   if (definition === undefined) throw new RangeError(`there is no group config ${name}`);
   const override = configs.get(name);

@@ -157,7 +157,7 @@ export function describeBrokerConfigs(
     return describeConfig(
       name,
       definition,
-      brokerText(definition, sources[0]?.value),
+      formatBrokerConfigValue(definition, sources[0]?.value),
       sources,
       includeSynonyms,
       !isDynamic(name),
@@ -165,7 +165,7 @@ export function describeBrokerConfigs(
   });
 }
 
-function brokerText(definition: ConfigDefinition | undefined, text: string | undefined): string | null {
+function formatBrokerConfigValue(definition: ConfigDefinition | undefined, text: string | undefined): string | null {
   if (definition === undefined || text === undefined) return text ?? null;
   return configText(readConfig(definition, text), definition.type, text);
 }

@@ -1,4 +1,4 @@
-import { type ConfigValue, configText, readConfig } from '../../../common/configs/config-definition.ts';
+import { configText, type ParsedConfigValue, readConfig } from '../../../common/configs/config-definition.ts';
 import { BROKER_TABLE, inTopicUnits } from '../../../common/configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import {
@@ -18,7 +18,7 @@ export interface EffectiveConfig {
 }
 
 /** The configs of a broker in order of precedence. BrokerConfig implements this interface. */
-export interface BrokerLayers {
+export interface BrokerConfigLayers {
   readonly dynamicBrokerProperties: Properties;
   readonly dynamicDefaultProperties: Properties;
   readonly staticProperties: Properties;
@@ -36,7 +36,11 @@ const BROKER_NAMES: ReadonlyMap<string, readonly string[]> = new Map(
  * The effective value of a topic config: from the topic, else this broker, else the default of all brokers, else
  * server.properties, else Kafka's default. Brokers have several names for some configs; hours and minutes are converted.
  */
-export function effectiveTopicConfig(name: string, topicProperties: Properties, broker: BrokerLayers): EffectiveConfig {
+export function effectiveTopicConfig(
+  name: string,
+  topicProperties: Properties,
+  broker: BrokerConfigLayers,
+): EffectiveConfig {
   const override = topicProperties.get(name);
   if (override !== undefined) return { value: override, source: SOURCE_TOPIC };
   const layers: readonly [Properties, number][] = [
@@ -59,11 +63,11 @@ export function effectiveTopicConfig(name: string, topicProperties: Properties, 
  */
 export class TopicConfig {
   readonly #topicProperties: Properties;
-  readonly #broker: BrokerLayers;
-  readonly #values = new Map<string, ConfigValue | null>();
+  readonly #broker: BrokerConfigLayers;
+  readonly #values = new Map<string, ParsedConfigValue | null>();
 
   /** @param topicProperties the topic's own configs (MetadataImage.configs(RESOURCE_TOPIC, name)) */
-  constructor(topicProperties: Properties, broker: BrokerLayers) {
+  constructor(topicProperties: Properties, broker: BrokerConfigLayers) {
     this.#topicProperties = topicProperties;
     this.#broker = broker;
   }
@@ -76,7 +80,7 @@ export class TopicConfig {
     return effectiveTopicConfig(name, this.#topicProperties, this.#broker);
   }
 
-  value(name: string): ConfigValue | null {
+  value(name: string): ParsedConfigValue | null {
     const cached = this.#values.get(name);
     if (cached !== undefined) return cached;
     const definition = TOPIC_TABLE.get(name);

@@ -24,9 +24,9 @@ import {
 import type { BrokerRegistration } from '../registrations.ts';
 import type { ControllerResult, ControllerState } from './controller-state.ts';
 import {
-  cleanUpIncarnation,
-  directoriesOffline,
   fenceBroker,
+  handleDirectoriesOffline,
+  handlePreviousIncarnation,
   registrationChange,
   startControlledShutdown,
   unfenceBroker,
@@ -88,7 +88,7 @@ export function decideBrokerRegistration(
   const metadataVersion = state.image.metadataVersion;
   if (supportsDirectoryAssignment(metadataVersion)) checkLogDirs(state, request);
   checkFeatures(state, request);
-  const records = isSame ? [] : cleanUpIncarnation(state, brokerId, wasCleanShutdown);
+  const records = isSame ? [] : handlePreviousIncarnation(state, brokerId, wasCleanShutdown);
   const brokerEpoch = isSame ? existing.epoch : state.nextOffset();
   const registration = metadataRecord(
     'RegisterBrokerRecord',
@@ -173,7 +173,7 @@ export function decideUnregisterBroker(
   return { records: unregisterBroker(state, brokerId, broker.epoch), response: {} };
 }
 
-type NextState = 'fenced' | 'unfenced' | 'controlledShutdown' | 'shutdownNow';
+type BrokerControlState = 'fenced' | 'unfenced' | 'controlledShutdown' | 'shutdownNow';
 
 /**
  * BrokerHeartbeat: extends the broker's session. The broker changes between fenced, unfenced and controlled shutdown
@@ -188,7 +188,7 @@ export function decideBrokerHeartbeat(
   const registrationOffset = state.registrationOffsets.get(brokerId) ?? broker.epoch;
   const isCaughtUp = currentMetadataOffset >= registrationOffset;
   const isShuttingDown = state.sessions.isShuttingDown(brokerId);
-  const current: NextState = isShuttingDown ? 'controlledShutdown' : broker.fenced ? 'fenced' : 'unfenced';
+  const current: BrokerControlState = isShuttingDown ? 'controlledShutdown' : broker.fenced ? 'fenced' : 'unfenced';
   const next = nextState(state, request, current, isCaughtUp);
   const records: MetadataRecord[] = [];
   if (next !== current) {
@@ -210,9 +210,9 @@ export function decideBrokerHeartbeat(
 function nextState(
   state: ControllerState,
   request: BrokerHeartbeatRequest,
-  current: NextState,
+  current: BrokerControlState,
   isCaughtUp: boolean,
-): NextState {
+): BrokerControlState {
   const { brokerId, wantFence, wantShutDown } = request;
   if (current === 'fenced') {
     if (wantShutDown) return 'shutdownNow';
@@ -244,7 +244,7 @@ function directoryRecords(
   const records: MetadataRecord[] = [];
   const metadataVersion = state.image.metadataVersion;
   if (supportsDirectoryAssignment(metadataVersion)) {
-    records.push(...directoriesOffline(state, broker.id, brokerEpoch, offlineLogDirs));
+    records.push(...handleDirectoriesOffline(state, broker.id, brokerEpoch, offlineLogDirs));
   }
   if (supportsCordonedLogDirs(metadataVersion) && cordonedLogDirs !== null) {
     const current = broker.cordonedDirectories;

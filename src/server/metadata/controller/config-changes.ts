@@ -14,7 +14,7 @@ import { type MetadataRecord, type MetadataRecordOf, metadataRecord } from '../m
 import { supportsCordonedLogDirs } from '../record-versions.ts';
 import { checkTopicName } from '../topic-name.ts';
 import { addRecords, apiError, type ControllerResult, type ControllerState, isElrEnabled } from './controller-state.ts';
-import { checkSchemasPolicy } from './topics/schemas-topic.ts';
+import { checkSchemasCleanupPolicy } from './topics/schemas-topic.ts';
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
 export const OP_SET = 0;
@@ -75,7 +75,7 @@ export function decideConfigChange(
   }
   checkResource(state, resourceType, resourceName, newConfigs, existing);
   if (!request.isNew) checkExists(state, resourceType, resourceName);
-  if (resourceType === RESOURCE_TOPIC) checkSchemasPolicy(resourceName, newConfigs);
+  if (resourceType === RESOURCE_TOPIC) checkSchemasCleanupPolicy(resourceName, newConfigs);
   const records: MetadataRecord[] = effectiveChanges.map(({ name, value }) =>
     metadataRecord('ConfigRecord', { resourceType, resourceName, name, value }),
   );

@@ -7,7 +7,7 @@ import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../../common/base/
 import { ELR_VERSION } from '../../../common/configs/features.ts';
 import { errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
-import { type BrokerLayers, effectiveTopicConfig } from '../configs/topic-config.ts';
+import { type BrokerConfigLayers, effectiveTopicConfig } from '../configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC, type TopicImage } from '../metadata-image.ts';
 import type { MetadataRecord } from '../metadata-record.ts';
 import { isActive } from '../registrations.ts';
@@ -35,7 +35,7 @@ export interface ControllerState {
   readonly logger: Logger;
   /** Configs of the node that the controller runs on. */
   readonly config: BrokerConfig;
-  readonly disks: DiskLimits | undefined;
+  readonly diskLimits: DiskLimits | undefined;
   /** The result of all appended records, including uncommitted ones. */
   readonly image: MetadataImage;
   readonly sessions: BrokerSessions;
@@ -82,7 +82,7 @@ export function apiError(error: unknown): { errorCode: number; errorMessage: str
 }
 
 /** A request that counts for its sender's `controller_mutation_rate`. */
-export interface Mutation {
+export interface ControllerMutation {
   /** Called for each valid topic with the number of its changed partitions. Throws KafkaError THROTTLING_QUOTA_EXCEEDED. */
   readonly chargeQuota?: (partitionCount: number) => void;
 }
@@ -92,7 +92,7 @@ export function isElrEnabled(image: MetadataImage): boolean {
 }
 
 /** The configs of the controller's node, including uncommitted changes. */
-export function controllerConfigLayers(state: ControllerState): BrokerLayers {
+export function controllerConfigLayers(state: ControllerState): BrokerConfigLayers {
   return {
     dynamicBrokerProperties: state.image.configs(RESOURCE_BROKER, String(state.nodeId)),
     dynamicDefaultProperties: state.image.configs(RESOURCE_BROKER, ''),

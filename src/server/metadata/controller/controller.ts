@@ -29,7 +29,7 @@ export interface ControllerOptions {
   /** Configs of this node. */
   readonly config: BrokerConfig;
   /** The file system's limits on partition directory names. Default: none. */
-  readonly disks?: DiskLimits;
+  readonly diskLimits?: DiskLimits;
   /** While true, no periodic NoOpRecord is written. Default: false. */
   readonly isDiskFull?: () => boolean;
   /**
@@ -119,7 +119,7 @@ export class Controller {
       random,
       logger,
       config,
-      disks: this.#options.disks,
+      diskLimits: this.#options.diskLimits,
       image: committed.clone(),
       sessions: this.#sessions,
       registrationOffsets: new Map(),

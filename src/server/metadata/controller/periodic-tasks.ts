@@ -6,7 +6,7 @@ import type { ControllerState } from './controller-state.ts';
 import { balanceLeaders, electUncleanLeaders } from './partitions/elections.ts';
 import { fenceBroker } from './partitions/partition-updates.ts';
 import { removeExpiredTokens, tokenSecretKey } from './security/delegation-tokens.ts';
-import { compactSchemasTopic } from './topics/schemas-topic.ts';
+import { enforceSchemasCleanupPolicy } from './topics/schemas-topic.ts';
 
 interface TaskOptions {
   readonly clock: Clock;
@@ -41,7 +41,7 @@ export class PeriodicTasks {
 
   start(): void {
     this.#fenceExpired();
-    this.#run('compact the schemas topic', compactSchemasTopic);
+    this.#run('compact the schemas topic', enforceSchemasCleanupPolicy);
     const idleMs = this.#config.number('metadata.max.idle.interval.ms');
     if (idleMs > 0) this.#schedule('write a no-op record', idleMs, (state) => this.#noOp(state));
     if (this.#config.boolean('auto.leader.rebalance.enable')) {

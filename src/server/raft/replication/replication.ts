@@ -20,7 +20,7 @@ import type { FollowerState, SnapshotDownload } from '../election/epoch-state.ts
 import { handleCommonResponse, hasValidClusterId, leaderNodeEndpoints } from '../leader-discovery.ts';
 import type { RaftCore } from '../raft-core.ts';
 import type { OffsetAndEpoch, RaftDestination, RaftRequestContext } from '../raft-types.ts';
-import type { FetchPosition } from '../storage/metadata-log.ts';
+import type { ValidOffsetAndEpoch } from '../storage/metadata-log.ts';
 import { isBootstrapSnapshot, parseSnapshot } from '../storage/snapshot-format.ts';
 import { replicaKey } from '../voters/voter-set.ts';
 
@@ -167,7 +167,7 @@ function serveFetch(core: RaftCore, fetch: ReplicaFetch, context: RaftRequestCon
 }
 
 // A follower with an empty log catches up faster with a snapshot. The bootstrap snapshot is never replicated.
-function validatePosition(core: RaftCore, fetchOffset: number, lastFetchedEpoch: number): FetchPosition {
+function validatePosition(core: RaftCore, fetchOffset: number, lastFetchedEpoch: number): ValidOffsetAndEpoch {
   const latest = core.log.snapshots.latest;
   if (fetchOffset === 0 && latest !== undefined && !isBootstrapSnapshot(latest))
     return { kind: 'snapshot', id: latest };
@@ -333,7 +333,7 @@ function appendFromLeader(core: RaftCore, records: Buffer | null): boolean {
     core.options.logger.error('records from the leader are damaged', error);
     isValid = false;
   }
-  core.observeFrom(endOffset);
+  core.applyControlRecordsFrom(endOffset);
   if (core.options.canBecomeVoter || core.isVoter) core.syncer.sync();
   return isValid;
 }

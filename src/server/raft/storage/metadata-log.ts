@@ -3,7 +3,7 @@ import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import { METADATA_TOPIC_ID } from '../../../common/base/uuid.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../common/configs/topic-configs.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import { PartitionMetadata } from '../../log/directories/partition-metadata.ts';
+import { PartitionMetadataFile } from '../../log/directories/partition-metadata.ts';
 import { LeaderEpochCache } from '../../log/leader-epoch-cache.ts';
 import { PartitionLog } from '../../log/partition-log.ts';
 import type { LogEnvironment, ReadResult } from '../../log/partition-log-types.ts';
@@ -15,7 +15,7 @@ import { SnapshotFiles } from './snapshot-files.ts';
 import { compareOffsetAndEpoch, MAX_BATCH_SIZE_BYTES } from './snapshot-format.ts';
 
 /** The result of the leader's validation of a follower's fetch offset and epoch. */
-export type FetchPosition =
+export type ValidOffsetAndEpoch =
   | { readonly kind: 'valid' }
   /** The follower's log has diverged. `end` is the largest common epoch that the leader knows, with its end offset. */
   | { readonly kind: 'diverging'; readonly end: OffsetAndEpoch }
@@ -44,7 +44,7 @@ export class MetadataLog {
   readonly #environment: LogEnvironment;
   readonly #config: RaftConfig;
   readonly #directory: string;
-  readonly #damage: DamageRegistry;
+  readonly #damageRegistry: DamageRegistry;
   #loss: MetadataLoss | undefined;
   #endBeforeLoss: OffsetAndEpoch | undefined;
   /** The active segment, with its mtime at the last append or check. */
@@ -57,7 +57,7 @@ export class MetadataLog {
     this.#directory = directory;
     this.#config = config;
     this.#environment = environment;
-    this.#damage = new DamageRegistry(environment);
+    this.#damageRegistry = new DamageRegistry(environment);
     const { fileSystem } = environment;
     fileSystem.makeDirectory(directory);
     const epochsPath = join(directory, LEADER_EPOCH_CHECKPOINT);
@@ -67,7 +67,7 @@ export class MetadataLog {
     // The whole log is scanned below. The epochs in its records are right; this file may be older than a crash.
     fileSystem.remove(epochsPath);
     // There is only one metadata topic, so a damaged partition.metadata file loses nothing.
-    PartitionMetadata.unwritten(fileSystem, directory, METADATA_TOPIC_ID).write();
+    PartitionMetadataFile.unwritten(fileSystem, directory, METADATA_TOPIC_ID).write();
     // Records that were on disk may have been acknowledged. If they cannot be read, nothing is truncated until it is clear
     // that another node has them.
     this.#log = this.#open(recoveryPoint);
@@ -82,7 +82,7 @@ export class MetadataLog {
     }
     const expectedEndOffset = Math.max(recoveryPoint, this.#log.logEndOffset);
     const epoch = checkpointedEpochs?.epochForOffset(expectedEndOffset - 1) ?? this.lastEpoch;
-    const description = snapshotError ?? this.#damageAt(offset);
+    const description = snapshotError ?? this.#describeDamageAt(offset);
     this.#loss = { offset, description, endBeforeLoss: { offset: expectedEndOffset, epoch } };
   }
 
@@ -104,7 +104,7 @@ export class MetadataLog {
       },
       // Kafka also recovers the whole metadata log at every start.
       hadCleanShutdown: false,
-      damageRegistry: this.#damage,
+      damageRegistry: this.#damageRegistry,
       mayTruncateAt: (endOffset) => endOffset >= minTruncationOffset,
       environment: this.#environment,
     });
@@ -117,14 +117,14 @@ export class MetadataLog {
 
   /** The damage at which the log was truncated when it was opened. */
   get truncation(): DamageReport | undefined {
-    return this.#damage.all.findLast(({ kind }) => kind === 'truncated');
+    return this.#damageRegistry.all.findLast(({ kind }) => kind === 'truncated');
   }
 
   /** Continues with the undamaged part of the log. The lost records must come from a leader. */
   acceptLoss(): void {
     if (this.#loss === undefined) return;
     const { offset, endBeforeLoss, description } = this.#loss;
-    this.#damage.record(this.#log, { kind: 'truncated', firstOffset: offset, message: description });
+    this.#damageRegistry.record(this.#log, { kind: 'truncated', firstOffset: offset, message: description });
     this.#loss = undefined;
     this.#endBeforeLoss = endBeforeLoss;
     this.#log.close(false);
@@ -146,7 +146,7 @@ export class MetadataLog {
     return latest === undefined ? undefined : this.snapshots.load(latest);
   }
 
-  #damageAt(offset: number): string {
+  #describeDamageAt(offset: number): string {
     const damage = this.#log.damage.find(({ nextOffset }) => nextOffset > offset);
     if (damage !== undefined) return `${damage.path} is damaged at byte ${damage.position}`;
     const { fileSystem } = this.#environment;
@@ -193,8 +193,8 @@ export class MetadataLog {
    */
   #continueFrom(offset: number): void {
     if (offset < this.#log.logEndOffset) {
-      const message = `${this.#damageAt(offset)}; the metadata log has a gap at offset ${offset}: the records after it are removed`;
-      this.#damage.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
+      const message = `${this.#describeDamageAt(offset)}; the metadata log has a gap at offset ${offset}: the records after it are removed`;
+      this.#damageRegistry.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
       this.truncateTo(offset);
     }
     // The data of damaged snapshots is also in an older snapshot and the log, or comes from a leader.
@@ -337,7 +337,7 @@ export class MetadataLog {
   }
 
   /** Checks if a follower whose log ends at `offset` with `epoch` can continue there. */
-  validate(offset: number, epoch: number): FetchPosition {
+  validate(offset: number, epoch: number): ValidOffsetAndEpoch {
     if (this.startOffset === 0 && offset === 0) return { kind: 'valid' };
     const earliest = this.snapshots.earliest;
     const latest = this.snapshots.latest;

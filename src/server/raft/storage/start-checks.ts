@@ -15,7 +15,7 @@ import type { VoterSet } from '../voters/voter-set.ts';
 import { MetadataLog } from './metadata-log.ts';
 
 /** Without its bootstrap checkpoint, an empty log has no voters, and nobody would ever lead it. */
-export function openLog(
+export function openMetadataLog(
   { directory, config, recoveryPoint, bootstrap }: RaftNodeOptions,
   environment: LogEnvironment,
 ): MetadataLog {
@@ -58,7 +58,7 @@ export function checkMetadataLoss(
 }
 
 /** A node would wait forever for a leader if it knows no voter, or is the only one and has a wrong directory id. */
-export function checkIdentity(
+export function checkVoterIdentity(
   log: MetadataLog,
   voters: VoterSet,
   localKey: ReplicaKey,

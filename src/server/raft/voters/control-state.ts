@@ -46,7 +46,7 @@ class LogHistory<T> {
  * The voters and kraft.version that the log sets. A record takes effect when it is appended, not when it is committed. A
  * truncation of the log reverts it (KIP-853).
  */
-export class ControlState {
+export class KRaftControlState {
   readonly #staticVoters: VoterSet;
   readonly #voters = new LogHistory<VoterSet>();
   readonly #kraftVersions = new LogHistory<number>();
@@ -83,14 +83,14 @@ export class ControlState {
   }
 
   /** Applies the control batches in `records`. `atOffset` replaces their offsets; snapshots need this. */
-  observe(records: Buffer, atOffset?: number): void {
+  applyControlRecords(records: Buffer, atOffset?: number): void {
     for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; at += batch.batchSizeBytes(records, at)) {
       if (at + batch.batchSizeBytes(records, at) > records.length) return;
-      if (batch.isControl(records, at)) this.#observeBatch(records, at, atOffset);
+      if (batch.isControl(records, at)) this.#applyControlBatch(records, at, atOffset);
     }
   }
 
-  #observeBatch(records: Buffer, at: number, atOffset: number | undefined): void {
+  #applyControlBatch(records: Buffer, at: number, atOffset: number | undefined): void {
     const cursor = this.#cursor;
     cursor.open(records, at);
     while (cursor.next()) {

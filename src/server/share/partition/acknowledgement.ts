@@ -1,18 +1,18 @@
 /** Checks the acknowledgements of a request. The error messages are those of Kafka's SharePartition. */
 
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import { type InFlightWindow, isLocked, type OffsetRange, type RecordRange, sizeOf } from './window.ts';
+import { type InclusiveOffsetRange, type InFlightWindow, isLocked, type RecordRange, sizeOf } from './window.ts';
 
 /** A gap is an offset without a record for the application: a marker, or a record that compaction has removed. */
 export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
-export interface AcknowledgementBatch extends OffsetRange {
+export interface AcknowledgementBatch extends InclusiveOffsetRange {
   /** One type for all offsets, or one for each. */
   readonly acknowledgeTypes: readonly number[];
 }
 
 /** Contiguous offsets with the same acknowledge type. */
-export interface Acknowledgement {
+export interface AcknowledgedRange {
   readonly firstOffset: number;
   lastOffset: number;
   readonly type: number;
@@ -22,7 +22,7 @@ const BATCH_NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not i
 const OFFSET_NOT_ACQUIRED = 'The offset cannot be acknowledged. The offset is not acquired.';
 
 /** True when the batches are sorted and have valid types. RENEW is valid only in a request that has set IsRenewAck. */
-export function areWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
+export function areAcknowledgementsWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
   const maxType = isRenewAck ? AcknowledgeType.renew : AcknowledgeType.reject;
   return batches.every((batch, i) => {
     const { firstOffset, lastOffset, acknowledgeTypes: types } = batch;
@@ -42,8 +42,8 @@ export function checkAcknowledgements(
   memberId: string,
   batches: readonly AcknowledgementBatch[],
   mayRenew: boolean,
-): Acknowledgement[] | KafkaError {
-  const acknowledgements: Acknowledgement[] = [];
+): AcknowledgedRange[] | KafkaError {
+  const acknowledgements: AcknowledgedRange[] = [];
   for (const batch of batches) {
     if (batch.lastOffset < window.startOffset) continue;
     if (batch.lastOffset >= window.endOffset) return notFound(window, batch);
@@ -58,7 +58,7 @@ export function checkAcknowledgements(
   return acknowledgements;
 }
 
-function appendRanges(ranges: Acknowledgement[], batch: AcknowledgementBatch): void {
+function appendRanges(ranges: AcknowledgedRange[], batch: AcknowledgementBatch): void {
   const types = batch.acknowledgeTypes;
   let current = ranges.at(-1);
   let firstOffset = batch.firstOffset;
@@ -73,7 +73,7 @@ function appendRanges(ranges: Acknowledgement[], batch: AcknowledgementBatch): v
   }
 }
 
-function notFound(window: InFlightWindow, { firstOffset }: OffsetRange): KafkaError {
+function notFound(window: InFlightWindow, { firstOffset }: InclusiveOffsetRange): KafkaError {
   if (window.size === 0)
     return invalidState('Batch record not found. The request batch offsets are not found in the cache.');
   const which = firstOffset >= window.endOffset ? 'first' : 'last';

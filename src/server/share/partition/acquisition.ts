@@ -4,9 +4,9 @@ import type { LogBatches } from './log-batches.ts';
 import type { DeliverySettings } from './settings.ts';
 import {
   type DeliveryBatch,
+  type InclusiveOffsetRange,
   type InFlightWindow,
   isAvailable,
-  type OffsetRange,
   type RecordRange,
   sizeOf,
 } from './window.ts';
@@ -21,12 +21,12 @@ export interface AcquireRequest {
   readonly isRecordLimit: boolean;
 }
 
-export interface AcquiredRecords extends OffsetRange {
+export interface AcquiredRecords extends InclusiveOffsetRange {
   readonly deliveryCount: number;
 }
 
 /** Records to deliver. A delivery count of 0 marks the part of a batch beyond the record limit. */
-export interface Delivery extends AcquiredRecords {
+export interface DeliveryRange extends AcquiredRecords {
   readonly batch: DeliveryBatch;
 }
 
@@ -57,7 +57,7 @@ export function lastNeededOffset(window: InFlightWindow, settings: DeliverySetti
 
 /** Selects the records to acquire from `batches`: first the available in-flight records, then new ones. */
 export class Acquisition {
-  readonly deliveries: Delivery[] = [];
+  readonly deliveries: DeliveryRange[] = [];
   readonly #batches: LogBatches;
   readonly #request: AcquireRequest;
   readonly #deliveryCountLimit: number;
@@ -134,9 +134,9 @@ export class Acquisition {
 }
 
 /** Divides deliveries into the parts outside and inside the aborted batches. All lists are sorted. */
-export function separateAborted(deliveries: readonly Delivery[], abortedBatches: readonly OffsetRange[]) {
+export function separateAborted(deliveries: readonly DeliveryRange[], abortedBatches: readonly InclusiveOffsetRange[]) {
   const acquired: AcquiredRecords[] = [];
-  const aborted: OffsetRange[] = [];
+  const aborted: InclusiveOffsetRange[] = [];
   let next = 0;
   for (const { firstOffset: start, lastOffset: last, deliveryCount } of deliveries) {
     for (let firstOffset = start; firstOffset <= last && deliveryCount > 0; ) {

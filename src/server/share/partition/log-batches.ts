@@ -1,5 +1,5 @@
 import * as batch from '../../../common/records/record-batch.ts';
-import type { OffsetRange } from './window.ts';
+import type { InclusiveOffsetRange } from './window.ts';
 
 export interface AbortedTransactionStart {
   readonly producerId: number;
@@ -7,11 +7,11 @@ export interface AbortedTransactionStart {
 }
 
 /** One or more complete batches from the log, optionally followed by a partial one. Only their headers are read. */
-export class LogBatches implements OffsetRange {
+export class LogBatches implements InclusiveOffsetRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   /** The batches of aborted transactions. Their markers are not included: consumers acknowledge those as gaps. */
-  readonly aborted: OffsetRange[] = [];
+  readonly aborted: InclusiveOffsetRange[] = [];
   readonly #bytes: Buffer;
   readonly #positions: number[] = [];
   /** The size of the complete batches. */

@@ -8,10 +8,10 @@ import type { DeadLetterRange } from './dead-letters.ts';
 import type { LogBatches } from './log-batches.ts';
 import type { DeliverySettings } from './settings.ts';
 import {
+  type InclusiveOffsetRange,
   type InFlightWindow,
   isAvailable,
   isLocked,
-  type OffsetRange,
   RECORD_STATES,
   type RecordRange,
   type RecordState,
@@ -25,7 +25,7 @@ export interface SharePartitionHost {
   /** Writes dead letters. Calls `done` also when that is impossible. */
   sendDeadLetters(records: readonly DeadLetterRange[], done: () => void): void;
   /** Called for records that reached the delivery count limit when the group has no dead-letter topic. */
-  onDropped(records: OffsetRange): void;
+  onDropped(records: InclusiveOffsetRange): void;
   /** Called after each write: records may be available again, or the in-flight window may have capacity. */
   onStateChanged(): void;
 }
@@ -118,7 +118,7 @@ export class SharePartition {
   }
 
   // Archives ranges in memory only: the next leader derives the same from the log.
-  #skip(ranges: readonly OffsetRange[]): void {
+  #skip(ranges: readonly InclusiveOffsetRange[]): void {
     this.window.splitAndVisit(ranges, (range) => {
       range.state = 'archived';
     });

@@ -4,7 +4,7 @@ import type { StateBatch } from '../persister.ts';
 export const RECORD_STATES = ['available', 'acquired', 'acknowledged', 'archiving', 'archived'] as const;
 export type RecordState = (typeof RECORD_STATES)[number];
 
-export interface OffsetRange {
+export interface InclusiveOffsetRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
 }
@@ -31,7 +31,7 @@ export interface RecordRange {
   batch: DeliveryBatch | undefined;
 }
 
-export const sizeOf = ({ firstOffset, lastOffset }: OffsetRange): number => lastOffset - firstOffset + 1;
+export const sizeOf = ({ firstOffset, lastOffset }: InclusiveOffsetRange): number => lastOffset - firstOffset + 1;
 export const isTerminal = (state: RecordState): boolean => state === 'acknowledged' || state === 'archived';
 export const isAvailable = ({ state }: RecordRange): boolean => state === 'available';
 export const isLocked = ({ state, nextState }: RecordRange): boolean => state === 'acquired' && nextState === undefined;
@@ -112,7 +112,7 @@ export class InFlightWindow {
   }
 
   /** The ranges that have an offset in common with the given one. */
-  overlapping({ firstOffset, lastOffset }: OffsetRange): RecordRange[] {
+  overlapping({ firstOffset, lastOffset }: InclusiveOffsetRange): RecordRange[] {
     if (lastOffset < firstOffset || lastOffset < this.#startOffset) return [];
     return this.#ranges.slice(this.#indexOf(firstOffset), this.#indexOf(lastOffset) + 1);
   }
@@ -133,7 +133,10 @@ export class InFlightWindow {
    * sorted, disjoint, and cover only available or locked records. This takes one pass, because a request can have
    * 100,000.
    */
-  splitAndVisit<T extends OffsetRange>(targets: readonly T[], visit: (range: RecordRange, target: T) => void): void {
+  splitAndVisit<T extends InclusiveOffsetRange>(
+    targets: readonly T[],
+    visit: (range: RecordRange, target: T) => void,
+  ): void {
     if (targets.length === 0) return;
     const ranges: RecordRange[] = [];
     const splitBefore = (range: RecordRange, offset: number): RecordRange => {

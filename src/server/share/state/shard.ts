@@ -8,7 +8,7 @@ import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
 import type { CoordinatorRecord, CoordinatorState } from '../../coordinator-common/types.ts';
 import { type SharePartitionKey, sharePartitionName } from '../persister.ts';
 import { shareSnapshotKey, shareSnapshotValue, shareUpdateKey, shareUpdateValue } from './record-schemas.ts';
-import { newSnapshotRecord, StoredPartition } from './stored-partition.ts';
+import { newSnapshotRecord, StoredSharePartition } from './stored-partition.ts';
 
 export interface ShareShardOptions {
   readonly clock: Clock;
@@ -28,7 +28,7 @@ export interface ShareShardOptions {
  */
 export class ShareShard implements CoordinatorState {
   /** The share partitions by {@link sharePartitionName}. */
-  readonly partitions = new Map<string, StoredPartition>();
+  readonly partitions = new Map<string, StoredSharePartition>();
   readonly services: ShardServices;
   readonly #options: ShareShardOptions;
   readonly #pruneTimer = new TimerSlot();
@@ -51,7 +51,7 @@ export class ShareShard implements CoordinatorState {
     // Both record types have the same key fields.
     const key = shareSnapshotKey.decode(reader, 0);
     const name = sharePartitionName(key);
-    const stored = () => getOrInsert(this.partitions, name, () => new StoredPartition(key, recordOffset));
+    const stored = () => getOrInsert(this.partitions, name, () => new StoredSharePartition(key, recordOffset));
     this.#lastRecordOffset = recordOffset;
     if (isSnapshot) {
       const snapshot = decodeValue(shareSnapshotValue, record.value);

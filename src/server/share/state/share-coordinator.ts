@@ -14,7 +14,7 @@ import {
   sharePartitionName,
 } from '../persister.ts';
 import { ShareShard, type ShareShardOptions } from './shard.ts';
-import { newSnapshotRecord, type StoredPartition } from './stored-partition.ts';
+import { newSnapshotRecord, type StoredSharePartition } from './stored-partition.ts';
 
 export interface ShareCoordinatorOptions
   extends ShareShardOptions,
@@ -124,7 +124,7 @@ export class ShareCoordinator implements Persister {
   #runOperation<R>(
     key: SharePartitionKey,
     done: Callback<R>,
-    decide: (stored: StoredPartition | undefined) => OperationResult<R>,
+    decide: (stored: StoredSharePartition | undefined) => OperationResult<R>,
   ): void {
     const name = sharePartitionName(key);
     this.runtime.runForKey<R | KafkaError>(name, done, toError, (shard, respond) => {
@@ -147,7 +147,7 @@ function requireNotNegative(value: number, name: string): void {
 }
 
 function requireCurrentLeader(
-  stored: StoredPartition | undefined,
+  stored: StoredSharePartition | undefined,
   leaderEpoch: number,
   operation: 'Read' | 'Write',
 ): asserts stored {

@@ -21,7 +21,7 @@ export function newSnapshotRecord(key: SharePartitionKey, value: ShareSnapshotVa
 }
 
 /** The state of a share partition at its coordinator: the last snapshot and the updates after it. */
-export class StoredPartition {
+export class StoredSharePartition {
   readonly key: SharePartitionKey;
   snapshotEpoch = 0;
   stateEpoch = 0;

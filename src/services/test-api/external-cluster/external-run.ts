@@ -11,9 +11,9 @@ import { hostPortText } from '../../../common/network/tunnels.ts';
 import { readClientConfigFile } from '../../../common/security/client-settings/client-file.ts';
 import { kafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
 import { parseJaasConfig } from '../../../common/security/sasl/jaas.ts';
-import type { ListenerSecurity } from '../../../common/security/setup/client-settings.ts';
+import type { ClientSecurityInfo } from '../../../common/security/setup/client-settings.ts';
 import { deleteTopicsById, topicIdsOf } from '../changes.ts';
-import { Session } from '../session.ts';
+import { TestApiSession } from '../session.ts';
 import type { ExternalCluster, TestCluster } from '../test-cluster.ts';
 import { abortOwnedTransactions, clearOwnedGroups } from './owned-groups.ts';
 import { claimTopics, listOwnedTopics, removeDeadRuns } from './ownership.ts';
@@ -47,7 +47,7 @@ export function externalClusterSettings(env: Environment, cwd: string): External
 }
 
 /** The settings that non-Java clients can use: a user name and password, and a CA certificate in PEM. */
-function accessOf({ properties }: ExternalClusterSettings): ListenerSecurity {
+function accessOf({ properties }: ExternalClusterSettings): ClientSecurityInfo {
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? '';
   const jaas = protocol.startsWith('SASL') ? properties.get('sasl.jaas.config') : undefined;
   const jaasOptions = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
@@ -82,7 +82,7 @@ export function externalTestCluster(
 /** A test run on an external cluster. */
 export interface ExternalRun {
   readonly external: ExternalCluster;
-  readonly session: Session;
+  readonly session: TestApiSession;
   readonly clusterId: string;
   /** The id of one of the brokers. */
   readonly nodeId: number;
@@ -94,7 +94,7 @@ async function removeOwnedResources(target: TestCluster, external: ExternalClust
   const journal = new RunJournal(external.directory);
   const names = [...new Set(journal.all('creating'))];
   if (names.length === 0) return;
-  await new Session(target).withClient(async (client) => {
+  await new TestApiSession(target).withClient(async (client) => {
     // A CreateTopics response may have been lost. A topic that the run does not own is rejected, which is not an error
     // here.
     for (const name of names.filter((it) => journal.isCreating(it)))
@@ -126,19 +126,19 @@ export async function startExternalRun(
   const { runMarker, directory, end } = beginRun(settings.address);
   const external = { ...settings, runMarker, directory, warn };
   const target = externalTestCluster(settings, external);
-  const session = new Session(target);
+  const session = new TestApiSession(target);
   onOpened(session.end);
-  const leave = (isClean: boolean): void => {
+  const endRun = (isClean: boolean): void => {
     process.off('exit', abandon);
     end(isClean);
   };
-  const abandon = (): void => leave(false);
+  const abandon = (): void => endRun(false);
   process.on('exit', abandon);
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
     session.end();
     closing ??= removeOwnedResources(target, external).then(
-      () => leave(true),
+      () => endRun(true),
       (error: unknown) => {
         abandon();
         throw error;

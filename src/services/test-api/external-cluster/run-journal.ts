@@ -7,13 +7,13 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemRandom } from '../../../common/base/random.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
-import { type FilePatterns, removeOwnFiles, SEEDS_FILES } from '../../../common/base/system/files/safe-removal.ts';
+import { type FilePatterns, removeOwnFiles, TEST_API_FILES } from '../../../common/base/system/files/safe-removal.ts';
 import { makeTemporaryDirectory, temporaryDirectories } from '../../../common/base/system/files/temporary-directory.ts';
 
 const DIRECTORY_KIND = 'use';
 const JOURNAL_FILE_NAME = 'run-notes';
 const LOCK_FILE_NAME = '.lock';
-const RUN_FILES: FilePatterns = [...SEEDS_FILES, [/^run-notes$/]];
+const RUN_FILES: FilePatterns = [...TEST_API_FILES, [/^run-notes$/]];
 
 /**
  * A run's marker: the config value that tags its topics. It begins with 808, because earlier releases, whose markers

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import type { FaultState } from '../../../server/broker/faults/types.ts';
 import { defineCall } from '../call.ts';
-import { flag, integerField, listOf, name, timeoutMs } from '../fields.ts';
+import { arrayField, booleanField, integerField, nameField, timeoutMs } from '../fields.ts';
 import { addFault, listFaults, removeFaults, waitForHits } from './faults.ts';
 import { recordedRequests } from './requests.ts';
 import { checkRequestMatcher, normalizeFaultRule, REQUEST_MATCHER_FIELDS, RULE_FIELDS } from './rule.ts';
@@ -10,10 +10,10 @@ const id = integerField('The id of the fault rule.', 1);
 const fault: v.GenericSchema<unknown, FaultState> = v.object({
   id,
   ...RULE_FIELDS,
-  error: v.optional(name('The current Kafka name of the error.')),
+  error: v.optional(nameField('The current Kafka name of the error.')),
   hits: integerField('The number of requests that it has hit, on all brokers.', 0, Number.MAX_SAFE_INTEGER),
-  isActive: flag('False once it has reached its limit in times.'),
-  description: name('A description of the rule.'),
+  isActive: booleanField('False once it has reached its limit in times.'),
+  description: nameField('A description of the rule.'),
 });
 const faults = v.object({ faults: v.array(fault) });
 
@@ -29,7 +29,7 @@ const request = v.object({
   transactionalId: v.optional(v.pipe(v.string(), v.description('The first transactional id that it names.'))),
   topics: v.array(v.string()),
   partitions: v.array(v.object({ topic: v.string(), partition: v.number(), committedOffset: v.optional(v.number()) })),
-  faults: listOf('The faults that have hit it.', id),
+  faults: arrayField('The faults that have hit it.', id),
 });
 
 export const FAULT_CALLS = {

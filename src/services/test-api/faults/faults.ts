@@ -5,7 +5,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { waitText } from '../../../common/base/text/durations.ts';
 import type { FaultRule, FaultState } from '../../../server/broker/faults/types.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../test-cluster.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 
@@ -15,7 +15,7 @@ const MAX_WAIT_MS = 250;
 const CONFIRM_TIMEOUT_MS = 2000;
 
 /** Throws KafkaError when no broker of ottla runs. */
-export function runningBrokers(session: Session): readonly [BrokerHandle, ...BrokerHandle[]] {
+export function runningBrokers(session: TestApiSession): readonly [BrokerHandle, ...BrokerHandle[]] {
   session.checkOpen();
   const [first, ...others] = session.target.brokers();
   if (first !== undefined) return [first, ...others];
@@ -24,7 +24,10 @@ export function runningBrokers(session: Session): readonly [BrokerHandle, ...Bro
 }
 
 /** Sends the query to the first available broker. */
-async function queryAnyBroker<T>(session: Session, query: (operations: AsyncOperations) => Promise<T>): Promise<T> {
+async function queryAnyBroker<T>(
+  session: TestApiSession,
+  query: (operations: AsyncOperations) => Promise<T>,
+): Promise<T> {
   const [first, ...others] = runningBrokers(session);
   let response = query(first.operations);
   for (const { operations } of session.target.nodes === undefined ? [] : others) {
@@ -36,7 +39,10 @@ async function queryAnyBroker<T>(session: Session, query: (operations: AsyncOper
 }
 
 /** Applies a change on one broker, and makes the others reload the rules. */
-async function applyChange<T>(session: Session, operation: (operations: AsyncOperations) => Promise<T>): Promise<T> {
+async function applyChange<T>(
+  session: TestApiSession,
+  operation: (operations: AsyncOperations) => Promise<T>,
+): Promise<T> {
   const [first, ...others] = runningBrokers(session);
   const result = await operation(first.operations);
   await withTimeout(
@@ -47,21 +53,26 @@ async function applyChange<T>(session: Session, operation: (operations: AsyncOpe
   return result;
 }
 
-export function addFault(session: Session, rule: FaultRule): Promise<FaultState> {
+export function addFault(session: TestApiSession, rule: FaultRule): Promise<FaultState> {
   return applyChange(session, (operations) => operations.addFault(rule));
 }
 
 /** Removes one rule, or all. */
-export function removeFaults(session: Session, id?: number): Promise<FaultState[]> {
+export function removeFaults(session: TestApiSession, id?: number): Promise<FaultState[]> {
   return applyChange(session, (operations) => operations.removeFaults({ id }));
 }
 
-export function listFaults(session: Session): Promise<FaultState[]> {
+export function listFaults(session: TestApiSession): Promise<FaultState[]> {
   return queryAnyBroker(session, (operations) => operations.faults());
 }
 
 /** Throws KafkaError REQUEST_TIMED_OUT, and RESOURCE_NOT_FOUND when the rule is gone. */
-export async function waitForHits(session: Session, id: number, hits: number, timeoutMs: number): Promise<FaultState> {
+export async function waitForHits(
+  session: TestApiSession,
+  id: number,
+  hits: number,
+  timeoutMs: number,
+): Promise<FaultState> {
   const poll = (waitMs: number) => queryAnyBroker(session, (operations) => operations.awaitFault({ id, hits, waitMs }));
   let state = await poll(0);
   if (state.hits >= hits) return state;

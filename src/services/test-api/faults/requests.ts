@@ -1,12 +1,12 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { RecordedRequest, RequestFilter, RequestReport } from '../../../server/broker/faults/types.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { runningBrokers } from './faults.ts';
 
 const HINT = 'Give last for the newest ones, or count with a fault that has no action';
 
 /** The recorded requests of all brokers, oldest first. Throws KafkaError INVALID_REQUEST rather than return too few. */
-export async function recordedRequests(session: Session, filter: RequestFilter): Promise<RecordedRequest[]> {
+export async function recordedRequests(session: TestApiSession, filter: RequestFilter): Promise<RecordedRequest[]> {
   const reports = await Promise.all(runningBrokers(session).map(({ operations }) => operations.requests(filter)));
   const gap = filter.last === undefined ? describeGap(reports, filter) : undefined;
   if (gap !== undefined) throw new KafkaError('INVALID_REQUEST', `the list would be incomplete: ${gap}. ${HINT}`);

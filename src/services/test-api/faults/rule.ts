@@ -13,7 +13,7 @@ import { canonicalErrorName, checkApiName } from '../../../common/protocol/known
 import { apiHasResource, INTER_NODE_APIS } from '../../../common/protocol/request-resources.ts';
 import type { FaultRule, GivenRule, RequestChoice } from '../../../server/broker/faults/types.ts';
 import { checkFields } from '../call.ts';
-import { flag, integerField, name, oneOf } from '../fields.ts';
+import { booleanField, enumField, integerField, nameField } from '../fields.ts';
 import { formatInput } from '../options.ts';
 
 const MAX_SEED = 0xffffffff;
@@ -22,13 +22,13 @@ const CHANCE = 'a number above 0 and at most 1';
 const PRE_AUTH_APIS: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
 
 export const REQUEST_MATCHER_FIELDS = {
-  api: v.optional(name("Kafka's name of the API, such as Produce.")),
-  topic: v.optional(name('A topic that the request is about.')),
+  api: v.optional(nameField("Kafka's name of the API, such as Produce.")),
+  topic: v.optional(nameField('A topic that the request is about.')),
   partition: v.optional(integerField('A partition of that topic.')),
-  group: v.optional(name('A group that the request is about.')),
-  transactionalId: v.optional(name('A transactional id that the request names.')),
-  clientId: v.optional(name('The client id in the request.')),
-  user: v.optional(name('The authenticated user.')),
+  group: v.optional(nameField('A group that the request is about.')),
+  transactionalId: v.optional(nameField('A transactional id that the request names.')),
+  clientId: v.optional(nameField('The client id in the request.')),
+  user: v.optional(nameField('The authenticated user.')),
   node: v.optional(integerField('The id of the broker that gets the request.')),
 };
 
@@ -47,10 +47,10 @@ export const RULE_FIELDS = {
     ),
   ),
   delayMs: v.optional(integerField('Delays the request, or its response.')),
-  disconnect: v.optional(flag('Closes the connection instead of responding.')),
-  silence: v.optional(flag('Sends no response, and keeps the connection open.')),
+  disconnect: v.optional(booleanField('Closes the connection instead of responding.')),
+  silence: v.optional(booleanField('Sends no response, and keeps the connection open.')),
   when: v.optional(
-    oneOf('With after, the request is processed, and only its response is affected.', ['before', 'after']),
+    enumField('With after, the request is processed, and only its response is affected.', ['before', 'after']),
   ),
 } satisfies Record<keyof FaultRule, unknown>;
 

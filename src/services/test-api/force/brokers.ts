@@ -5,7 +5,7 @@ import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { PartitionView, TopicView } from '../../../server/broker/operations.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 
 const POLL_MS = 10;
@@ -38,7 +38,7 @@ export interface TopicTopology {
  * the timers of an in-process broker do not.
  */
 export function callBroker<T>(
-  session: Session,
+  session: TestApiSession,
   operation: () => Promise<T>,
   timeoutMs = OPERATION_TIMEOUT_MS,
 ): Promise<T> {
@@ -52,7 +52,7 @@ export function callBroker<T>(
 
 /** Retries on retriable errors. Throws the last error on timeout. */
 export async function retryTransient<T>(
-  session: Session,
+  session: TestApiSession,
   attempt: () => Promise<T>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<T> {
@@ -79,7 +79,7 @@ type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;
  * the highest metadata offset in the first responses.
  */
 export async function queryActiveBrokers<View extends AnyView>(
-  session: Session,
+  session: TestApiSession,
   query: (operations: AsyncOperations) => Promise<View>,
 ): Promise<{ newest: View; brokers: { operations: AsyncOperations; view: View }[] }> {
   const running = session.target.brokers();
@@ -109,7 +109,7 @@ export async function queryActiveBrokers<View extends AnyView>(
   return { newest, brokers };
 }
 
-async function readTopology(session: Session, topic: string): Promise<TopicTopology> {
+async function readTopology(session: TestApiSession, topic: string): Promise<TopicTopology> {
   const { newest, brokers } = await queryActiveBrokers(session, (operations) => operations.viewTopic(topic));
   const partitions = newest.partitions.map((partition, index) => ({
     ...partition,
@@ -120,7 +120,7 @@ async function readTopology(session: Session, topic: string): Promise<TopicTopol
 }
 
 /** Like {@link readTopology}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
-export async function requireTopology(session: Session, topic: string): Promise<TopicTopology> {
+export async function requireTopology(session: TestApiSession, topic: string): Promise<TopicTopology> {
   const topology = await readTopology(session, topic);
   if (topology.partitions.length > 0) return topology;
   throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${safeLine(topic)}`);
@@ -151,7 +151,7 @@ export function leaderOf(
  * @param notFound the error for a cluster that has no such topic yet
  */
 export function atCoordinator<T>(
-  session: Session,
+  session: TestApiSession,
   { topic, key, notFound }: { readonly topic: string; readonly key: string; readonly notFound: KafkaError },
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {

@@ -6,16 +6,16 @@ import * as v from 'valibot';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { calendarHint, durationWarning, parseDuration } from '../../../common/base/text/durations.ts';
 import { defineCall, type InputOf } from '../call.ts';
-import { integerField, name, WARNINGS } from '../fields.ts';
+import { integerField, nameField, WARNINGS } from '../fields.ts';
 import { applyRetention, compact } from './cleanup.ts';
 import { moveGroupCoordinator, moveTransactionCoordinator } from './move-coordinator.ts';
 import { moveLeader } from './move-leader.ts';
 import { atGroupCoordinator, expireLocks, expireTransaction } from './timeouts.ts';
 import type { Cleanup } from './types.ts';
 
-const group = name('The id of the group.');
-const topic = name('The name of the topic.');
-const transactionalId = name('The transactional.id of the producer.');
+const group = nameField('The id of the group.');
+const topic = nameField('The name of the topic.');
+const transactionalId = nameField('The transactional.id of the producer.');
 const count = (description: string) => integerField(description, 0, Number.MAX_SAFE_INTEGER);
 const isDuration = (text: string): boolean => (parseDuration(text) ?? Number.NaN) <= Number.MAX_SAFE_INTEGER;
 const DURATION = 'a duration with its unit, such as 8d or 1h30m';
@@ -76,9 +76,9 @@ export const FORCE_CALLS = {
     isDisruptive: true,
     fields: {
       group,
-      clientId: v.optional(name('The client.id of the member.')),
-      memberId: v.optional(name('The id of the member.')),
-      groupInstanceId: v.optional(name('The group.instance.id of the member.')),
+      clientId: v.optional(nameField('The client.id of the member.')),
+      memberId: v.optional(nameField('The id of the member.')),
+      groupInstanceId: v.optional(nameField('The group.instance.id of the member.')),
     },
     output: member,
     run: (session, { group: groupId, ...selector }) =>

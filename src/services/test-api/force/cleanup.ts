@@ -1,12 +1,15 @@
 /** Compacts a topic, or applies its retention, on all brokers. */
 import type { CleanedPartition } from '../../../server/broker/operations.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 import { callBroker, leaderOf, requireTopology, retryTransient } from './brokers.ts';
 import type { Cleanup } from './types.ts';
 
 /** Waits until all partitions have a leader, so that a call changes all of them or none. */
-function prepare(session: Session, topic: string): Promise<{ brokers: AsyncOperations[]; highWatermarks: number[] }> {
+function prepare(
+  session: TestApiSession,
+  topic: string,
+): Promise<{ brokers: AsyncOperations[]; highWatermarks: number[] }> {
   return retryTransient(session, async () => {
     const topology = await requireTopology(session, topic);
     const highWatermarks = topology.partitions.map((_, index) => leaderOf(topology, index).highWatermark);
@@ -19,14 +22,14 @@ function resultOf(cleaned: readonly CleanedPartition[][]): Cleanup {
   return { removedRecords: partitions.reduce((sum, { removedRecords }) => sum + removedRecords, 0), partitions };
 }
 
-export async function compact(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
+export async function compact(session: TestApiSession, topic: string, afterMs: number): Promise<Cleanup> {
   const { brokers, highWatermarks: offsets } = await prepare(session, topic);
   const compactAt = (broker: AsyncOperations) =>
     retryTransient(session, () => broker.compact({ topic, afterMs, offsets }));
   return resultOf(await Promise.all(brokers.map(compactAt)));
 }
 
-export async function applyRetention(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
+export async function applyRetention(session: TestApiSession, topic: string, afterMs: number): Promise<Cleanup> {
   const { brokers, highWatermarks } = await prepare(session, topic);
   const applyAt = (broker: AsyncOperations) => callBroker(session, () => broker.applyRetention({ topic, afterMs }));
   const result = resultOf(await Promise.all(brokers.map(applyAt)));

@@ -4,13 +4,17 @@ import { describeTransactions } from '../../../client/admin/transactions.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { TopicTopology } from './brokers.ts';
 import { moveLeader } from './move-leader.ts';
 import { atGroupCoordinator, atTransactionCoordinator } from './timeouts.ts';
 import type { CoordinatorMove } from './types.ts';
 
-export function moveGroupCoordinator(session: Session, groupId: string, node?: number): Promise<CoordinatorMove> {
+export function moveGroupCoordinator(
+  session: TestApiSession,
+  groupId: string,
+  node?: number,
+): Promise<CoordinatorMove> {
   return move(session, groupId, node, () =>
     atGroupCoordinator(session, groupId, (coordinator, topology) =>
       coordinator.groupType(groupId).then(() => topology),
@@ -18,7 +22,11 @@ export function moveGroupCoordinator(session: Session, groupId: string, node?: n
   );
 }
 
-export function moveTransactionCoordinator(session: Session, id: string, node?: number): Promise<CoordinatorMove> {
+export function moveTransactionCoordinator(
+  session: TestApiSession,
+  id: string,
+  node?: number,
+): Promise<CoordinatorMove> {
   return move(session, id, node, () =>
     atTransactionCoordinator(session, id, async (_coordinator, topology) => {
       const described = (await session.withClient((client) => describeTransactions(client, [id]))).get(id);
@@ -31,7 +39,7 @@ export function moveTransactionCoordinator(session: Session, id: string, node?: 
 
 /** @param waitUntilLoaded waits until the present coordinator has loaded the key, and throws when it does not know the key */
 async function move(
-  session: Session,
+  session: TestApiSession,
   key: string,
   node: number | undefined,
   waitUntilLoaded: () => Promise<TopicTopology>,

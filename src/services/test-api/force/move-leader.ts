@@ -9,12 +9,12 @@ import { unwrapResults } from '../../../client/results.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { PartitionView } from '../../../server/broker/operations.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { leaderOf, requireTopology, retryTransient } from './brokers.ts';
 import type { LeaderMove } from './types.ts';
 
 export async function moveLeader(
-  session: Session,
+  session: TestApiSession,
   topicPartition: TopicPartition,
   node: number | undefined,
 ): Promise<LeaderMove> {

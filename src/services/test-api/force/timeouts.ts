@@ -3,13 +3,13 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { comparePartitions } from '../../../common/base/topic-partition.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
 import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
 
 export function atGroupCoordinator<T>(
-  session: Session,
+  session: TestApiSession,
   groupId: string,
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
@@ -18,7 +18,7 @@ export function atGroupCoordinator<T>(
 }
 
 export function atTransactionCoordinator<T>(
-  session: Session,
+  session: TestApiSession,
   transactionalId: string,
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
@@ -29,7 +29,7 @@ export function atTransactionCoordinator<T>(
   return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, operation);
 }
 
-export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
+export async function expireTransaction(session: TestApiSession, transactionalId: string): Promise<ExpiredTransaction> {
   const partitions = await atTransactionCoordinator(session, transactionalId, (broker) =>
     broker.expireTransaction(transactionalId),
   );
@@ -37,7 +37,7 @@ export async function expireTransaction(session: Session, transactionalId: strin
 }
 
 /** Partition leaders hold the locks, so the operation goes to every broker. */
-export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
+export async function expireLocks(session: TestApiSession, groupId: string): Promise<ExpiredLocks> {
   const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, topology) => {
     const type = await coordinator.groupType(groupId);
     if (type === 'share') return topology;

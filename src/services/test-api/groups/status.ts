@@ -1,14 +1,14 @@
 /** Reads a group's state and lag for `waitForGroup`. */
 
 import { computeConsumption } from '../../../admin/inspect/consumption/consumption.ts';
-import { missedIn } from '../../../admin/inspect/consumption/totals.ts';
+import { missedRecordsOf } from '../../../admin/inspect/consumption/totals.ts';
 import type { MissedRecords, SkipCause } from '../../../admin/inspect/consumption/types.ts';
 import { type DiagnosticsSource, NO_DIAGNOSTICS } from '../../../admin/inspect/diagnostics.ts';
 import {
   describeGroups,
   type GroupInfo,
   type GroupPartitionInfo,
-  isOtherType,
+  isGroupTypeMismatch,
   withOffsets,
 } from '../../../admin/inspect/groups.ts';
 import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
@@ -40,7 +40,7 @@ export interface GroupWaitResult {
   readonly skipped: SkippedRecords[];
 }
 
-export interface GroupStatus {
+export interface PolledGroupStatus {
   /** The state by Kafka's name, e.g. `Stable`. */
   readonly state: string;
   readonly members: number;
@@ -50,7 +50,7 @@ export interface GroupStatus {
 
 /** The result of one poll of a group. `group` includes consumption details when the lag was requested. */
 export interface GroupPollResult {
-  readonly status: GroupStatus;
+  readonly status: PolledGroupStatus;
   readonly group: GroupInfo | undefined;
   readonly diagnostics?: BrokerDiagnostics;
 }
@@ -61,7 +61,7 @@ const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000 };
 /** Undefined when there is no such group. */
 export async function readGroup(client: KafkaClient, groupId: string): Promise<GroupInfo | undefined> {
   const described = (await describeGroups(client, [groupId])).get(groupId);
-  if (described === undefined || isOtherType(described)) return undefined;
+  if (described === undefined || isGroupTypeMismatch(described)) return undefined;
   if (described instanceof KafkaError) throw described;
   // Brokers before Kafka 4.0 describe a group that does not exist as Dead (KIP-1043).
   if (described.state === 'Dead' && described.members.length === 0) return undefined;
@@ -109,7 +109,7 @@ export async function readGroupStatus(
   client: KafkaClient,
   groupId: string,
   expected: GroupExpectation,
-): Promise<GroupStatus> {
+): Promise<PolledGroupStatus> {
   const { status, group } = await createGroupPoller(client, groupId, expected, NO_DIAGNOSTICS)();
   const activePartitions = group?.partitions.filter(
     ({ committed, member }) => committed !== null || member !== undefined,
@@ -118,7 +118,7 @@ export async function readGroupStatus(
 }
 
 export function toGroupWaitResult({ status: { state, members }, group }: GroupPollResult): GroupWaitResult {
-  const skipped = missedIn(group?.partitions ?? []).flatMap(({ cause, ...missed }) =>
+  const skipped = missedRecordsOf(group?.partitions ?? []).flatMap(({ cause, ...missed }) =>
     cause === 'deleted' ? [] : { ...missed, cause },
   );
   return { state, members, skipped };

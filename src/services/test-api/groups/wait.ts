@@ -7,7 +7,7 @@ import { pluralize } from '../../../common/base/text/counts.ts';
 import { waitText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { StaleMemberGuard } from '../snapshots/stale-members.ts';
 import { waitUntil } from '../waiting.ts';
 import {
@@ -15,7 +15,7 @@ import {
   createGroupPoller,
   type GroupExpectation,
   type GroupPollResult,
-  type GroupStatus,
+  type PolledGroupStatus,
   readGroup,
 } from './status.ts';
 
@@ -32,7 +32,7 @@ const MIN_DIAGNOSTICS_TIMEOUT_MS = 200;
 
 /** Waits until a group is in the expected state and its partitions have positions, and returns that state. */
 export function waitForGroup(
-  session: Session,
+  session: TestApiSession,
   groupId: string,
   expected: GroupExpectation,
   timeoutMs: number,
@@ -72,9 +72,9 @@ export function waitForGroup(
         return undefined;
       }
       const { sinceMs } = reached ?? { sinceMs: clock.nowMs() };
-      const mayAwait =
+      const isInJoinGrace =
         expected.lag !== undefined && expected.members === undefined && clock.nowMs() - startMs < JOIN_GRACE_MS;
-      if (mayAwait && (await awaitsApplication(client, result))) {
+      if (isInJoinGrace && (await awaitsApplication(client, result))) {
         reached = { result, sinceMs };
         return undefined;
       }
@@ -111,7 +111,7 @@ export function waitForGroup(
 
 /** Fetches broker diagnostics with a timeout, so that an unresponsive broker does not use up the whole wait. */
 function timedDiagnosticsSource(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   deadlineMs = Number.POSITIVE_INFINITY,
 ): DiagnosticsSource {
@@ -126,7 +126,7 @@ function timedDiagnosticsSource(
 }
 
 async function groupStatusMessage(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   groupId: string,
   lastLag: number,
@@ -147,7 +147,7 @@ async function groupStatusMessage(
   return [status.sentence + hint, ...suggestionLines(status)].join('\n  ');
 }
 
-function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpectation): boolean {
+function isExpected({ state, members, lag }: PolledGroupStatus, expected: GroupExpectation): boolean {
   const hasMembers =
     expected.members === undefined ? members > 0 || expected.lag !== undefined : members === expected.members;
   const isSettled = state === 'Stable' || members === 0;
@@ -156,7 +156,12 @@ function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpecta
 }
 
 /** Describes a group that is not in the expected state. */
-function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation, lacksCommit: boolean): string {
+function statusText(
+  groupId: string,
+  status: PolledGroupStatus,
+  expected: GroupExpectation,
+  lacksCommit: boolean,
+): string {
   const { state, members, lag } = status;
   const lagText = expected.lag === undefined ? '' : ` and lag ${lag ?? 'unknown'}`;
   const conditions = [

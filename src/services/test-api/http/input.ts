@@ -4,7 +4,7 @@ import { isObject } from '../../../common/base/json-object.ts';
 import { decodeText, TextError } from '../../../common/base/text/decode.ts';
 import { depthOfJson, MAX_JSON_DEPTH } from '../../../common/base/text/json-reader.ts';
 import { HttpError, type RouteRequest } from '../../../http/route.ts';
-import type { Call } from '../call.ts';
+import type { TestApiCall } from '../call.ts';
 import { formatInput } from '../options.ts';
 
 /** The type of a schema of valibot, without `optional`. */
@@ -13,7 +13,7 @@ function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | 
 }
 
 /** Coerces a URL parameter to its field's type. A value that does not parse stays a string, and fails validation. */
-function coerce(call: Call, name: string, text: string): unknown {
+function coerce(call: TestApiCall, name: string, text: string): unknown {
   const type = Object.hasOwn(call.fields, name) ? typeOf(call.fields[name]) : undefined;
   if (type === 'number' && /^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
   return type === 'boolean' && /^(?:true|false)$/.test(text) ? text === 'true' : text;
@@ -27,7 +27,7 @@ function textOf(body: Buffer): string {
   }
 }
 
-function bodyFields(call: Call, text: string): Readonly<Record<string, unknown>> {
+function bodyFields(call: TestApiCall, text: string): Readonly<Record<string, unknown>> {
   if (text === '') return {};
   if (call.method !== 'POST') throw new HttpError(400, `a ${call.method} takes its fields in the query, not in a body`);
   if (depthOfJson(text) > MAX_JSON_DEPTH) throw new HttpError(400, `the body has more than ${MAX_JSON_DEPTH} levels`);
@@ -42,7 +42,7 @@ function bodyFields(call: Call, text: string): Readonly<Record<string, unknown>>
 }
 
 /** Throws HttpError 400 for a field that is given twice, and for a body that is no JSON object. */
-export async function inputOf(call: Call, request: RouteRequest): Promise<Record<string, unknown>> {
+export async function inputOf(call: TestApiCall, request: RouteRequest): Promise<Record<string, unknown>> {
   const urlParams = [...Object.entries(request.params), ...request.query];
   const fields = new Map<string, unknown>();
   for (const [name, value] of [

@@ -1,7 +1,7 @@
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { packageVersion } from '../../../common/base/package-version.ts';
-import type { Call } from '../call.ts';
+import type { TestApiCall } from '../call.ts';
 
 const ERROR = v.object({
   error_code: v.pipe(v.number(), v.description('The HTTP status of the response.')),
@@ -20,7 +20,10 @@ function json(description: string, schema: object): object {
   return { description, content: { 'application/json': { schema } } };
 }
 
-function operationOf(name: string, { summary, method, path, isDisruptive, fields, output, bodySchema }: Call): object {
+function operationOf(
+  name: string,
+  { summary, method, path, isDisruptive, fields, output, bodySchema }: TestApiCall,
+): object {
   const locationOf = (field: string) =>
     path.split('/').includes(`:${field}`) ? 'path' : method === 'POST' ? 'body' : 'query';
   const entries = Object.entries(fields);
@@ -51,7 +54,7 @@ function operationOf(name: string, { summary, method, path, isDisruptive, fields
 }
 
 /** Describes calls in OpenAPI 3.1. */
-export function openApi(basePath: string, calls: Readonly<Record<string, Call>>): object {
+export function openApi(basePath: string, calls: Readonly<Record<string, TestApiCall>>): object {
   const paths: Record<string, object> = {};
   for (const [name, call] of Object.entries(calls)) {
     const path = basePath + call.path.replaceAll(/:(\w+)/g, '{$1}');

@@ -5,11 +5,11 @@ import { credentialsOf } from '../../../http/authenticator.ts';
 import { HttpError, type Route, type RouteRequest, TEST_API_PATH } from '../../../http/route.ts';
 import type { TestApiPermission } from '../../../local/cluster/test-api-permission.ts';
 import type { BrokerOperations } from '../../../server/broker/operations.ts';
-import { type Call, invoke } from '../call.ts';
+import { invoke, type TestApiCall } from '../call.ts';
 import { CALLS } from '../calls.ts';
 import { OPERATION_NAMES, OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { uploadRoute } from '../seeds/upload-route.ts';
-import { Session } from '../session.ts';
+import { TestApiSession } from '../session.ts';
 import type { TestCluster } from '../test-cluster.ts';
 import { fromWire, toWire, wireNameOf } from '../wire-names.ts';
 import { toHttpResult } from './errors.ts';
@@ -45,14 +45,14 @@ function withCallerCredentials(target: TestCluster, { headers }: RouteRequest): 
 }
 
 export function testApiRoutes({ targetOf, permission }: TestApiRoutesOptions): Route[] {
-  const run = async (name: string, call: Call, request: RouteRequest): Promise<unknown> => {
+  const run = async (name: string, call: TestApiCall, request: RouteRequest): Promise<unknown> => {
     if (call.isDisruptive) checkPermission(permission(), request, name);
-    const session = new Session(withCallerCredentials(targetOf(request), request));
+    const session = new TestApiSession(withCallerCredentials(targetOf(request), request));
     // Cancel any wait when the HTTP client disconnects.
     request.onClose(session.end);
     return invoke(name, call, session, await inputOf(call, request));
   };
-  const routes = Object.entries<Call>(CALLS).map(
+  const routes = Object.entries<TestApiCall>(CALLS).map(
     ([name, call]): Route => ({
       method: call.method,
       path: TEST_API_PATH + call.path,

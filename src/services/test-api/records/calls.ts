@@ -1,14 +1,14 @@
 import * as v from 'valibot';
 import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { defineCall } from '../call.ts';
-import { integerField, listOf, name, timeoutMs } from '../fields.ts';
+import { arrayField, integerField, nameField, timeoutMs } from '../fields.ts';
 import { producerRecord, recordToWrite } from './fields.ts';
 import { allowStringRecords, exactRecords, storedRecord, streamedRecordList } from './json.ts';
 import { RECORD_OVERHEAD_BYTES, sizeLimit } from './list-limit.ts';
 import { produce } from './produce.ts';
 import { readRecordChunks } from './read.ts';
 
-const topic = name('The name of the topic.');
+const topic = nameField('The name of the topic.');
 const READ_FIELDS = {
   topic,
   count: v.optional(integerField('The number of records to wait for.')),
@@ -29,7 +29,7 @@ export const RECORD_CALLS = {
     method: 'POST',
     path: '/topics/:topic/records',
     isDisruptive: false,
-    fields: { topic, records: listOf('The records, in their order.', recordToWrite) },
+    fields: { topic, records: arrayField('The records, in their order.', recordToWrite) },
     output: v.object({ count: integerField('The number of written records.') }),
     exactFields: (body) =>
       Object.fromEntries(

@@ -7,18 +7,18 @@ import {
   FETCH_BYTES,
   FETCH_PARTITIONS,
   type FetchedBatches,
-  type FetchPosition,
+  type ReaderPosition,
   type TopicReader,
 } from './topic-reader.ts';
 
-/** The number of records that {@link RecordCounter.lastBatches} is sure to contain. */
+/** The number of records that {@link TopicRecordCounter.lastBatches} is sure to contain. */
 export const LAST_RECORDS = 5;
 /** A fetch cannot wait for a topic that does not exist. */
 const TOPIC_POLL_MS = 2;
 /** Kept short, because a long poll on one leader delays the records from the others. */
 const FETCH_WAIT_MS = 5;
 
-interface CountedPartition extends FetchPosition {
+interface CountedPartition extends ReaderPosition {
   fetchOffset: number;
   /** The highest record timestamp so far. */
   latestMs: number;
@@ -34,7 +34,7 @@ export interface CountedBatch extends PartitionRange {
  * Counts the committed records of a topic incrementally, from batch headers. It restarts after any change other than an
  * append.
  */
-export class RecordCounter {
+export class TopicRecordCounter {
   /** Includes records that compaction has removed since they were counted, until {@link reset}. */
   count = 0;
   /** The batches with the topic's newest records, newest first. */
@@ -61,7 +61,7 @@ export class RecordCounter {
     for (;;) {
       try {
         const offsets = await this.#refreshOffsets();
-        const isBehind = ({ partition, fetchOffset }: FetchPosition): boolean =>
+        const isBehind = ({ partition, fetchOffset }: ReaderPosition): boolean =>
           fetchOffset < (offsets.partitions[partition]?.endOffset ?? 0);
         for (let behind = this.#partitions.filter(isBehind); behind.length > 0; behind = behind.filter(isBehind)) {
           if (this.count >= targetCount) break;

@@ -1,11 +1,11 @@
 /** Validation of a record to produce. The library, the HTTP API and seeds convert their input to this form. */
 import * as v from 'valibot';
-import { flag, integerField, listOf, objectOf } from '../fields.ts';
+import { arrayField, booleanField, integerField, objectOf } from '../fields.ts';
 import type { RecordToProduce } from './records.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-export function bytes(description: string): v.GenericSchema<string | null> {
+export function base64Field(description: string): v.GenericSchema<string | null> {
   const isBase64 = (text: string): boolean => text.length % 4 === 0 && BASE64.test(text);
   const base64 = v.pipe(v.string('bytes in base64, or null'), v.check(isBase64, 'bytes in base64, with padding'));
   return v.pipe(v.nullable(base64), v.description(description));
@@ -23,11 +23,11 @@ function content(description: string): v.GenericSchema<unknown> {
   );
 }
 
-export const headerBytes = listOf(
+export const headerBytes = arrayField(
   'All headers in their order, also those of the same name.',
   objectOf({
     name: v.pipe(v.string('a string'), v.check<string, string>(isWellFormed, WELL_FORMED)),
-    value: bytes('The value in base64.'),
+    value: base64Field('The value in base64.'),
   }),
 );
 
@@ -45,15 +45,15 @@ export const recordFields = objectOf({
       }),
     ),
   ),
-  keyBytes: v.optional(bytes('The key in base64, in place of key.')),
-  valueBytes: v.optional(bytes('The value in base64, in place of value.')),
+  keyBytes: v.optional(base64Field('The key in base64, in place of key.')),
+  valueBytes: v.optional(base64Field('The value in base64, in place of value.')),
   headerBytes: v.optional(headerBytes),
   partition: v.optional(integerField('By default the key decides.')),
   timestamp: v.optional(
     integerField('Milliseconds since the Unix epoch; the default is now.', 0, Number.MAX_SAFE_INTEGER),
   ),
   schema: v.optional(
-    flag('Encodes the value and the key with the latest schemas of the subjects TOPIC-value and TOPIC-key.'),
+    booleanField('Encodes the value and the key with the latest schemas of the subjects TOPIC-value and TOPIC-key.'),
   ),
 });
 

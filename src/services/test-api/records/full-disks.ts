@@ -7,7 +7,7 @@ import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { callBroker } from '../force/brokers.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { BrokerHandle } from '../test-cluster.ts';
 
 /** A paused broker does not respond. */
@@ -22,7 +22,7 @@ export interface FullDisk extends BrokerHandle {
 }
 
 /** Includes fenced brokers, which clients cannot query. */
-export async function findFullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
+export async function findFullDisks(session: TestApiSession, brokers = session.target.brokers()): Promise<FullDisk[]> {
   const found = brokers.map(async (broker) => {
     const health = await callBroker(session, () => broker.operations.health(), RESPONSE_TIMEOUT_MS).catch(
       () => undefined,
@@ -43,7 +43,7 @@ export class FullDiskError extends KafkaError {
  * Removes the records of the tests' topics from these disks, and waits until their brokers serve again. It does not wait for a disk
  * that stays full. The caller must go on to empty all topics, because the other replicas still have the records.
  */
-export async function freeDiskSpace(session: Session, disks: readonly FullDisk[]): Promise<void> {
+export async function freeDiskSpace(session: TestApiSession, disks: readonly FullDisk[]): Promise<void> {
   const { clock } = session;
   const detectionDeadlineMs = clock.monotonicMs() + FREE_SPACE_DETECTION_MS;
   const free = async (disk: FullDisk): Promise<void> => {

@@ -5,8 +5,8 @@ import { contentOfJson } from '../../../client/record-json.ts';
 import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { integerField } from '../fields.ts';
 import { StreamedList } from '../streamed-list.ts';
-import { bytes, headerBytes } from './fields.ts';
-import type { ReadRecord } from './records.ts';
+import { base64Field, headerBytes } from './fields.ts';
+import type { ConsumedTestRecord } from './records.ts';
 
 /** Parses one record from valid JSON. Non-string keys, values and headers keep their source text. */
 function exactRecord(json: string): unknown {
@@ -44,14 +44,14 @@ export const storedRecord = v.object({
   key: text('The key as text; with a schema, its decoded content.'),
   value: text('The value as text; with a schema, its decoded content.'),
   headers: v.record(v.string(), text('The last value of this name, as text.')),
-  keyBytes: bytes('The stored key in base64.'),
-  valueBytes: bytes('The stored value in base64.'),
+  keyBytes: base64Field('The stored key in base64.'),
+  valueBytes: base64Field('The stored value in base64.'),
   headerBytes,
 });
 
 const base64 = (stored: Buffer | null): string | null => stored?.toString('base64') ?? null;
 
-function storedRecordJson(record: ReadRecord): StoredRecordJson {
+function storedRecordJson(record: ConsumedTestRecord): StoredRecordJson {
   return {
     partition: record.partition,
     offset: record.offset,
@@ -66,6 +66,6 @@ function storedRecordJson(record: ReadRecord): StoredRecordJson {
 }
 
 /** The streamed result `{ records }`. Rejects when the first chunk fails. */
-export function streamedRecordList(chunks: AsyncGenerator<ReadRecord[], void>): Promise<StreamedList> {
+export function streamedRecordList(chunks: AsyncGenerator<ConsumedTestRecord[], void>): Promise<StreamedList> {
   return StreamedList.open('records', chunks, storedRecordJson);
 }

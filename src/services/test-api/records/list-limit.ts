@@ -20,7 +20,7 @@ export interface ListLimit {
   readonly hint: string;
 }
 
-export function sizeOf({ start, end }: RecordCursor): number {
+export function recordSizeBytes({ start, end }: RecordCursor): number {
   return RECORD_OVERHEAD_BYTES + end - start;
 }
 
@@ -28,7 +28,7 @@ export function sizeOf({ start, end }: RecordCursor): number {
 export function sizeLimit(maxBytes: number): ListLimit {
   return {
     maxBytes,
-    bytesOf: sizeOf,
+    bytesOf: recordSizeBytes,
     name: `the ${maxBytes} bytes that this list may have`,
     hint: 'go through the records one at a time (each_record in Python, eachRecord in Java, no maxBytes by HTTP)',
   };

@@ -1,5 +1,5 @@
 import type { RecordCursor } from '../../../common/records/record-cursor.ts';
-import { sizeOf } from './list-limit.ts';
+import { recordSizeBytes } from './list-limit.ts';
 import { PartitionBuffer, type PartitionRange } from './partition-buffer.ts';
 import { FETCH_BYTES, FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
 
@@ -11,7 +11,7 @@ const SPARE_BYTES = 2 * 1024 * 1024;
 const STEP_BYTES = 16 * 1024;
 
 /** Gets a record, which is only valid during the call. */
-export type Visitor = (cursor: RecordCursor, partition: number) => void;
+export type RecordVisitor = (cursor: RecordCursor, partition: number) => void;
 
 const compare = (a: PartitionBuffer, b: PartitionBuffer): number =>
   a.sortTimestampMs === b.sortTimestampMs ? a.partition - b.partition : a.sortTimestampMs - b.sortTimestampMs;
@@ -46,7 +46,7 @@ export class PartitionMerger {
   }
 
   /** Yields to the event loop, then visits the next records. Visits none only at the end. Throws TopicChangedError. */
-  async step(visit: Visitor): Promise<void> {
+  async step(visit: RecordVisitor): Promise<void> {
     const buffers = this.#buffers;
     if (this.#hasBegun) await this.#reader.client.sleep(0);
     else await this.#begin();
@@ -55,7 +55,7 @@ export class PartitionMerger {
       if (buffer === undefined) return;
       if (buffer.hasRecord) {
         if (sizeBytes >= STEP_BYTES) return;
-        sizeBytes += sizeOf(buffer.cursor);
+        sizeBytes += recordSizeBytes(buffer.cursor);
         this.count++;
         visit(buffer.cursor, buffer.partition);
         buffer.advance();

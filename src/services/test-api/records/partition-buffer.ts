@@ -2,7 +2,7 @@ import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { reusingAllocator } from '../../../common/network/frame-splitter.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
-import type { FetchedBatches, FetchPosition } from './topic-reader.ts';
+import type { FetchedBatches, ReaderPosition } from './topic-reader.ts';
 
 /** An offset range of a partition; `endOffset` is exclusive. */
 export interface PartitionRange {
@@ -17,7 +17,7 @@ export interface PartitionRange {
  * Buffers the unread records of one partition in a merge. Under memory pressure it drops records, which are fetched
  * again later.
  */
-export class PartitionBuffer implements FetchPosition {
+export class PartitionBuffer implements ReaderPosition {
   readonly partition: number;
   /** Positioned on the next record while {@link hasRecord}. */
   readonly cursor = new RecordCursor();

@@ -4,7 +4,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { countControllers } from '../../../local/cluster/faults/unavailable-nodes.ts';
 import { checkOwnedTopics, ensureOwnedTopic } from '../external-cluster/ownership.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { TestCluster } from '../test-cluster.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import type { RecordToProduce } from './records.ts';
@@ -19,7 +19,7 @@ const BATCH_BYTES = 16_384;
 const lastTimestamps = new Map<string, number>();
 
 /** Gives each record without a timestamp a different one, which shows the order of records from different partitions. */
-function withTimestamps({ target, clock }: Session, records: readonly RecordToProduce[]): RecordToProduce[] {
+function withTimestamps({ target, clock }: TestApiSession, records: readonly RecordToProduce[]): RecordToProduce[] {
   const { bootstrapServers } = target.connectionInfo();
   let lastMs = Math.max(lastTimestamps.get(bootstrapServers) ?? 0, clock.nowMs() - 1);
   const timestamped = records.map((record) =>
@@ -42,14 +42,18 @@ function needsIdempotence({ kind, nodes }: TestCluster): boolean {
  * Produces records, and resolves when they are acknowledged. Nothing is written if one violates its schema or names an
  * unknown partition.
  */
-export async function produce(session: Session, topic: string, records: readonly RecordToProduce[]): Promise<void> {
+export async function produce(
+  session: TestApiSession,
+  topic: string,
+  records: readonly RecordToProduce[],
+): Promise<void> {
   const all = await encodeRecords(session, topic, withTimestamps(session, records));
   if (session.target.external !== undefined)
     await session.withClient((client) => ensureOwnedTopic(client, session.target, topic));
   await writeRecords(session, topic, all);
 }
 
-async function writeRecords(session: Session, topic: string, records: readonly ProducerRecord[]): Promise<void> {
+async function writeRecords(session: TestApiSession, topic: string, records: readonly ProducerRecord[]): Promise<void> {
   let failure: KafkaError | undefined;
   const onBatch = ({ error }: BatchResult): void => {
     failure ??= error;
@@ -78,7 +82,7 @@ interface WithProducerOptions {
 
 /** Runs an action with a new producer for the given topics. */
 export async function withProducer(
-  session: Session,
+  session: TestApiSession,
   { topics, maxBatchBytes = BATCH_BYTES, disablesRetries = false, onBatch }: WithProducerOptions,
   action: (producer: Producer) => Promise<void>,
 ): Promise<void> {

@@ -1,10 +1,10 @@
 /** Reads the committed records of a topic. Only {@link listRecords} holds more than a chunk in memory. */
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
-import { RecordCounter } from './counter.ts';
-import { heapLimit, type ListLimit, listTooLargeError, sizeOf } from './list-limit.ts';
+import { TopicRecordCounter } from './counter.ts';
+import { heapLimit, type ListLimit, listTooLargeError, recordSizeBytes } from './list-limit.ts';
 import { PartitionMerger } from './merge.ts';
-import { ReadRecord } from './records.ts';
+import { ConsumedTestRecord } from './records.ts';
 import { ignoreUnknownTopic, TopicChangedError } from './topic-offsets.ts';
 import { TopicReader } from './topic-reader.ts';
 import { type RecordWait, waitForCount } from './wait.ts';
@@ -24,17 +24,20 @@ export interface ReadRequest {
 }
 
 /** Lazily yields the records in timestamp order, in non-empty chunks. Throws KafkaError. */
-export async function* readRecordChunks(session: Session, request: ReadRequest): AsyncGenerator<ReadRecord[], void> {
+export async function* readRecordChunks(
+  session: TestApiSession,
+  request: ReadRequest,
+): AsyncGenerator<ConsumedTestRecord[], void> {
   const reader = await TopicReader.open(session, request.topic);
   yield* session.streaming(reader, readChunks(session, reader, request));
 }
 
 async function* readChunks(
-  session: Session,
+  session: TestApiSession,
   reader: TopicReader,
   request: ReadRequest,
-): AsyncGenerator<ReadRecord[], void> {
-  const first: ReadRecord[][] = [];
+): AsyncGenerator<ConsumedTestRecord[], void> {
+  const first: ConsumedTestRecord[][] = [];
   const rest = await retryOnTopicChange(async () => {
     const progress = { bytes: 0 };
     const chunks = readOnce(session, reader, request, progress);
@@ -54,11 +57,11 @@ async function* readChunks(
  * @param progress updated with the bytes read so far
  */
 async function* readOnce(
-  session: Session,
+  session: TestApiSession,
   reader: TopicReader,
   request: ReadRequest,
   progress = { bytes: 0 },
-): AsyncGenerator<ReadRecord[], void> {
+): AsyncGenerator<ConsumedTestRecord[], void> {
   const { count, timeoutMs = DEFAULT_TIMEOUT_MS, limit = Number.POSITIVE_INFINITY, listLimit } = request;
   const { partitions } = await (count === undefined
     ? reader.refreshOffsets()
@@ -67,10 +70,10 @@ async function* readOnce(
     await checkListLimit(reader.topic, new PartitionMerger(reader, partitions, limit), listLimit);
   const merge = new PartitionMerger(reader, partitions, limit);
   while (!merge.isFinished) {
-    const chunk: ReadRecord[] = [];
+    const chunk: ConsumedTestRecord[] = [];
     await merge.step((cursor, partition) => {
-      progress.bytes += sizeOf(cursor);
-      chunk.push(new ReadRecord(cursor, partition));
+      progress.bytes += recordSizeBytes(cursor);
+      chunk.push(new ConsumedTestRecord(cursor, partition));
     });
     await reader.decode(chunk);
     if (chunk.length > 0) yield chunk;
@@ -100,7 +103,11 @@ async function retryOnTopicChange<T>(action: () => Promise<T>): Promise<T> {
   }
 }
 
-async function withReader<T>(session: Session, topic: string, action: (reader: TopicReader) => Promise<T>): Promise<T> {
+async function withReader<T>(
+  session: TestApiSession,
+  topic: string,
+  action: (reader: TopicReader) => Promise<T>,
+): Promise<T> {
   const reader = await TopicReader.open(session, topic);
   try {
     return await session.using(reader, () => action(reader));
@@ -109,16 +116,19 @@ async function withReader<T>(session: Session, topic: string, action: (reader: T
   }
 }
 
-export async function* eachRecord(session: Session, request: ReadRequest): AsyncGenerator<ReadRecord, void> {
+export async function* eachRecord(
+  session: TestApiSession,
+  request: ReadRequest,
+): AsyncGenerator<ConsumedTestRecord, void> {
   for await (const chunk of readRecordChunks(session, request)) yield* chunk;
 }
 
 /** Throws KafkaError MESSAGE_TOO_LARGE when the list would not fit into the heap. */
-export async function listRecords(session: Session, request: ReadRequest): Promise<ReadRecord[]> {
+export async function listRecords(session: TestApiSession, request: ReadRequest): Promise<ConsumedTestRecord[]> {
   const listLimit = await heapLimit();
   return withReader(session, request.topic, (reader) =>
     retryOnTopicChange(async () => {
-      const records: ReadRecord[] = [];
+      const records: ConsumedTestRecord[] = [];
       for await (const chunk of readOnce(session, reader, { ...request, listLimit })) records.push(...chunk);
       return records;
     }),
@@ -126,18 +136,18 @@ export async function listRecords(session: Session, request: ReadRequest): Promi
 }
 
 /** Reads only as far as the first committed record. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION. */
-export function hasRecords(session: Session, topic: string): Promise<boolean> {
+export function hasRecords(session: TestApiSession, topic: string): Promise<boolean> {
   return withReader(session, topic, async (reader) => {
-    const counter = new RecordCounter(reader);
+    const counter = new TopicRecordCounter(reader);
     await counter.catchUp(1);
     return counter.count > 0;
   });
 }
 
 /** Waits for at least `count` records, and returns the total. The timeout does not cover counting the rest. */
-export function waitAndCount(session: Session, topic: string, wait: RecordWait): Promise<number> {
+export function waitAndCount(session: TestApiSession, topic: string, wait: RecordWait): Promise<number> {
   return withReader(session, topic, async (reader) => {
-    const counter = new RecordCounter(reader);
+    const counter = new TopicRecordCounter(reader);
     await waitForCount(session, reader, wait, counter);
     const { count } = counter;
     await counter.catchUp(Number.POSITIVE_INFINITY).catch(ignoreUnknownTopic);

@@ -95,7 +95,7 @@ export function recordToProduce(record: string | RecordToWrite): RecordToProduce
 }
 
 /** A stored record. The bytes are private fields, so that printing and comparing records ignores them. */
-export class ReadRecord implements StoredRecord {
+export class ConsumedTestRecord implements StoredRecord {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;

@@ -17,11 +17,11 @@ import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { isRetriable } from '../../../common/network/errors.ts';
-import type { LogStart } from '../../../server/broker/operations.ts';
+import type { LogStartOffsetUpdate } from '../../../server/broker/operations.ts';
 import { alterConfigsAndWait, type TopicIds, topicIdsOf } from '../changes.ts';
 import { listOwnedTopics } from '../external-cluster/ownership.ts';
 import { callBroker } from '../force/brokers.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 
 const POLICY = 'cleanup.policy';
 const POLL_MS = 2;
@@ -32,13 +32,16 @@ const CATCH_UP_MS = 30_000;
 const OPERATION_TIMEOUT_MS = 2500;
 
 /** A non-empty partition with its end offset. */
-type NonEmptyPartition = TopicPartition & LogStart;
+type NonEmptyPartition = TopicPartition & LogStartOffsetUpdate;
 
 /**
  * Advances log start offsets on all ottla brokers, so that the change survives a kill. Returns the ids of the brokers
  * that applied it.
  */
-export async function advanceLogStartOffsets(session: Session, starts: readonly LogStart[]): Promise<Set<number>> {
+export async function advanceLogStartOffsets(
+  session: TestApiSession,
+  starts: readonly LogStartOffsetUpdate[],
+): Promise<Set<number>> {
   const { clock, target } = session;
   const appliedBrokerIds = new Set<number>();
   await Promise.all(
@@ -76,14 +79,14 @@ async function findNonEmpty(client: KafkaClient, topics: TopicIds): Promise<NonE
 }
 
 /** Empties the topics that this test run owns in the external cluster (OTTLA_USE), optionally only the named ones. */
-export function removeOwnedRecords(session: Session, names?: readonly string[]): Promise<void> {
+export function removeOwnedRecords(session: TestApiSession, names?: readonly string[]): Promise<void> {
   return removeByProtocol(session, async (client) => {
     const ownedTopics = [...((await listOwnedTopics(client, session.target)) ?? [])];
     return new Map(ownedTopics.filter(([name]) => names?.includes(name) !== false));
   });
 }
 
-export async function removeRecords(session: Session, client: KafkaClient): Promise<void> {
+export async function removeRecords(session: TestApiSession, client: KafkaClient): Promise<void> {
   const listings = (await listTopics(client)).filter(({ name }) => name !== SCHEMAS_TOPIC);
   const topics = new Map(listings.map(({ name, topicId }) => [name, topicId]));
   const nonEmpty = await findNonEmpty(client, topics);
@@ -103,7 +106,7 @@ type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
  * DeleteRecords and config changes identify a topic only by name, so the topic id is checked right before each request
  * and each retry.
  */
-function removeByProtocol(session: Session, topicsOf: TopicsOf): Promise<void> {
+function removeByProtocol(session: TestApiSession, topicsOf: TopicsOf): Promise<void> {
   const isTransient = (error: unknown): boolean =>
     hasName(error, 'POLICY_VIOLATION') || hasName(error, 'OFFSET_OUT_OF_RANGE');
   return session.withClient(

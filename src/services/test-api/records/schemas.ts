@@ -1,11 +1,15 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { TopicDecoder } from '../../../schema-registry/index.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { RecordToProduce } from './records.ts';
 
 /** Loads the code for schemas, which most test suites do not need. The caller closes the decoder. */
-export async function openDecoder({ clientProperties, clientEnvironment, clock }: Session): Promise<TopicDecoder> {
+export async function openDecoder({
+  clientProperties,
+  clientEnvironment,
+  clock,
+}: TestApiSession): Promise<TopicDecoder> {
   const registry = await import('../../../schema-registry/index.ts');
   return new registry.TopicDecoder({ properties: clientProperties, environment: clientEnvironment }, () =>
     clock.monotonicMs(),
@@ -14,7 +18,7 @@ export async function openDecoder({ clientProperties, clientEnvironment, clock }
 
 /** Encodes the records that ask for it with the schemas of their topic. Throws KafkaError INVALID_RECORD. */
 export async function encodeRecords(
-  session: Session,
+  session: TestApiSession,
   topic: string,
   records: readonly RecordToProduce[],
 ): Promise<readonly RecordToProduce[]> {

@@ -1,5 +1,5 @@
 import { BatchFilter } from '../../../client/consumer/batch-filter.ts';
-import { type FetchResult, fetchOnce, type PartitionData } from '../../../client/consumer/fetch-once.ts';
+import { type FetchOnceResult, fetchOnce, type PartitionData } from '../../../client/consumer/fetch-once.ts';
 import { checkBatch, completeBatches } from '../../../client/consumer/fetch-partition.ts';
 import { topicAuthorizationError } from '../../../client/diagnostics/authorization-errors.ts';
 import { KafkaClient } from '../../../client/index.ts';
@@ -11,8 +11,8 @@ import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../../common/network/errors.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import type { TopicDecoder } from '../../../schema-registry/index.ts';
-import type { Session } from '../session.ts';
-import type { ReadRecord } from './records.ts';
+import type { TestApiSession } from '../session.ts';
+import type { ConsumedTestRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 import { ignoreUnknownTopic, readTopicOffsets, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 
@@ -36,7 +36,7 @@ export interface FetchedBatches {
 }
 
 /** A fetch position in a partition. */
-export interface FetchPosition {
+export interface ReaderPosition {
   readonly partition: number;
   readonly fetchOffset: number;
   /** Receives the batches, and advances `fetchOffset` past them. */
@@ -51,19 +51,19 @@ export class TopicReader {
   readonly unstablePartitions = new Set<number>();
   /** Names the partitions that had no leader at the last refresh. */
   leaderlessMessage: string | undefined;
-  readonly #session: Session;
+  readonly #session: TestApiSession;
   /** The result of the last refresh. */
   #offsets: TopicOffsets = { topicId: ZERO_UUID, partitions: [] };
   #decoder: Promise<TopicDecoder> | undefined;
 
-  private constructor(session: Session, topic: string, client: KafkaClient) {
+  private constructor(session: TestApiSession, topic: string, client: KafkaClient) {
     this.#session = session;
     this.topic = topic;
     this.client = client;
   }
 
   /** The caller closes the reader. */
-  static async open(session: Session, topic: string): Promise<TopicReader> {
+  static async open(session: TestApiSession, topic: string): Promise<TopicReader> {
     const settings = new Map([...session.clientProperties, ['retry.backoff.ms', String(RETRY_MS)]]);
     const environment = { ...session.clientEnvironment, reusesMemory: true };
     return new TopicReader(session, topic, await KafkaClient.create('consumer', settings, environment));
@@ -97,7 +97,7 @@ export class TopicReader {
    * Fetches until the first position has received batches. The others are requested once, and may get none. Throws
    * {@link TopicChangedError}.
    */
-  async fetch([first, ...others]: readonly FetchPosition[], partitionMaxBytes: number): Promise<void> {
+  async fetch([first, ...others]: readonly ReaderPosition[], partitionMaxBytes: number): Promise<void> {
     if (first === undefined) return;
     const { partition, fetchOffset } = first;
     // `fetchOffset` does not show this, because the receiver may drop its batches at once.
@@ -127,8 +127,8 @@ export class TopicReader {
   /**
    * Sends one fetch to each leader. Returns a retriable error, and throws any other once all leaders have responded.
    */
-  async tryFetch(positions: readonly FetchPosition[], partitionMaxBytes: number, maxWaitMs: number): Promise<unknown> {
-    const byLeader = new Map<number, FetchPosition[]>();
+  async tryFetch(positions: readonly ReaderPosition[], partitionMaxBytes: number, maxWaitMs: number): Promise<unknown> {
+    const byLeader = new Map<number, ReaderPosition[]>();
     for (const position of positions)
       getOrInsert(byLeader, this.#offsets.partitions[position.partition]?.leaderId ?? -1, () => []).push(position);
     const results = await Promise.allSettled(
@@ -143,14 +143,14 @@ export class TopicReader {
 
   async #fetchFrom(
     leaderId: number,
-    leaderPositions: FetchPosition[],
+    leaderPositions: ReaderPosition[],
     partitionMaxBytes: number,
     maxWaitMs: number,
   ): Promise<void> {
     const { topic, client } = this;
     if (leaderId < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `a partition of ${topic} has no leader`);
     const { topicId } = this.#offsets;
-    const connection = await client.assign(leaderId, this.#session.clock.nowMs() + CONNECT_MS, 'fetch');
+    const connection = await client.assignNode(leaderId, this.#session.clock.nowMs() + CONNECT_MS, 'fetch');
     const fetches = leaderPositions.map(({ partition, fetchOffset }) => ({ topic, topicId, partition, fetchOffset }));
     const limits = { maxBytes: FETCH_BYTES, partitionMaxBytes, maxWaitMs, timeoutMs: client.config.requestTimeoutMs };
     await fetchOnce(connection, fetches, { ...limits, mode: 'committed' }, (result) =>
@@ -158,7 +158,7 @@ export class TopicReader {
     );
   }
 
-  #deliver({ errorCode, partitions }: FetchResult, leaderPositions: readonly FetchPosition[]): void {
+  #deliver({ errorCode, partitions }: FetchOnceResult, leaderPositions: readonly ReaderPosition[]): void {
     throwIfError(errorCode);
     const positions = new Map(leaderPositions.map((position) => [position.partition, position]));
     let failure: KafkaError | undefined;
@@ -173,7 +173,7 @@ export class TopicReader {
     if (failure !== undefined) throw failure;
   }
 
-  #deliverPartition(data: PartitionData, position: FetchPosition): void {
+  #deliverPartition(data: PartitionData, position: ReaderPosition): void {
     const { partition, fetchOffset } = position;
     if (data.lastStableOffset >= 0 && data.highWatermark > data.lastStableOffset)
       this.unstablePartitions.add(partition);
@@ -195,7 +195,7 @@ export class TopicReader {
   }
 
   /** Decodes schema-encoded records in place. */
-  async decode(records: readonly ReadRecord[]): Promise<void> {
+  async decode(records: readonly ConsumedTestRecord[]): Promise<void> {
     for (const record of records) {
       if (!record.mayHaveSchema) continue;
       this.#decoder ??= openDecoder(this.#session);

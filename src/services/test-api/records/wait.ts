@@ -3,12 +3,12 @@
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { waitText } from '../../../common/base/text/durations.ts';
 import { formatInput } from '../options.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
-import { type CountedBatch, LAST_RECORDS, RecordCounter } from './counter.ts';
+import { type CountedBatch, LAST_RECORDS, TopicRecordCounter } from './counter.ts';
 import { PartitionMerger } from './merge.ts';
 import type { PartitionRange } from './partition-buffer.ts';
-import { ReadRecord } from './records.ts';
+import { ConsumedTestRecord } from './records.ts';
 import { ignoreUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 import type { TopicReader } from './topic-reader.ts';
 
@@ -22,10 +22,10 @@ export interface RecordWait {
  * KafkaError REQUEST_TIMED_OUT.
  */
 export function waitForCount(
-  session: Session,
+  session: TestApiSession,
   reader: TopicReader,
   { count, timeoutMs }: RecordWait,
-  counter = new RecordCounter(reader),
+  counter = new TopicRecordCounter(reader),
 ): Promise<TopicOffsets> {
   const { topic } = reader;
   let statusText: string | undefined;
@@ -33,7 +33,7 @@ export function waitForCount(
     counter.count === 0
       ? `no broker responded about ${topic}`
       : `the count of ${topic} had only reached ${pluralize(counter.count, 'record', String)}`;
-  let described: readonly CountedBatch[] | undefined;
+  let describedBatches: readonly CountedBatch[] | undefined;
   let isEmpty = false;
   const finalPollsFromMs = session.clock.monotonicMs() + timeoutMs - 2 * POLL_MS;
   let hasEarlierRecords = false;
@@ -57,8 +57,8 @@ export function waitForCount(
       isEmpty = counter.count === 0;
       hasEarlierRecords = !isEmpty;
       if (offsets === undefined) statusText = `there is no topic ${topic}`;
-      else if (described !== counter.lastBatches) statusText = await describe(reader, counter);
-      described = offsets && counter.lastBatches;
+      else if (describedBatches !== counter.lastBatches) statusText = await describe(reader, counter);
+      describedBatches = offsets && counter.lastBatches;
       await counter.waitForMore();
       return undefined;
     },
@@ -66,7 +66,7 @@ export function waitForCount(
   return waiting.catch((error) => (isEmpty ? withSimilarTopic(session, topic, error) : Promise.reject(error)));
 }
 
-async function describe(reader: TopicReader, { count, lastBatches }: RecordCounter): Promise<string> {
+async function describe(reader: TopicReader, { count, lastBatches }: TopicRecordCounter): Promise<string> {
   const records = await lastRecords(reader, lastBatches).catch((error) =>
     error instanceof TopicChangedError ? undefined : ignoreUnknownTopic(error),
   );
@@ -75,7 +75,7 @@ async function describe(reader: TopicReader, { count, lastBatches }: RecordCount
   return `${reader.topic} has ${pluralize(count, 'record', String)}${last}`;
 }
 
-async function lastRecords(reader: TopicReader, lastBatches: readonly CountedBatch[]): Promise<ReadRecord[]> {
+async function lastRecords(reader: TopicReader, lastBatches: readonly CountedBatch[]): Promise<ConsumedTestRecord[]> {
   const ranges = new Map<number, PartitionRange>();
   let count = 0;
   for (const earlier of lastBatches) {
@@ -84,10 +84,10 @@ async function lastRecords(reader: TopicReader, lastBatches: readonly CountedBat
     count += earlier.count;
   }
   const merge = new PartitionMerger(reader, [...ranges.values()]);
-  const records: ReadRecord[] = [];
+  const records: ConsumedTestRecord[] = [];
   while (!merge.isFinished) {
     await merge.step((cursor, partition) => {
-      if (merge.count > count - LAST_RECORDS) records.push(new ReadRecord(cursor, partition));
+      if (merge.count > count - LAST_RECORDS) records.push(new ConsumedTestRecord(cursor, partition));
     });
   }
   await reader.decode(records);

@@ -23,11 +23,11 @@ function lenientObject(schema: JsonSchema): JsonSchema {
   const { properties = {}, additionalProperties } = schema;
   const required = (schema.required ?? []).filter((name) => !isNullable(properties[name]));
   const entries = Object.entries(properties).map(([name, subschema]) => {
-    const isOpen =
+    const acceptsNull =
       typeof subschema !== 'object' || isNullable(subschema) || (subschema.type ?? subschema.anyOf) === undefined;
     return [
       name,
-      isOpen || required.includes(name) ? lenient(subschema) : either(lenientSchema(subschema), { type: 'null' }),
+      acceptsNull || required.includes(name) ? lenient(subschema) : either(lenientSchema(subschema), { type: 'null' }),
     ];
   });
   return {

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { defineCall } from '../call.ts';
-import { integerField, name, objectOf, WARNINGS } from '../fields.ts';
+import { integerField, nameField, objectOf, WARNINGS } from '../fields.ts';
 import { seedBodySchema } from './body-schema.ts';
 import { SEED } from './fields.ts';
 import { seed } from './seed.ts';
@@ -11,8 +11,10 @@ const text = v.string('a string');
 
 const source = objectOf({
   text: v.pipe(text, v.description('The content of a seed file, in YAML or JSON.')),
-  name: v.optional(name('The name of that file, for errors.')),
-  path: v.optional(name('A later seed with the same path replaces this one in reseeds. The broker never opens it.')),
+  name: v.optional(nameField('The name of that file, for errors.')),
+  path: v.optional(
+    nameField('A later seed with the same path replaces this one in reseeds. The broker never opens it.'),
+  ),
   files: v.optional(v.pipe(v.record(v.string(), text, 'an object'), v.description('The contents of the named files.'))),
   uploads: v.optional(
     v.pipe(

@@ -36,9 +36,9 @@ export async function changedResources(before: ParsedSeed, after: ParsedSeed): P
   const oldTopics = new Map(before.topics.map((topic) => [topic.name, topic]));
   const oldGroups = new Map(before.groups.map((group) => [group.id, group]));
   const topics: string[] = [];
-  const pace = new StepBudget(RECORDS_PER_CHUNK);
+  const budget = new StepBudget(RECORDS_PER_CHUNK);
   for (const topic of after.topics) {
-    if (pace.shouldYield(1 + topic.records.length)) await sleep(systemClock, 0);
+    if (budget.shouldYield(1 + topic.records.length)) await sleep(systemClock, 0);
     const old = oldTopics.get(topic.name);
     if (old && (contentOf(old) !== contentOf(topic) || !(await hasSameRecords(old, topic)))) topics.push(topic.name);
   }

@@ -30,8 +30,8 @@ export function storeInitialTopics(target: TestCluster, definitions: readonly In
     configs: Object.fromEntries(Object.entries(configs).map(([config, value]) => [config, String(value)])),
   }));
   const first: StoredSeed = { origin: 'topics', source: { text: JSON.stringify({ topics }) } };
-  const { seeds, shapes } = readSeedStore(target);
+  const { seeds, shapes: topicSpecs } = readSeedStore(target);
   const others = seeds.filter(({ origin }) => origin !== 'topics');
   // The option is passed again on every start, so it needs no fsync unless there are other seeds.
-  writeSeedStore(target, { seeds: [first, ...others], shapes }, others.length > 0);
+  writeSeedStore(target, { seeds: [first, ...others], shapes: topicSpecs }, others.length > 0);
 }

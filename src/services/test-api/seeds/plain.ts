@@ -33,7 +33,7 @@ function headerOf([name, value]: [string, unknown]): object {
   return { name, value: base64(Buffer.from(typeof value === 'string' ? value : exactJson(value))) };
 }
 
-function plainRecord(record: unknown): unknown {
+function serializableRecord(record: unknown): unknown {
   if (!isObject(record)) return record;
   const fields = Object.entries(record).map(([name, value]) => {
     if ((name === 'key' || name === 'value') && ArrayBuffer.isView(value)) return [`${name}Bytes`, base64(value)];
@@ -43,14 +43,14 @@ function plainRecord(record: unknown): unknown {
   return Object.fromEntries(fields);
 }
 
-function plainTopic(topic: unknown): unknown {
+function serializableTopic(topic: unknown): unknown {
   if (!isObject(topic)) return topic;
   const { records, configs } = topic;
   for (const [name, value] of Object.entries(isObject(configs) ? configs : {})) {
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
       throw new KafkaError('INVALID_REQUEST', `${name} of the seed must be in quotes when it is above 2^53`);
   }
-  return Array.isArray(records) ? { ...topic, records: records.map(plainRecord) } : topic;
+  return Array.isArray(records) ? { ...topic, records: records.map(serializableRecord) } : topic;
 }
 
 /** The seed as JSON. Throws KafkaError INVALID_REQUEST. */
@@ -58,5 +58,5 @@ export function seedJson(seed: unknown): string {
   if (!isObject(seed))
     throw new KafkaError('INVALID_REQUEST', `a seed is the path of a file or an object, received ${exactJson(seed)}`);
   const { topics } = seed;
-  return exactJson(Array.isArray(topics) ? { ...seed, topics: topics.map(plainTopic) } : seed);
+  return exactJson(Array.isArray(topics) ? { ...seed, topics: topics.map(serializableTopic) } : seed);
 }

@@ -11,10 +11,10 @@ import { partitionName } from '../../../common/base/topic-partition.ts';
 import { type ClearOptions, clearWith } from '../clear.ts';
 import { checkOwnedGroups } from '../external-cluster/owned-groups.ts';
 import { claimTopics } from '../external-cluster/ownership.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { executeSeedPlan } from './apply/execute.ts';
-import { checkNoMembers, type OffsetRange, resolveOffsets } from './apply/groups.ts';
-import { checkSeedRecords, missingRecords, planSeed, type RecordCounts } from './apply/plan.ts';
+import { checkNoMembers, resolveOffsets, type SeedOffsetRange } from './apply/groups.ts';
+import { checkSeedRecords, missingRecords, planSeed, type SeedRecordCounts } from './apply/plan.ts';
 import { needsRegistry, registerSchemas, withRegistryIf } from './apply/schemas.ts';
 import { findTopics, restoreTopicSpecs, validateTopicSpecs } from './apply/topics.ts';
 import { checkCollisions, type ParsedSeed, type ParsedTopic } from './parse/parse.ts';
@@ -66,7 +66,7 @@ async function topicSpecsOf(
 
 /** Validates one seed, adding to any error which seed failed and how to remove it. */
 async function withSeedContext<T>(
-  session: Session,
+  session: TestApiSession,
   { seeds }: SeedStore,
   index: number,
   check: () => Promise<T>,
@@ -87,12 +87,12 @@ interface DryRunResult {
   readonly seeds: readonly ParsedSeed[];
   readonly shapes: readonly SeededTopicSpec[];
   /** For each seed. */
-  readonly counts: readonly RecordCounts[];
+  readonly counts: readonly SeedRecordCounts[];
 }
 
 /** Validates all seeds against the broker as it will be after the clear. Changes nothing. */
 async function dryRun(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   store: SeedStore,
   options: ClearOptions,
@@ -123,8 +123,8 @@ async function dryRun(
     listings.map(({ name }) => name),
   );
   for (const topic of await validateTopicSpecs(client, specs, known, topics)) known.set(topic.name, topic);
-  const counts: RecordCounts[] = [];
-  const seededRanges = new Map<string, OffsetRange>();
+  const counts: SeedRecordCounts[] = [];
+  const seededRanges = new Map<string, SeedOffsetRange>();
   const hasSchemas = seeds.some((seed) => needsRegistry(seed.schemas, seed.topics));
   await withRegistryIf(hasSchemas, session, true, async (registry) => {
     if (options.schemas) await registry?.restore(new Map());
@@ -153,7 +153,7 @@ async function dryRun(
   return { seeds, shapes: specs, counts };
 }
 
-function withOutcome(session: Session, outcome: string, hint = ''): (error: unknown) => never {
+function rethrowWithContext(session: TestApiSession, outcome: string, hint = ''): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof KafkaError) || session.isEnded) throw error;
     throw new KafkaError(
@@ -165,7 +165,11 @@ function withOutcome(session: Session, outcome: string, hint = ''): (error: unkn
 }
 
 /** Clears, and rewrites all stored seeds in order. If validation fails, throws KafkaError before clearing. */
-export async function reseed(session: Session, options: ClearOptions, { keepsFaults = false } = {}): Promise<void> {
+export async function reseed(
+  session: TestApiSession,
+  options: ClearOptions,
+  { keepsFaults = false } = {},
+): Promise<void> {
   const { target } = session;
   const store = readSeedStore(target);
   if (store.seeds.length === 0) {
@@ -181,9 +185,9 @@ export async function reseed(session: Session, options: ClearOptions, { keepsFau
       shapes: specs,
       counts,
     } = await dryRun(session, client, store, options).catch(
-      withOutcome(session, 'the reseed cannot succeed, so nothing was cleared'),
+      rethrowWithContext(session, 'the reseed cannot succeed, so nothing was cleared'),
     );
-    const failed = (outcome: string) => withOutcome(session, outcome, '. Reseed again');
+    const failed = (outcome: string) => rethrowWithContext(session, outcome, '. Reseed again');
     await withPendingMarker(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
       await clearWith(session, client, { ...options, keepsFaults });
       await restoreTopicSpecs(client, target, specs).catch(failed('the records are cleared, but no seed is written'));

@@ -11,7 +11,7 @@ import { messageOf } from '../../../common/base/errors.ts';
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
 import { identifyProcess } from '../../../common/base/system/processes/process-identity.ts';
 import { withClusterLock } from '../cluster-lock.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { SnapshotContext } from '../snapshots/context.ts';
 import { resumeRestore } from '../snapshots/restore.ts';
 import { resumeSeeds } from './apply/resumable.ts';
@@ -32,7 +32,7 @@ const HEARTBEAT_TIMEOUT_MS = 3000;
 const MAX_WAIT_MS = 600_000;
 
 /** Waits until no other node is running the pending operation, and returns its marker if it is still there. */
-async function awaitAbandonedMarker({ target, clock }: Session): Promise<PendingMarker | undefined> {
+async function awaitAbandonedMarker({ target, clock }: TestApiSession): Promise<PendingMarker | undefined> {
   await pollUntil({ clock, timeoutMs: MAX_WAIT_MS, pauseMs: 50 }, () => {
     const { pid = process.pid, untilMs = 0 } = readPendingMarker(target) ?? {};
     return (
@@ -49,7 +49,7 @@ async function awaitAbandonedMarker({ target, clock }: Session): Promise<Pending
  * interruption. Returns why resuming is unsafe; undefined when it is safe.
  */
 async function reasonNotToResume(
-  session: Session,
+  session: TestApiSession,
   { left: contentDigest, untilMs }: PendingMarker,
 ): Promise<string | undefined> {
   const { kind, nodes, idleSinceMs = Infinity, brokers } = session.target;
@@ -68,7 +68,7 @@ async function reasonNotToResume(
  * delete them.
  */
 function topicWrittenBetween(
-  session: Session,
+  session: TestApiSession,
   operation: PendingOperation,
   fromMs: number,
   toMs: number,
@@ -91,7 +91,7 @@ function topicWrittenBetween(
  * Returns messages for the user, including failures. Throws only when the session has ended.
  * @param startedMs when startup began. Later records count as written during the operation.
  */
-export function resumeAtStartup(session: Session, startedMs: number): Promise<string[]> {
+export function resumeAtStartup(session: TestApiSession, startedMs: number): Promise<string[]> {
   return withClusterLock(session, async () => {
     const pending = await awaitAbandonedMarker(session);
     if (pending === undefined) return [];

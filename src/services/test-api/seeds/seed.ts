@@ -6,7 +6,7 @@
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { withClusterLock } from '../cluster-lock.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { TestCluster } from '../test-cluster.ts';
 import { planSeed, readOffsetRanges } from './apply/plan.ts';
 import { resumeSeed, writeAndStoreSeed } from './apply/resumable.ts';
@@ -53,7 +53,7 @@ async function checkReplaceable(client: KafkaClient, before: ParsedSeed | undefi
  * Seeds are serialized with each other and with the calls that clear a broker, so each knows which changes are its own.
  */
 function withSeed<T>(
-  session: Session,
+  session: TestApiSession,
   source: SeedSource,
   action: (client: KafkaClient, storedSource: StoredSeedSource) => Promise<T>,
 ): Promise<T> {
@@ -68,7 +68,7 @@ function withSeed<T>(
 }
 
 /** A repeated seed, changed or not, writes no records to a non-empty topic. Throws KafkaError. */
-export function seed(session: Session, input: SeedSource): Promise<SeedResult> {
+export function seed(session: TestApiSession, input: SeedSource): Promise<SeedResult> {
   const { target } = session;
   return withSeed(session, input, async (client, source) => {
     const parsed = await openSeed(target, source);
@@ -108,7 +108,7 @@ export function seed(session: Session, input: SeedSource): Promise<SeedResult> {
  * Returns warnings, including one when topics or groups that an earlier startup wrote have changed in the seed. Throws
  * KafkaError.
  */
-export function seedAtStart(session: Session, input: SeedSource): Promise<readonly string[]> {
+export function seedAtStart(session: TestApiSession, input: SeedSource): Promise<readonly string[]> {
   const { target } = session;
   return withSeed(session, input, async (client, source) => {
     const find = () => readSeedStore(target).seeds.find(isVersionOf({ origin: 'start', source }));
@@ -133,8 +133,8 @@ export function seedAtStart(session: Session, input: SeedSource): Promise<readon
     const { warnings } = plan;
     const names = [...changed.topics, ...changed.groups];
     if (names.length === 0) return warnings;
-    const { seeds, shapes } = readSeedStore(target);
-    writeSeedStore(target, { seeds, shapes: shapes.filter(({ name }) => !changed.topics.includes(name)) });
+    const { seeds, shapes: topicSpecs } = readSeedStore(target);
+    writeSeedStore(target, { seeds, shapes: topicSpecs.filter(({ name }) => !changed.topics.includes(name)) });
     const nameList = names.slice(0, MAX_NAMES_SHOWN).join(', ') + (names.length > MAX_NAMES_SHOWN ? ' and more' : '');
     const hint = 'ottla clear --reseed replaces all records with the new seed, and needs --allow-control';
     return [

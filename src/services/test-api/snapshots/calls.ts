@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { defineCall } from '../call.ts';
-import { flag, integerField, name } from '../fields.ts';
+import { booleanField, integerField, nameField } from '../fields.ts';
 import { restore } from './restore.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 
@@ -17,12 +17,12 @@ export const SNAPSHOT_CALLS = {
     isDisruptive: true,
     fields: {
       base: v.optional(
-        name('Derives the snapshot from this one, plus the changes between the snapshots since and until.'),
+        nameField('Derives the snapshot from this one, plus the changes between the snapshots since and until.'),
       ),
-      since: v.optional(name('The id of a snapshot; it needs base.')),
-      until: v.optional(name('The id of a snapshot. The default is the present.')),
+      since: v.optional(nameField('The id of a snapshot; it needs base.')),
+      until: v.optional(nameField('The id of a snapshot. The default is the present.')),
     },
-    output: v.object({ state: name('The id of the snapshot.') }),
+    output: v.object({ state: nameField('The id of the snapshot.') }),
     run: async (session, options) => ({ state: await takeSnapshot(session, options) }),
   }),
 
@@ -32,10 +32,12 @@ export const SNAPSHOT_CALLS = {
     path: '/states/:state/restore',
     isDisruptive: true,
     fields: {
-      state: name('The id that remember has returned.'),
-      keepMembers: v.optional(flag('Keeps the members that have joined since, until another one joins their group.')),
+      state: nameField('The id that remember has returned.'),
+      keepMembers: v.optional(
+        booleanField('Keeps the members that have joined since, until another one joins their group.'),
+      ),
       keepRecords: v.optional(
-        flag('Leaves the records in the topics that stay, unless a later seed has written there.'),
+        booleanField('Leaves the records in the topics that stay, unless a later seed has written there.'),
       ),
       timeoutMs: v.optional(
         integerField('The longest wait for work in flight. The default is 10000, or 3500 while nothing moves.'),

@@ -4,10 +4,10 @@ import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
-import type { GroupView, LogRange } from '../../../server/broker/operations.ts';
+import type { GroupView, PartitionLogRange } from '../../../server/broker/operations.ts';
 import { readGroupStatus } from '../groups/status.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import { longLivedMembers } from './members.ts';
 import { type ClusterSnapshot, digestOf, readCached, writeCached } from './snapshot.ts';
 import { RESTORE_TIMEOUT_MS } from './types.ts';
@@ -140,7 +140,7 @@ export function warnOfBusyGroups(context: SnapshotContext, lags: ClientActivity[
 }
 
 /** The uncommitted offset ranges of the topics that a group consumes. */
-function uncommitted({ topics, offsets }: GroupView, logs: readonly LogRange[]): LogRange[] {
+function uncommitted({ topics, offsets }: GroupView, logs: readonly PartitionLogRange[]): PartitionLogRange[] {
   const commits = new Map(offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]));
   return logs.flatMap((log) => {
     const start = Math.max(log.start, commits.get(nameOfPartition(log)) ?? 0);
@@ -190,7 +190,7 @@ export async function readActivity(
 
 /** A paused member has not fetched its records, and a stale member may not be polled. Neither is processing. */
 async function findProcessingGroups(
-  view: ClusterView,
+  view: ClusterStateView,
   snapshot: ClusterSnapshot,
   groups: readonly GroupView[],
 ): Promise<ProcessingGroup[]> {
@@ -202,7 +202,7 @@ async function findProcessingGroups(
     const memberHistories = histories.filter((history) =>
       members.some(({ clientId }) => clientId === history.clientId),
     );
-    const isFetched = ({ topic, partition, start }: LogRange): boolean =>
+    const isFetched = ({ topic, partition, start }: PartitionLogRange): boolean =>
       memberHistories.some(
         (history) => history.topic === topic && history.partition === partition && history.sentOffset > start,
       );
@@ -214,6 +214,6 @@ async function findProcessingGroups(
   });
 }
 
-function progressOf({ logs, groups }: ClusterView): string {
+function progressOf({ logs, groups }: ClusterStateView): string {
   return JSON.stringify([logs, groups.map(({ offsets }) => offsets)]);
 }

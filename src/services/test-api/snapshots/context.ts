@@ -5,38 +5,38 @@
 import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { GroupView, LogRange, MetadataView, StateView } from '../../../server/broker/operations.ts';
+import type { GroupView, MetadataView, PartitionLogRange, StateView } from '../../../server/broker/operations.ts';
 import { queryActiveBrokers, retryTransient } from '../force/brokers.ts';
 import { FREE_SPACE_DETECTION_MS, FullDiskError, findFullDisks } from '../records/full-disks.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 
 /** Nodes that were killed need this long on a busy machine until they lead again. */
 const TIMEOUT_MS = 60_000;
 
 /** The views of all active brokers together. */
-export interface ClusterView extends MetadataView {
+export interface ClusterStateView extends MetadataView {
   readonly brokers: readonly { readonly operations: AsyncOperations; readonly view: StateView }[];
-  readonly logs: readonly LogRange[];
+  readonly logs: readonly PartitionLogRange[];
   readonly groups: readonly GroupView[];
   readonly transactionalIds: readonly string[];
 }
 
 /** Describes a condition that is not met yet; undefined when all are. */
-type ReadinessCheck = (view: ClusterView) => string | undefined;
+type ReadinessCheck = (view: ClusterStateView) => string | undefined;
 
 export class SnapshotContext {
-  readonly session: Session;
+  readonly session: TestApiSession;
   readonly warnings: string[] = [];
-  #view: ClusterView | undefined;
+  #view: ClusterStateView | undefined;
   #client: Promise<KafkaClient> | undefined;
 
-  constructor(session: Session) {
+  constructor(session: TestApiSession) {
     this.session = session;
   }
 
   /** Runs an action with a new context, and closes its client afterwards. */
-  static async run<T>(session: Session, action: (context: SnapshotContext) => Promise<T>): Promise<T> {
+  static async run<T>(session: TestApiSession, action: (context: SnapshotContext) => Promise<T>): Promise<T> {
     const context = new SnapshotContext(session);
     const close = (): void => void context.#client?.then((client) => client.close()).catch(() => {});
     return session.using({ close }, () => action(context)).finally(close);
@@ -49,7 +49,7 @@ export class SnapshotContext {
   }
 
   /** The result of the last {@link refresh}. */
-  get view(): ClusterView {
+  get view(): ClusterStateView {
     if (this.#view === undefined) throw new RangeError('refresh must have resolved before the view is read');
     return this.#view;
   }
@@ -59,11 +59,14 @@ export class SnapshotContext {
    * unmet condition.
    * @param fullDiskMs how long until it throws FullDiskError, when a disk is full
    */
-  async refresh(check: ReadinessCheck = () => undefined, fullDiskMs = FREE_SPACE_DETECTION_MS): Promise<ClusterView> {
+  async refresh(
+    check: ReadinessCheck = () => undefined,
+    fullDiskMs = FREE_SPACE_DETECTION_MS,
+  ): Promise<ClusterStateView> {
     const { clock } = this.session;
     const committedOffset = await this.#committedOffset();
     const startMs = clock.monotonicMs();
-    const attempt = async (): Promise<ClusterView> => {
+    const attempt = async (): Promise<ClusterStateView> => {
       const { newest, brokers } = await queryActiveBrokers(this.session, (operations) => operations.viewState());
       const all = <Item>(of: (view: StateView) => readonly Item[]): Item[] => brokers.flatMap(({ view }) => of(view));
       const view = {

@@ -13,7 +13,7 @@ import { nameOfPartition, partitionName, type TopicPartition } from '../../../co
 import type { GroupOffset, GroupView } from '../../../server/broker/operations.ts';
 import { deleteEmptyGroups } from '../changes.ts';
 import { callBroker } from '../force/brokers.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import { type ClusterSnapshot, diffMaps, type GroupSnapshot, keyBy } from './snapshot.ts';
 
 export async function offsetsOf(
@@ -31,7 +31,7 @@ export function logRangeLookup({
   topics,
   logs,
   activeIds,
-}: ClusterView): (topicPartition: TopicPartition) => { start: number; end: number } | undefined {
+}: ClusterStateView): (topicPartition: TopicPartition) => { start: number; end: number } | undefined {
   const layouts = new Map(topics.map(({ name, partitions }) => [name, partitions]));
   const ranges = new Map(logs.map((log) => [nameOfPartition(log), log]));
   return ({ topic, partition }) =>

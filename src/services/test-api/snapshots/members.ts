@@ -8,7 +8,7 @@ import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { GroupView } from '../../../server/broker/operations.ts';
 import type { TestCluster } from '../test-cluster.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import { type ClusterSnapshot, type GroupSnapshot, isJsonEqual, readCached, writeCached } from './snapshot.ts';
 
 type Members = GroupView['members'];
@@ -35,7 +35,7 @@ export function longLivedMembers(group: GroupView, snapshot: ClusterSnapshot): M
   );
 }
 
-function joinedSince({ brokers }: ClusterView, snapshot: ClusterSnapshot) {
+function joinedSince({ brokers }: ClusterStateView, snapshot: ClusterSnapshot) {
   return brokers.flatMap(({ operations, view }) =>
     view.groups.flatMap((group) => {
       const members = newMembers(group, snapshot.groups.get(group.groupId));

@@ -3,7 +3,7 @@
  * a node is partitioned from.
  */
 import type { TestCluster } from '../test-cluster.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import type { ClusterSnapshot } from './snapshot.ts';
 
 export function nodesOf({ nodes, networkPartitions }: TestCluster): ClusterSnapshot['nodes'] {
@@ -46,7 +46,7 @@ export async function repairNodes(
 
 /** Names a replica on an active broker that is not in sync. */
 export function describeOutOfSync(
-  { topics, activeIds }: ClusterView,
+  { topics, activeIds }: ClusterStateView,
   includesReassignments: boolean,
 ): string | undefined {
   for (const { name, partitions } of topics) {
@@ -70,12 +70,12 @@ export async function reapplyNodeFaults(
 ): Promise<void> {
   const known = (control?.nodes ?? []).flatMap(({ id, state: currentState }) => {
     const saved = nodes.get(String(id));
-    return saved === undefined ? [] : { id, now: currentState, ...saved };
+    return saved === undefined ? [] : { id, currentState, ...saved };
   });
-  for (const { id, now: currentState, state } of known)
+  for (const { id, currentState, state } of known)
     if (state === 'stopped' && currentState !== state) await control?.stop(id);
-  const partitioned = known.filter(({ cutOffFrom }) => cutOffFrom.length > 0);
+  const partitioned = known.filter(({ cutOffFrom: blockedPeers }) => blockedPeers.length > 0);
   if (partitioned.length > 0)
-    await networkPartitions?.set(new Map(partitioned.map(({ id, cutOffFrom }) => [id, cutOffFrom])));
+    await networkPartitions?.set(new Map(partitioned.map(({ id, cutOffFrom: blockedPeers }) => [id, blockedPeers])));
   for (const { id, state } of known) if (state === 'paused') await control?.pause(id);
 }

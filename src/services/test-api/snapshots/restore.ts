@@ -12,9 +12,9 @@ import { withClusterLock } from '../cluster-lock.ts';
 import { callBroker } from '../force/brokers.ts';
 import { FullDiskError, findFullDisks, freeDiskSpace } from '../records/full-disks.ts';
 import { type PendingRestore, readPendingMarker, withPendingMarker } from '../seeds/store/pending.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { awaitIdle, DEFAULT_PROCESSING_MS, readActivity, warnOfBusyGroups } from './client-activity.ts';
-import { type ClusterView, SnapshotContext } from './context.ts';
+import { type ClusterStateView, SnapshotContext } from './context.ts';
 import { restoreExternal } from './external-cluster.ts';
 import { restoreGroups } from './groups.ts';
 import { expireNewMembers, markNewMembersStale } from './members.ts';
@@ -37,7 +37,7 @@ import type { Restored, RestoreOptions } from './types.ts';
 /** A restore frees a full disk when a broker has not served for this long. */
 const FULL_DISK_MS = 500;
 
-export function restore(session: Session, id: string, options: RestoreOptions): Promise<Restored> {
+export function restore(session: TestApiSession, id: string, options: RestoreOptions): Promise<Restored> {
   const snapshot = loadSnapshot(session.target, id);
   return withClusterLock(session, () =>
     SnapshotContext.run(session, async (context) => {
@@ -98,7 +98,7 @@ async function restoreRepaired(
   const rules = context.view.brokers.flatMap(({ view }) => view.faults);
   if (rules.length > 0) await setFaults(context.view, []);
   // Requests that a rule was delaying take effect now. `chosenCount` is the number of requests that it has matched.
-  const mayHaveDelayed = rules.some(({ add, chosenCount }) => chosenCount > 0 && add.delayMs !== undefined);
+  const mayHaveDelayed = rules.some(({ add: rule, chosenCount }) => chosenCount > 0 && rule.delayMs !== undefined);
   if (!keepMembers) await expireNewMembers(context, snapshot);
   await drainClients(context, snapshot, mayHaveDelayed, timeoutMs);
   await restoreSettings(context, snapshot);
@@ -187,7 +187,7 @@ function restoreData(
  * Resumes an interrupted restore at {@link restoreData}. Settings were restored before that, and users and faults come
  * from this startup.
  */
-export function resumeRestore(session: Session, operation: PendingRestore): Promise<void> {
+export function resumeRestore(session: TestApiSession, operation: PendingRestore): Promise<void> {
   const { target } = session;
   if (target.kind === 'cluster' && target.nodes === undefined)
     throw new KafkaError('INVALID_REQUEST', `it needs all brokers; restore the snapshot ${operation.state} again`);
@@ -202,7 +202,7 @@ export function resumeRestore(session: Session, operation: PendingRestore): Prom
  * Also clears the recorded requests and rejected clients. Sequential, because brokers that share their rules must not
  * write concurrently.
  */
-async function setFaults({ brokers }: ClusterView, faults: readonly FaultSnapshot[]): Promise<void> {
+async function setFaults({ brokers }: ClusterStateView, faults: readonly FaultSnapshot[]): Promise<void> {
   for (const { operations, view } of brokers)
     await operations.resetTestState(
       faults.flatMap(({ brokerId, rule }) => ((brokerId ?? view.nodeId) === view.nodeId ? rule : [])),
@@ -222,7 +222,7 @@ async function restoreContent(
   const { target } = context.session;
   const seeds = [...snapshot.seeds.values()];
   const seededIds = new Set(seeds.flatMap(({ written }) => written?.groups ?? []));
-  const fingerprintOf = (view: ClusterView): string => {
+  const fingerprintOf = (view: ClusterStateView): string => {
     const groups = view.groups.filter(({ groupId }) => seededIds.has(groupId));
     return digestOf(JSON.stringify([seeds, [...snapshot.topics.keys()].sort(), nonEmptyPartitions(view), groups]));
   };
@@ -256,7 +256,7 @@ async function restoreContent(
 }
 
 /** True when live groups consume the seeded records, although the seeds put all of their offsets at the end. */
-function isReprocessingSeeds({ groups }: ClusterView, written: WrittenSeeds): boolean {
+function isReprocessingSeeds({ groups }: ClusterStateView, written: WrittenSeeds): boolean {
   const subscriptions = groups.flatMap(({ groupId, topics }) =>
     topics.flatMap((topic) => (written.topics.includes(topic) ? { groupId, topic } : [])),
   );

@@ -16,16 +16,16 @@ import { ignoreKafkaError } from '../../../client/results.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import type { ConfigValue } from '../../../server/broker/operations.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ResourceConfigValue } from '../../../server/broker/operations.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import { type ClusterSnapshot, diffMaps, keyBy, type MapDiff } from './snapshot.ts';
 
-type Settings = Pick<
+type SnapshotSettings = Pick<
   ClusterSnapshot,
   'features' | 'configs' | 'loggers' | 'acls' | 'quotas' | 'credentials' | 'tokens' | 'folders'
 >;
 
-export function settingsOf(view: ClusterView): Settings {
+export function settingsOf(view: ClusterStateView): SnapshotSettings {
   return {
     features: new Map(view.features),
     configs: keyBy(view.configs, ({ type, resource, name }) => [type, resource, name]),
@@ -46,7 +46,7 @@ export function settingsOf(view: ClusterView): Settings {
 function loggerConfigs(
   loggers: ClusterSnapshot['loggers'],
   other: ClusterSnapshot['loggers'],
-): [string, ConfigValue][] {
+): [string, ResourceConfigValue][] {
   const values = [...loggers].flatMap(([resource, levels]) =>
     other.has(resource)
       ? levels.map(([name, value]) => ({ type: ConfigResourceType.BROKER_LOGGER, resource, name, value }))
@@ -57,7 +57,7 @@ function loggerConfigs(
 
 export async function restoreSettings(context: SnapshotContext, snapshot: ClusterSnapshot): Promise<void> {
   const apply = async <Value>(
-    sectionOf: (settings: Settings, other: Settings) => ReadonlyMap<string, Value>,
+    sectionOf: (settings: SnapshotSettings, other: SnapshotSettings) => ReadonlyMap<string, Value>,
     write: (context: SnapshotContext, diff: MapDiff<Value>) => Promise<void>,
   ): Promise<void> => {
     const diff = diffMaps(sectionOf(current, snapshot), sectionOf(snapshot, current));
@@ -68,7 +68,7 @@ export async function restoreSettings(context: SnapshotContext, snapshot: Cluste
   let current = settingsOf(context.view);
   // A topic that only one side has is created or deleted with its configs, or stays as it is.
   const topics = new Set(context.view.topics.flatMap(({ name }) => (snapshot.topics.has(name) ? name : [])));
-  const isShared = ([, { type, resource }]: [string, ConfigValue]): boolean =>
+  const isShared = ([, { type, resource }]: [string, ResourceConfigValue]): boolean =>
     type !== ConfigResourceType.TOPIC || topics.has(resource);
   // Quotas go first, because they slow down these requests, too. Some configs depend on the feature levels.
   await apply(({ quotas }) => quotas, writeQuotas);
@@ -86,8 +86,8 @@ export async function restoreSettings(context: SnapshotContext, snapshot: Cluste
   await apply(({ tokens }) => tokens, writeTokens);
 }
 
-type ChangesOf<Section extends keyof Settings> =
-  Settings[Section] extends ReadonlyMap<string, infer Value> ? MapDiff<Value> : never;
+type ChangesOf<Section extends keyof SnapshotSettings> =
+  SnapshotSettings[Section] extends ReadonlyMap<string, infer Value> ? MapDiff<Value> : never;
 
 async function writeFeatures(
   context: SnapshotContext,
@@ -112,7 +112,7 @@ async function writeFeatures(
 
 async function writeConfigs(context: SnapshotContext, { set, removed }: ChangesOf<'configs'>): Promise<void> {
   const alterations = new Map<string, { resource: ConfigResource; ops: AlterConfigOp[] }>();
-  const add = ({ type, resource: name }: ConfigValue, op: AlterConfigOp): void =>
+  const add = ({ type, resource: name }: ResourceConfigValue, op: AlterConfigOp): void =>
     void getOrInsert(alterations, `${type} ${name}`, () => ({ resource: { type, name }, ops: [] })).ops.push(op);
   for (const config of set.values()) add(config, { name: config.name, op: AlterConfigOpType.SET, value: config.value });
   for (const config of removed.values()) add(config, { name: config.name, op: AlterConfigOpType.DELETE, value: null });

@@ -12,17 +12,17 @@ import type { Acl } from '../../../common/protocol/acls.ts';
 import type { NodeState } from '../../../local/cluster/processes/node-process.ts';
 import type { SavedRule } from '../../../server/broker/faults/types.ts';
 import type {
-  ConfigValue,
   GroupView,
   QuotaValue,
   ReplicaDirectory,
+  ResourceConfigValue,
   StoredCredential,
 } from '../../../server/broker/operations.ts';
 import { formatInput } from '../options.ts';
 import type { SeededTopicSpec, StoredSeed } from '../seeds/store/seed-store.ts';
 import type { TestCluster } from '../test-cluster.ts';
 
-export interface Placement {
+export interface ReplicaPlacement {
   readonly replicas: readonly number[];
   readonly leader: number;
 }
@@ -39,10 +39,10 @@ export interface FaultSnapshot {
 }
 
 interface Sections {
-  readonly topics: readonly Placement[];
+  readonly topics: readonly ReplicaPlacement[];
   /** Replaces `topics` on an external cluster (OTTLA_USE): the topics that the test run owns. */
   readonly ownTopics: SeededTopicSpec;
-  readonly configs: ConfigValue;
+  readonly configs: ResourceConfigValue;
   readonly acls: Acl;
   readonly quotas: QuotaValue;
   readonly credentials: StoredCredential;

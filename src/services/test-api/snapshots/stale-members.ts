@@ -11,7 +11,7 @@ import { successfulResults } from '../../../client/results.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { SuspectMembers } from '../../../server/broker/operations.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
 
 /** The time that the test's own consumer gets to join, even when the old member is known to be polled. */
@@ -26,13 +26,13 @@ const ARM_MS = 300;
 const FINAL_POLL_MS = 300;
 
 export class StaleMemberGuard {
-  readonly #session: Session;
+  readonly #session: TestApiSession;
   readonly #client: KafkaClient;
   readonly #deadlineMs: number;
   /** When suspected members were first and last seen, on the monotonic clock. */
   #suspected: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
-  constructor(session: Session, client: KafkaClient, timeoutMs: number) {
+  constructor(session: TestApiSession, client: KafkaClient, timeoutMs: number) {
     this.#session = session;
     this.#client = client;
     this.#deadlineMs = session.clock.monotonicMs() + timeoutMs;

@@ -1,6 +1,6 @@
 /** Takes a snapshot of a broker or cluster; this implements the public `remember()`. */
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { Session } from '../session.ts';
+import type { TestApiSession } from '../session.ts';
 import { SnapshotContext } from './context.ts';
 import { ownedTopicSpecs } from './external-cluster.ts';
 import { logRangeLookup, offsetsOf } from './groups.ts';
@@ -13,7 +13,7 @@ import { readSubjects } from './subjects.ts';
 import type { RememberOptions } from './types.ts';
 
 /** Returns the id of the snapshot. */
-export async function takeSnapshot(session: Session, { base, since, until }: RememberOptions): Promise<string> {
+export async function takeSnapshot(session: TestApiSession, { base, since, until }: RememberOptions): Promise<string> {
   const { target } = session;
   if ((base === undefined) !== (since === undefined) || (until !== undefined && since === undefined))
     throw new KafkaError('INVALID_REQUEST', 'remember takes base and since only together, and until only with them');
@@ -24,7 +24,7 @@ export async function takeSnapshot(session: Session, { base, since, until }: Rem
   return storeSnapshot(target, baseSnapshot && from ? withChanges(baseSnapshot, from, to) : to);
 }
 
-async function readCurrent(session: Session): Promise<ClusterSnapshot> {
+async function readCurrent(session: TestApiSession): Promise<ClusterSnapshot> {
   const { target } = session;
   const sections = await SnapshotContext.run(session, async (context) =>
     target.external === undefined ? readCluster(context) : { ownTopics: await ownedTopicSpecs(context) },

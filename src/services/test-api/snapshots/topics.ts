@@ -10,13 +10,13 @@ import { INTERNAL_TOPICS, isNamedLikeStreamsTopic, SCHEMAS_TOPIC } from '../../.
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
-import type { GroupView, TopicLayout } from '../../../server/broker/operations.ts';
+import type { GroupView, TopicStateView } from '../../../server/broker/operations.ts';
 import { addPartitionsAndWait, deleteTopicsById } from '../changes.ts';
 import { advanceLogStartOffsets } from '../records/removal.ts';
-import type { ClusterView, SnapshotContext } from './context.ts';
+import type { ClusterStateView, SnapshotContext } from './context.ts';
 import { describeOutOfSync } from './nodes.ts';
 import { settingsOf } from './settings.ts';
-import { type ClusterSnapshot, diffMaps, isJsonEqual, type Placement } from './snapshot.ts';
+import { type ClusterSnapshot, diffMaps, isJsonEqual, type ReplicaPlacement } from './snapshot.ts';
 
 /**
  * A connected client can auto-create a topic between its deletion and its creation. The next round then corrects it.
@@ -71,7 +71,7 @@ export async function restoreTopics(
 async function restorePartitionCounts(
   context: SnapshotContext,
   snapshot: ClusterSnapshot,
-  added: readonly TopicLayout[],
+  added: readonly TopicStateView[],
 ): Promise<boolean> {
   const currentTopics = new Map(context.view.topics.map((topic) => [topic.name, topic]));
   const desired = [...snapshot.topics].filter(([name]) => isUserTopic(name));
@@ -115,20 +115,24 @@ function withUniformSize(replicas: readonly number[], first: readonly number[]):
   return replicas.length === first.length ? replicas : first;
 }
 
-type Move = TopicPartition & Placement;
+type Move = TopicPartition & ReplicaPlacement;
 
 /**
  * The partitions whose replicas or leader differ from the snapshot. One that is not in the snapshot gets its preferred
  * leader.
  */
 function movesOf(
-  { topics, activeIds }: ClusterView,
+  { topics, activeIds }: ClusterStateView,
   snapshot: ClusterSnapshot,
-): (Move & { readonly current: Placement })[] {
+): (Move & { readonly current: ReplicaPlacement })[] {
   return topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap((current, partition) => {
-      const { replicas, leader: savedLeader = replicas[0] ?? -1 }: Partial<Placement> & Pick<Placement, 'replicas'> =
-        snapshot.topics.get(topic)?.[partition] ?? { replicas: current.replicas };
+      const {
+        replicas,
+        leader: savedLeader = replicas[0] ?? -1,
+      }: Partial<ReplicaPlacement> & Pick<ReplicaPlacement, 'replicas'> = snapshot.topics.get(topic)?.[partition] ?? {
+        replicas: current.replicas,
+      };
       const leader = activeIds.includes(savedLeader) ? savedLeader : current.leader;
       const isInPlace = leader === current.leader && isJsonEqual(replicas, current.replicas) && !current.isReassigning;
       return isInPlace ? [] : { topic, partition, replicas, leader, current };
@@ -143,7 +147,7 @@ async function restorePlacements(context: SnapshotContext, snapshot: ClusterSnap
     unwrapResults(await alterPartitionReassignments(await context.client(), moves));
     await context.refresh((view) => describeOutOfSync(view, true));
   };
-  const leaderFirst = ({ replicas, leader }: Placement): number[] =>
+  const leaderFirst = ({ replicas, leader }: ReplicaPlacement): number[] =>
     [...replicas].sort((one, other) => Number(other === leader) - Number(one === leader));
   await reassign(movesOf(context.view, snapshot).map((move) => ({ ...move, replicas: leaderFirst(move) })));
   const elections = movesOf(context.view, snapshot).filter(({ leader, current }) => leader !== current.leader);
@@ -158,9 +162,9 @@ async function restorePlacements(context: SnapshotContext, snapshot: ClusterSnap
 }
 
 async function restoreDirectories(context: SnapshotContext, snapshot: ClusterSnapshot): Promise<void> {
-  const movesIn = (view: ClusterView) => {
-    const { folders } = settingsOf(view);
-    return [...diffMaps(folders, snapshot.folders).set].flatMap(([key, move]) => (folders.has(key) ? move : []));
+  const movesIn = (view: ClusterStateView) => {
+    const { folders: logDirs } = settingsOf(view);
+    return [...diffMaps(logDirs, snapshot.folders).set].flatMap(([key, move]) => (logDirs.has(key) ? move : []));
   };
   if (snapshot.folders.size === 0 || movesIn(context.view).length === 0) return;
   const results = await alterReplicaLogDirs(await context.client(), movesIn(context.view));
@@ -174,7 +178,7 @@ async function restoreDirectories(context: SnapshotContext, snapshot: ClusterSna
 }
 
 /** The non-empty partitions, except that of the schemas topic. */
-export function nonEmptyPartitions({ logs, topics }: ClusterView) {
+export function nonEmptyPartitions({ logs, topics }: ClusterStateView) {
   const ids = new Map(topics.map(({ name, id }) => [name, id]));
   return logs.flatMap(({ topic, partition, start, end }) =>
     end > start && topic !== SCHEMAS_TOPIC

@@ -4,14 +4,14 @@ export interface ChartData {
   readonly timesMs: readonly number[];
   /** A value for each time; null = unknown. Records and bytes are per second. */
   readonly values: Readonly<Partial<Record<SeriesName, readonly (number | null)[]>>>;
-  readonly markers: readonly Marker[];
+  readonly markers: readonly ChartMarker[];
   /** Messages about missing data. */
   readonly notes: readonly string[];
 }
 
 export type SeriesName = 'recordsIn' | 'bytesIn' | 'recordsOut' | 'bytesOut' | 'lag';
 
-export interface Marker {
+export interface ChartMarker {
   readonly timeMs: number;
   readonly kind: 'rebalance' | 'failover';
   readonly text: string;

@@ -9,7 +9,7 @@ import type {
   StepRange,
 } from '../../../server/broker/broker-view.ts';
 import type { WebUiContext } from '../context.ts';
-import type { Marker } from './api.ts';
+import type { ChartMarker } from './api.ts';
 
 /** A frozen broker must not delay the responses of the others. */
 const TIMEOUT_MS = 1500;
@@ -38,7 +38,7 @@ export interface BrokerHistory {
   /** One entry for each topic of the query. */
   readonly logs: readonly RecentLogs[];
   readonly positions: readonly RecentPositions[];
-  readonly rebalances: readonly Marker[];
+  readonly rebalances: readonly ChartMarker[];
 }
 
 export function localHistory(broker: BrokerView, { steps, topics, groupIds, isForLag }: HistoryQuery): BrokerHistory {
@@ -54,7 +54,7 @@ export function localHistory(broker: BrokerView, { steps, topics, groupIds, isFo
     rebalances: groupIds.flatMap((id) =>
       broker
         .groupEvents(id)
-        .flatMap(({ kind, timeMs, text }): Marker[] =>
+        .flatMap(({ kind, timeMs, text }): ChartMarker[] =>
           kind === 'rebalance' ? [{ timeMs, kind, text: `group ${id} ${text}` }] : [],
         ),
     ),

@@ -10,7 +10,7 @@ import { readGroups } from '../groups/group-summary.ts';
 import { recordCounterOf } from '../record-counts.ts';
 import { TopicGroups } from '../topics/topic-groups.ts';
 import { readTopicStates } from '../topics/topic-state.ts';
-import type { ChartData, Marker } from './api.ts';
+import type { ChartData, ChartMarker } from './api.ts';
 import { type BrokerHistory, fetchBrokerHistories, type HistoryQuery, localHistory } from './broker-history.ts';
 import { ESTIMATE_NOTE, SampledCharts } from './sampled.ts';
 
@@ -67,10 +67,10 @@ function currentSteps({ clock }: WebUiContext): StepRange {
   return [last - STEP_COUNT, last];
 }
 
-function markersOf(histories: readonly BrokerHistory[], { steps, topics }: HistoryQuery): Marker[] {
+function markersOf(histories: readonly BrokerHistory[], { steps, topics }: HistoryQuery): ChartMarker[] {
   const name = (id: number): string => (id < 0 ? 'no broker' : `broker ${id}`);
   const failovers = topics.flatMap((topic, at) =>
-    (histories[0]?.leaderChanges[at] ?? []).map(({ timeMs, from, to, count }): Marker => {
+    (histories[0]?.leaderChanges[at] ?? []).map(({ timeMs, from, to, count }): ChartMarker => {
       const text = `${name(to)} leads ${pluralize(count, 'partition')} of ${topic} (before: ${name(from)})`;
       return { timeMs, kind: 'failover', text };
     }),

@@ -1,6 +1,6 @@
 /** The charts of `ottla ui`. An external cluster has no metrics history, so its offsets are polled. */
 
-import { totalsOf } from '../../../admin/inspect/consumption/totals.ts';
+import { consumptionTotalsOf } from '../../../admin/inspect/consumption/totals.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
@@ -10,7 +10,7 @@ import { partitionsWithLag } from '../group-status.ts';
 import { readGroups } from '../groups/group-summary.ts';
 import { recordCounterOf } from '../record-counts.ts';
 import { readTopicStates, type TopicState } from '../topics/topic-state.ts';
-import type { ChartData, Marker } from './api.ts';
+import type { ChartData, ChartMarker } from './api.ts';
 
 /** The limit of topics and groups that are sampled at once. The least recently used one is evicted. */
 const MAX_SAMPLERS = 20;
@@ -33,7 +33,7 @@ interface Point {
   readonly timeMs: number;
   readonly value: number | null;
   readonly isEstimate: boolean | undefined;
-  readonly marker: Marker | undefined;
+  readonly marker: ChartMarker | undefined;
 }
 
 const NOTES: Readonly<Record<Kind, string>> = {
@@ -65,7 +65,7 @@ async function sampleGroup(context: WebUiContext, groupId: string): Promise<Samp
   const [group] = await readGroups(await context.admin(), groupId);
   if (group?.coordinator === undefined) return { value: null, owners: [] };
   const partitions = await partitionsWithLag(context, group);
-  const { lag, isLagEstimate = false } = totalsOf(partitions);
+  const { lag, isLagEstimate = false } = consumptionTotalsOf(partitions);
   const members = group.members.map(({ memberId }) => memberId).sort();
   return {
     value: partitions.every(({ log }) => log !== undefined) ? lag : null,
@@ -141,7 +141,7 @@ class Sampler {
     if (!this.isStopped) this.#timer = clock.schedule(STEP_MS, () => void this.#poll(), true);
   }
 
-  #markerFor({ owners }: Sample, timeMs: number): Marker | undefined {
+  #markerFor({ owners }: Sample, timeMs: number): ChartMarker | undefined {
     const changeCount = owners.filter((owner, at) => owner !== (this.#owners[at] ?? owner)).length;
     if (changeCount === 0) return undefined;
     return this.#kind === 'topic'

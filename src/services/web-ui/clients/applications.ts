@@ -179,9 +179,9 @@ function mergeEarlierRuns(sets: readonly ConnectionSet[]): ConnectionSet[] {
     distinctNames(set.map(({ name, summary }) => name || summary.clientId));
   const hasEnded = (set: ConnectionSet): boolean => set.every(({ isClosed }) => isClosed);
   const running = sets.filter((set) => !hasEnded(set)).map((set) => [...set]);
-  const byId = new Map<string, { readonly part: NamedConnection[]; readonly topics: ReadonlySet<string> }[]>();
+  const byId = new Map<string, { readonly connections: NamedConnection[]; readonly topics: ReadonlySet<string> }[]>();
   for (const set of running) {
-    const entry = { part: set, topics: new Set(producedTopicsOf(set)) };
+    const entry = { connections: set, topics: new Set(producedTopicsOf(set)) };
     for (const id of idsOf(set)) getOrInsert(byId, id, () => []).push(entry);
   }
   const unmatched = sets.filter(hasEnded).filter((set) => {
@@ -189,7 +189,7 @@ function mergeEarlierRuns(sets: readonly ConnectionSet[]): ConnectionSet[] {
     const successor = idsOf(set)
       .flatMap((id) => byId.get(id) ?? [])
       .find(({ topics }) => written.length > 0 && written.every((topic) => topics.has(topic)));
-    successor?.part.push(...set);
+    successor?.connections.push(...set);
     return successor === undefined;
   });
   return [...running, ...unmatched];

@@ -4,7 +4,7 @@ import { apis } from '../../../common/protocol/messages/all.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import { errorsIn, type TopicNameResolver } from '../../../common/protocol/response-errors.ts';
 import { includesVersion } from '../../../common/protocol/versions.ts';
-import type { Json, WireRequest } from '../api.ts';
+import type { WireJson, WireRequest } from '../api.ts';
 import { bytesText } from './bytes-text.ts';
 import { SparseReader } from './sparse-reader.ts';
 import { toShortJson } from './wire-text.ts';
@@ -15,14 +15,14 @@ const MAX_DECODED_BYTES = 256 * 1024;
 const PRODUCE = 0;
 
 /** A request that waits for its response. */
-export class Exchange {
+export class TappedExchange {
   readonly name: string;
   /** The group that the request names; null when it names none. */
   readonly groupId: string | null;
   readonly #apiKey: number;
   readonly #version: number;
   readonly #sizeBytes: number;
-  readonly #request: Json;
+  readonly #request: WireJson;
   readonly #topicNameOf: TopicNameResolver;
 
   /** Decodes a request. The frame is not kept. One that cannot be decoded is replaced by an error text. */
@@ -70,7 +70,7 @@ export class Exchange {
     };
   }
 
-  #decode(chunks: readonly Uint8Array[] | undefined): { errors: readonly string[]; response: Json } {
+  #decode(chunks: readonly Uint8Array[] | undefined): { errors: readonly string[]; response: WireJson } {
     const schema = apis.get(this.#apiKey)?.response;
     if (chunks === undefined || schema === undefined) return { errors: [], response: null };
     const reader = new SparseReader(chunks);

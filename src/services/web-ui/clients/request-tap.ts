@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import type { TopicNameResolver } from '../../../common/protocol/response-errors.ts';
 import type { BrokerView, ConnectionView, RequestObserver } from '../../../server/broker/broker-view.ts';
 import type { WireRequest } from '../api.ts';
-import { Exchange } from './exchange.ts';
+import { TappedExchange } from './exchange.ts';
 
 /** For each watched connection. */
 const MAX_BUFFERED_REQUESTS = 300;
@@ -116,7 +116,7 @@ export class RequestTap {
       };
     }
     const timeMs = this.#clock.nowMs();
-    const exchange = new Exchange(frame, this.#topicNameOf);
+    const exchange = new TappedExchange(frame, this.#topicNameOf);
     const { groupId } = exchange;
     if (groupId !== null && traffic.groups.size < MAX_GROUPS) traffic.groups.add(groupId.slice(0, 300));
     budget.charge(this.#clock.monotonicMs() - startedMs);

@@ -1,7 +1,7 @@
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { errorNameOf } from '../../../common/protocol/error-codes.ts';
 import type { TopicNameResolver } from '../../../common/protocol/response-errors.ts';
-import type { Json } from '../api.ts';
+import type { WireJson } from '../api.ts';
 
 const MAX_ITEMS = 20;
 const MAX_TEXT_LENGTH = 300;
@@ -18,9 +18,9 @@ export function toShortJson(
   message: unknown,
   describe: (bytes: Buffer) => string,
   topicNameOf: TopicNameResolver,
-): Json {
+): WireJson {
   let valuesLeft = MAX_VALUES;
-  const shorten = (value: unknown, name: string): Json => {
+  const shorten = (value: unknown, name: string): WireJson => {
     valuesLeft--;
     switch (typeof value) {
       case 'string':
@@ -39,8 +39,8 @@ export function toShortJson(
     if (Array.isArray(value)) return shortenArray(value, name);
     return shortenFields(value as Readonly<Record<string, unknown>>);
   };
-  const shortenArray = (items: readonly unknown[], name: string): Json => {
-    const result: Json[] = [];
+  const shortenArray = (items: readonly unknown[], name: string): WireJson => {
+    const result: WireJson[] = [];
     for (const item of items) {
       if (result.length >= MAX_ITEMS || valuesLeft <= 0) break;
       result.push(shorten(item, name));
@@ -48,8 +48,8 @@ export function toShortJson(
     if (result.length < items.length) result.push(`… ${items.length - result.length} more`);
     return result;
   };
-  const shortenFields = (fields: Readonly<Record<string, unknown>>): Json => {
-    const result: Record<string, Json> = {};
+  const shortenFields = (fields: Readonly<Record<string, unknown>>): WireJson => {
+    const result: Record<string, WireJson> = {};
     const isSecret = typeof fields['name'] === 'string' && SECRET_CONFIG.test(fields['name']);
     for (const [name, value] of Object.entries(fields)) {
       // Versions without topic ids have this value.

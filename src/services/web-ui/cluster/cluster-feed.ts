@@ -1,6 +1,6 @@
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import type { EventStream } from '../../../http/route.ts';
-import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
+import type { ClusterEvent, ClusterHistory, ClusterOverview } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { viewFromAdminClient, viewOfImage } from './cluster-view.ts';
@@ -13,7 +13,7 @@ export class ClusterFeed {
   readonly #history: MetadataHistory | undefined;
   readonly #loop: LiveLoop;
   readonly #streamsWithHistory = new WeakSet<EventStream>();
-  #view: ClusterView | undefined;
+  #view: ClusterOverview | undefined;
   #lastSentJson = '';
   #isUpdating = false;
 
@@ -57,7 +57,7 @@ export class ClusterFeed {
     for (const stream of this.#loop.streams) this.#send(stream, 'cluster', view);
   }
 
-  async #readView(): Promise<ClusterView> {
+  async #readView(): Promise<ClusterOverview> {
     const { broker, clock } = this.#context;
     if (broker === undefined)
       return viewFromAdminClient(await this.#context.admin(), await this.#context.permissions());

@@ -8,14 +8,14 @@ import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { MetadataReader } from '../../../server/metadata/metadata-image.ts';
-import type { ClusterNode, ClusterView } from '../api.ts';
+import type { ClusterOverview, NodeSummary } from '../api.ts';
 
 const MAX_PARTITIONS = 200;
 
-type PartitionRow = ClusterView['partitions'][number];
+type PartitionRow = ClusterOverview['partitions'][number];
 /** A node without the counts of its replicas and without its process. */
-type NodeInfo = Pick<ClusterNode, 'id' | 'address' | 'rack' | 'isBroker' | 'isController' | 'state'>;
-type MetadataPosition = Pick<ClusterView, 'offset' | 'timeMs' | 'activeController' | 'controllerEpoch'>;
+type NodeInfo = Pick<NodeSummary, 'id' | 'address' | 'rack' | 'isBroker' | 'isController' | 'state'>;
+type MetadataPosition = Pick<ClusterOverview, 'offset' | 'timeMs' | 'activeController' | 'controllerEpoch'>;
 
 interface Candidate {
   /** Lowest for partitions without a leader, then for those out of sync. Internal topics follow the ordinary ones. */
@@ -56,7 +56,7 @@ class PartitionSummary {
     }
   }
 
-  view(position: MetadataPosition, topicCount: number, nodes: readonly NodeInfo[]): ClusterView {
+  view(position: MetadataPosition, topicCount: number, nodes: readonly NodeInfo[]): ClusterOverview {
     const { partitionCount, underReplicated, offline } = this;
     const rows = topCandidates(this.#candidates)
       .sort((a, b) => a.rank - b.rank || a.order - b.order)
@@ -93,7 +93,7 @@ export async function viewOfImage(
   position: MetadataPosition,
   voters: readonly number[],
   timeSlicer: TimeSlicer,
-): Promise<ClusterView> {
+): Promise<ClusterOverview> {
   const summary = new PartitionSummary();
   for (const { name, partitions } of image.topics()) {
     partitions.forEach(({ leader, replicas, isr }, partition) => {
@@ -122,7 +122,7 @@ export async function viewOfImage(
 export async function viewFromAdminClient(
   client: KafkaClient,
   permissions: AuthorizedOperations,
-): Promise<ClusterView> {
+): Promise<ClusterOverview> {
   const [cluster, quorum, topics] = await Promise.all([
     withFencedBrokers(client),
     // Kafka with ZooKeeper has no quorum.

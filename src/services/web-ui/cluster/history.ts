@@ -5,7 +5,7 @@ import { HttpError } from '../../../http/route.ts';
 import type { QuorumStatus } from '../../../server/broker/broker-view.ts';
 import type { MetadataImage } from '../../../server/metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../../server/metadata/metadata-record.ts';
-import type { ClusterEvent, ClusterView } from '../api.ts';
+import type { ClusterEvent, ClusterOverview } from '../api.ts';
 import { changesOf, changeTexts, type MetadataChange } from './change-texts.ts';
 import { viewOfImage } from './cluster-view.ts';
 import { MetadataFiles } from './metadata-files.ts';
@@ -89,13 +89,13 @@ export class MetadataHistory {
   }
 
   /** The cluster after the record with this offset. Throws {@link HttpError} when the log no longer has it. */
-  at(offset: number): Promise<ClusterView> {
+  at(offset: number): Promise<ClusterOverview> {
     const view = this.#replayQueue.then(() => this.#replayTo(offset));
     this.#replayQueue = view.catch(() => {});
     return view;
   }
 
-  async #replayTo(offset: number): Promise<ClusterView> {
+  async #replayTo(offset: number): Promise<ClusterOverview> {
     const { logStartOffset } = this.#quorum();
     const snapshot = this.#files.snapshots().findLast(({ endOffset }) => endOffset <= offset + 1);
     if (snapshot === undefined && logStartOffset > 0) {

@@ -3,7 +3,7 @@ import { HttpError, type RouteRequest } from '../../../http/route.ts';
 import { schemeOf } from '../../../http/scheme.ts';
 import { ClusterError } from '../../../local/cluster/layout.ts';
 import { findCluster, nodeControlForRequest } from '../../test-api/http/context.ts';
-import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
+import type { ClusterOverview, NodeCommand, NodeSummary } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 
 type Action = NodeCommand['action'];
@@ -15,12 +15,12 @@ const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 
  * Adds to each node its process state, the peers that it is partitioned from (`cutOffFrom`), and its web UI URL
  * (`page`).
  */
-export async function withProcesses(view: ClusterView, context: WebUiContext): Promise<ClusterView> {
+export async function withProcesses(view: ClusterOverview, context: WebUiContext): Promise<ClusterOverview> {
   const cluster = findCluster(context);
   if (cluster === undefined) return view;
   const timeSlicer = new TimeSlicer(context.clock);
   const scheme = schemeOf(context.broker?.firstListener);
-  const nodes: ClusterNode[] = [];
+  const nodes: NodeSummary[] = [];
   for (const node of view.nodes) {
     const spec = cluster.nodes.find(({ id }) => id === node.id);
     if (spec === undefined) nodes.push(node);

@@ -1,5 +1,5 @@
 import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts';
-import { totalsOf } from '../../../admin/inspect/consumption/totals.ts';
+import { consumptionTotalsOf } from '../../../admin/inspect/consumption/totals.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../../admin/inspect/groups.ts';
 import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
 import type { GroupStatus } from '../../../admin/inspect/status/types.ts';
@@ -68,7 +68,7 @@ export class CommitRateTracker {
           endOffset: committed,
         }).count;
     }
-    const { lag, isLagEstimate = false } = totalsOf(partitions);
+    const { lag, isLagEstimate = false } = consumptionTotalsOf(partitions);
     const recordsPerSecond = this.#rate(added, nowMs);
     const isRateKnown = recordsPerSecond !== null || nowMs - this.#sampledSinceMs >= COMMIT_WINDOW_MS;
     return { topic, lag, isLagEstimate, recordsPerSecond, isRateKnown };

@@ -8,7 +8,7 @@ import { includesOperation } from '../../../client/diagnostics/authorized-operat
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { BrokerView, ConnectionView } from '../../../server/broker/broker-view.ts';
-import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
+import type { GroupDetail, GroupMemberSummary, GroupPartition } from '../api.ts';
 import { RefreshingCache } from '../clients/refreshing-cache.ts';
 import type { WebUiContext } from '../context.ts';
 import { DiagnosisCache } from '../doctor.ts';
@@ -77,7 +77,7 @@ export async function readGroupDetail(
     isRateKnown: summary.memberCount === 0 || rates.isKnown(groupId),
     epoch: info.groupEpoch ?? null,
     members: info.members.map(
-      ({ memberId, clientId, groupInstanceId, host, assignment }): GroupMember => ({
+      ({ memberId, clientId, groupInstanceId, host, assignment }): GroupMemberSummary => ({
         memberId,
         clientId,
         instanceId: groupInstanceId,

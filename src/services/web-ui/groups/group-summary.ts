@@ -1,5 +1,5 @@
 import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts';
-import { totalsOf } from '../../../admin/inspect/consumption/totals.ts';
+import { consumptionTotalsOf } from '../../../admin/inspect/consumption/totals.ts';
 import { type GroupInfo, readListedGroups } from '../../../admin/inspect/groups.ts';
 import type { RecordCounter } from '../../../admin/inspect/record-counter.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
@@ -40,7 +40,7 @@ export function summarizeGroup(
     memberCount,
     topics: [...new Set([...partitions.map(({ topic }) => topic), ...topicsOfGroup(group)])].sort(),
     isLagPartial: false,
-    ...totalsOf(partitions),
+    ...consumptionTotalsOf(partitions),
     // Offsets of a group without members change only when somebody sets them.
     recordsPerSecond: memberCount === 0 ? 0 : rates.sampleOffsets(groupId, commits, counter, nowMs),
   };

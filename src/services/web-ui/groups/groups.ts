@@ -12,7 +12,7 @@ import { RateTracker } from '../rates.ts';
 import { recordCounterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { LazyDecoder } from '../records/schema-decoding.ts';
-import { logsOf, readTopicStates } from '../topics/topic-state.ts';
+import { logOffsetsOf, readTopicStates } from '../topics/topic-state.ts';
 import { groupDoctor, readGroupDetail } from './group-detail.ts';
 import { readGroups, summarizeGroup } from './group-summary.ts';
 import { changesOf, planResetFromBody, withRecords } from './offset-reset.ts';
@@ -71,7 +71,7 @@ export const groupRoutes: RouteFactory = (context) => {
 
 /** Adds the number of records that each change skips or replays. */
 async function withCounts(context: WebUiContext, changes: readonly OffsetChange[]): Promise<OffsetChange[]> {
-  const logs = logsOf(await readTopicStates(context, [...new Set(changes.map(({ topic }) => topic))]));
+  const logs = logOffsetsOf(await readTopicStates(context, [...new Set(changes.map(({ topic }) => topic))]));
   return changes.map((change) => {
     const { topic, partition, from, to } = change;
     const startOffset = logs.get(partitionName(topic, partition))?.startOffset ?? 0;

@@ -3,7 +3,7 @@ import { planReset, type ResetPlan, type ResetSpec, readGroup } from '../../../a
 import type { JsonObject } from '../../../common/base/json-object.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { HttpError } from '../../../http/route.ts';
-import type { OffsetChange, OffsetReset } from '../api.ts';
+import type { OffsetChange, OffsetResetRequest } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';
 import type { ClusterLogs } from '../records/logs.ts';
 import type { LazyDecoder } from '../records/schema-decoding.ts';
@@ -12,7 +12,7 @@ import type { LazyDecoder } from '../records/schema-decoding.ts';
 const MAX_PREVIEWS = 100;
 
 /** Reads the body of a request. Throws {@link HttpError} with a text that names what is wrong. */
-function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetReset {
+function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetResetRequest {
   if (topic !== null && typeof topic !== 'string') throw invalidField('topic', 'a name or null', topic);
   if (partition !== null && !isInteger(partition)) throw invalidField('partition', 'a number or null', partition);
   const { kind, ...rest } = (typeof to === 'object' && to !== null ? to : {}) as JsonObject;
@@ -44,7 +44,7 @@ function invalidField(name: string, expected: string, received: unknown): HttpEr
   return new HttpError(400, `${name} must be ${expected}, received ${JSON.stringify(received)?.slice(0, 100)}`);
 }
 
-function resetSpecOf(to: OffsetReset['to']): ResetSpec {
+function resetSpecOf(to: OffsetResetRequest['to']): ResetSpec {
   if (to.kind === 'offset') return { kind: 'to-offset', offset: to.offset };
   if (to.kind === 'time') return { kind: 'to-time', timeMs: to.timestampMs };
   return to.kind === 'shift' ? { kind: 'shift-by', count: to.by } : { kind: `to-${to.kind}` };

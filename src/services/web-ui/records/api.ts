@@ -90,7 +90,7 @@ export interface SearchProgress {
 }
 
 /** A key, a value or a header value. */
-export interface Content {
+export interface RecordContent {
   readonly format: ContentFormat;
   readonly sizeBytes: number;
   /** The decoded text, for JSON in its original form with all digits of numbers; null when the bytes are no text. */
@@ -113,9 +113,9 @@ export interface RecordDetail {
   readonly offset: number;
   readonly timestampMs: number;
   readonly timestampType: 'CreateTime' | 'LogAppendTime';
-  readonly key: Content | null;
-  readonly value: Content | null;
-  readonly headers: readonly { readonly name: string; readonly value: Content | null }[];
+  readonly key: RecordContent | null;
+  readonly value: RecordContent | null;
+  readonly headers: readonly { readonly name: string; readonly value: RecordContent | null }[];
   readonly batch: {
     readonly baseOffset: number;
     readonly recordCount: number;

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { listedGroup, withOffsets } from '../../../admin/inspect/groups.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { type ReadRecord, recordToJson } from '../../../client/record-json.ts';
+import { type ConsumerRecordView, recordToJson } from '../../../client/record-json.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { isJson } from '../../../common/base/text/json-reader.ts';
@@ -10,7 +10,7 @@ import { suggestedCommand } from '../../../common/base/text/suggested-command.ts
 import { codecName } from '../../../common/records/compression.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
-import type { Content, RecordDetail, RecordGroup } from '../api.ts';
+import type { RecordContent, RecordDetail, RecordGroup } from '../api.ts';
 import { isText, LogRecord, truncateUtf8 } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
 import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
@@ -123,7 +123,7 @@ export async function describeRecord(
   };
 }
 
-function contentOf(bytes: Buffer | null, decoded: DecodedContent | undefined): Content | null {
+function contentOf(bytes: Buffer | null, decoded: DecodedContent | undefined): RecordContent | null {
   if (bytes === null) return null;
   const base64 = bytes.toString('base64', 0, MAX_HEX_BYTES);
   const schema =
@@ -170,7 +170,7 @@ export async function groupsOf(
 }
 
 /** A shell command that produces the same record again. */
-export function produceCommandFor(record: ReadRecord, command: string, connectOptions: string): string {
+export function produceCommandFor(record: ConsumerRecordView, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];
   const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));

@@ -6,7 +6,7 @@ import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { Download } from '../../../http/route.ts';
 import { LogRecord } from './log-record.ts';
-import type { LogRange } from './newest-first.ts';
+import type { ScanRange } from './newest-first.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -14,7 +14,7 @@ const WRITE_CHARACTERS = 64 * 1024;
 
 /** Writes all records that match a query as lines of JSON, each partition from its first to its last record. */
 export async function exportRecords(
-  ranges: readonly LogRange[],
+  ranges: readonly ScanRange[],
   query: Query,
   decoder: LazyDecoder,
   clock: Clock,
@@ -35,7 +35,7 @@ export async function exportRecords(
   await file.write(lines);
 }
 
-async function* recordsOf(ranges: readonly LogRange[], timeSlicer: TimeSlicer): AsyncGenerator<LogRecord> {
+async function* recordsOf(ranges: readonly ScanRange[], timeSlicer: TimeSlicer): AsyncGenerator<LogRecord> {
   const cursor = new RecordCursor();
   for (const { log, from, end } of ranges) {
     for (let offset = from; offset < end; ) {

@@ -19,7 +19,7 @@ import { producerOf } from './producer.ts';
 import { rangesToScan } from './ranges.ts';
 import { LazyDecoder } from './schema-decoding.ts';
 import { PausedSearches, search } from './search.ts';
-import { readNewRecord, sendRecord } from './sending.ts';
+import { produceRecord, readNewRecord } from './sending.ts';
 import { currentTransactionStates, transactionStates } from './transaction-states.ts';
 
 const RATE_WINDOW_MS = 5000;
@@ -181,7 +181,7 @@ class RecordRoutes {
       },
       decoder: () => this.#context.decoder(),
     });
-    return { json: await sendRecord(this.#context, toSend) };
+    return { json: await produceRecord(this.#context, toSend) };
   }
 }
 

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../../../common/base/clock.ts';
 import type { EventStream } from '../../../http/route.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
-import { type LogRange, NewestFirstScan } from './newest-first.ts';
+import { NewestFirstScan, type ScanRange } from './newest-first.ts';
 import { isInQueryScope, rangesToScan } from './ranges.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 
@@ -139,8 +139,8 @@ export class LiveRecords {
     this.#schedule(Math.min(MAX_DELAY_MS, Math.max(minDelayMs, elapsedMs * (logs.isRemote ? 1 : IDLE_FACTOR))));
   }
 
-  #appendedRanges(logs: readonly ReadableLog[]): LogRange[] {
-    const appended: LogRange[] = [];
+  #appendedRanges(logs: readonly ReadableLog[]): ScanRange[] {
+    const appended: ScanRange[] = [];
     for (const log of logs) {
       const end = log.endOffset;
       // A new log had no records at the last poll.
@@ -154,7 +154,7 @@ export class LiveRecords {
   }
 
   /** Sends new records to the tabs of one query. True when there were too many to show. */
-  async #publish({ query, tabs }: Subscription, appended: readonly LogRange[]): Promise<boolean> {
+  async #publish({ query, tabs }: Subscription, appended: readonly ScanRange[]): Promise<boolean> {
     const { clock, decoder, logs } = this.#options;
     const ranges = appended.filter(({ log }) => isInQueryScope(query, log));
     if (ranges.length === 0) return false;

@@ -9,7 +9,7 @@ import type { LazyDecoder } from './schema-decoding.ts';
 import { summariesOf } from './transaction-states.ts';
 
 /** An offset range of a log; `end` is exclusive. */
-export interface LogRange {
+export interface ScanRange {
   readonly log: ReadableLog;
   readonly from: number;
   readonly end: number;
@@ -46,7 +46,7 @@ class PartitionScan {
   /** The matching records that were read and not returned, newest last. */
   found: RecordSummary[] = [];
 
-  constructor({ log, from, end, newestMs }: LogRange) {
+  constructor({ log, from, end, newestMs }: ScanRange) {
     this.log = log;
     this.from = from;
     this.unreadTo = end;
@@ -93,7 +93,7 @@ export class NewestFirstScan {
   #scanned = 0;
   #hasTimes = false;
 
-  constructor(ranges: readonly LogRange[], options: ScanOptions) {
+  constructor(ranges: readonly ScanRange[], options: ScanOptions) {
     this.#options = options;
     this.#heap = ranges.filter(({ from, end }) => from < end).map((range) => new PartitionScan(range));
     this.total = this.#heap.reduce((sum, { from, unreadTo }) => sum + unreadTo - from, 0);
@@ -222,7 +222,7 @@ export class NewestFirstScan {
   async #readBatch(
     bytes: Buffer,
     start: number,
-    { log, from, end }: LogRange,
+    { log, from, end }: ScanRange,
     matches: LogRecord[],
     timeSlicer: TimeSlicer,
   ): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Query } from '../../../admin/inspect/search/query.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
 import type { ReadableLog } from './logs.ts';
-import type { LogRange } from './newest-first.ts';
+import type { ScanRange } from './newest-first.ts';
 
 /** True when a partition may have records that match a query. Internal topics must be named explicitly. */
 export function isInQueryScope(query: Query, log: ReadableLog): boolean {
@@ -13,7 +13,7 @@ export async function rangesToScan(
   query: Query,
   logs: readonly ReadableLog[],
   endOf: (log: ReadableLog) => number = ({ endOffset }) => endOffset,
-): Promise<LogRange[]> {
+): Promise<ScanRange[]> {
   const { afterMs, offset } = query;
   const ranges = logs
     .filter((log) => isInQueryScope(query, log))

@@ -1,5 +1,5 @@
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
-import type { DecodedRecord, RecordDecoder, RecordHeader } from '../../../schema-registry/index.ts';
+import type { RecordDecoder, SchemaDecodeResult, SerdeHeader } from '../../../schema-registry/index.ts';
 import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../schema-registry/serde/wire-format.ts';
 import { SchemaSourceError } from '../../../schema-registry/sources/source.ts';
 import type { ContentFormat } from '../api.ts';
@@ -11,13 +11,13 @@ interface MissingSchema {
   readonly subject?: undefined;
 }
 
-export type DecodedContent = DecodedRecord | MissingSchema;
+export type DecodedContent = SchemaDecodeResult | MissingSchema;
 
 interface EncodedRecord {
   readonly topic: string;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  readonly headers: readonly RecordHeader[];
+  readonly headers: readonly SerdeHeader[];
 }
 
 const FORMATS: Readonly<Record<string, ContentFormat>> = { AVRO: 'avro', PROTOBUF: 'protobuf', JSON: 'json-schema' };
@@ -59,6 +59,6 @@ export class LazyDecoder {
   }
 }
 
-export function formatOf({ type }: DecodedRecord): ContentFormat {
+export function formatOf({ type }: SchemaDecodeResult): ContentFormat {
   return FORMATS[type] ?? 'json';
 }

@@ -144,7 +144,7 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
 }
 
 /** Produces one record and returns its location. Throws KafkaError when the broker rejects it. */
-export function sendRecord(context: WebUiContext, toSend: RecordToSend): Promise<RecordLocation> {
+export function produceRecord(context: WebUiContext, toSend: RecordToSend): Promise<RecordLocation> {
   return send(context, toSend).catch(async (error: unknown) => Promise.reject(await withCause(error)));
 }
 

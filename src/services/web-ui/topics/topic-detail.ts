@@ -8,7 +8,7 @@ import { inTopicUnits } from '../../../common/configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../../common/configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import type { EventStream } from '../../../http/route.ts';
-import type { TopicConfig, TopicDetail } from '../api.ts';
+import type { TopicConfigDetail, TopicDetail } from '../api.ts';
 import { hasController, type WebUiContext } from '../context.ts';
 import { liveEvent } from '../live-loop.ts';
 import { RateTracker } from '../rates.ts';
@@ -69,14 +69,14 @@ async function describeTopic(
   };
 }
 
-async function topicConfigs(client: KafkaClient, name: string): Promise<TopicConfig[]> {
+async function topicConfigs(client: KafkaClient, name: string): Promise<TopicConfigDetail[]> {
   const resource = { type: ConfigResourceType.TOPIC, name };
   const [described] = await describeConfigs(client, [resource], { includeSynonyms: true, includeDocumentation: true });
   if (described?.error !== undefined) throw described.error;
   return (described?.entries ?? []).map(topicConfig).sort((a, b) => rank(a) - rank(b));
 }
 
-function topicConfig({ name, value, source, synonyms, documentation }: ConfigEntry): TopicConfig {
+function topicConfig({ name, value, source, synonyms, documentation }: ConfigEntry): TopicConfigDetail {
   const inherited = synonyms.find((synonym) => synonym.source !== ConfigSource.DYNAMIC_TOPIC_CONFIG);
   const builtInDefault = TOPIC_TABLE.get(name)?.defaultValue ?? null;
   const isSet = source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
@@ -107,7 +107,7 @@ function readableValue(name: string, value: string | null): string | null {
 const CONFIG_ORDER = Object.keys(TOPIC_TEXTS);
 
 /** Configs that are set come first, then those that people need most. */
-function rank({ name, isSet }: TopicConfig): number {
+function rank({ name, isSet }: TopicConfigDetail): number {
   const at = CONFIG_ORDER.indexOf(name);
   return (isSet ? 0 : 1000) + (at < 0 ? 999 : at);
 }

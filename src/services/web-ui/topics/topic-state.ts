@@ -107,7 +107,7 @@ async function findTopics(context: WebUiContext, names: readonly string[] | unde
 }
 
 /** The offsets of the partitions, as far as they are known. */
-export function logsOf(topics: readonly TopicState[]): LogOffsetsByPartition {
+export function logOffsetsOf(topics: readonly TopicState[]): LogOffsetsByPartition {
   return new Map(
     topics.flatMap(({ name, partitions }) =>
       partitions

@@ -1,7 +1,7 @@
 /** Goal: the memory behind the account has limits, and a replica that forgets says since when it is complete. */
 import { describe, expect, test } from 'vitest';
 import { TEST_API_CLIENT_ID } from '../../../../src/common/base/client-ids.ts';
-import type { Recipient } from '../../../../src/server/broker/listeners/fetch-history.ts';
+import type { FetchRecipient } from '../../../../src/server/broker/listeners/fetch-history.ts';
 import { Deliveries } from '../../../../src/server/broker/partitions/deliveries.ts';
 import { CommitHistory } from '../../../../src/server/group-coordinator/offsets/commit-series.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -13,8 +13,8 @@ describe('deliveries', () => {
     const clock = new ManualClock();
     const log = { logStartOffset: 0, logEndOffset: 1_000_000 };
     const deliveries = new Deliveries({ clock, replicaCount: () => replicaCount }, log, true);
-    const connect = (): Recipient => ({ clientId: 'app', connectedMs: clock.nowMs(), closedMs: undefined });
-    const fetch = (recipient: Recipient, offset: number, count: number): void => {
+    const connect = (): FetchRecipient => ({ clientId: 'app', connectedMs: clock.nowMs(), closedMs: undefined });
+    const fetch = (recipient: FetchRecipient, offset: number, count: number): void => {
       clock.advance(1);
       deliveries.recordFetch(recipient, offset);
       deliveries.recordResponse(recipient, offset, offset + count, 0);
@@ -66,7 +66,7 @@ describe('deliveries', () => {
   test('a consumer that finds no room is noted when another has closed', () => {
     const { clock, deliveries, connect, fetch } = replica();
     const consumers = range(201).map(connect);
-    const [first, late] = [consumers[0], consumers[200]] as [Recipient, Recipient];
+    const [first, late] = [consumers[0], consumers[200]] as [FetchRecipient, FetchRecipient];
     for (const consumer of consumers) fetch(consumer, 0, 1);
     expect(deliveries.all.map(({ recipient }) => recipient).includes(late)).toBe(false);
     expect(deliveries.completeSinceMs).toBeGreaterThan(clock.nowMs());

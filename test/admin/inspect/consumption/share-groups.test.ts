@@ -1,7 +1,7 @@
 /** Goal: the account of a share group outlasts its members, and calls nothing read that a reset or a deletion has taken away. */
 import { expect, onTestFinished, test } from 'vitest';
 import { unconsumedRecordMessages } from '../../../../src/admin/inspect/consumption/messages.ts';
-import { totalsOf } from '../../../../src/admin/inspect/consumption/totals.ts';
+import { consumptionTotalsOf } from '../../../../src/admin/inspect/consumption/totals.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { AcknowledgeType } from '../../../../src/server/share/partition/acknowledgement.ts';
@@ -41,7 +41,7 @@ async function queueWithWorker() {
     await heartbeat(-1);
     await until('the partition is unloaded', async () => (await look()).diagnostics?.shares.length === 0);
   };
-  const records = async () => totalsOf((await look()).group?.partitions ?? []).records;
+  const records = async () => consumptionTotalsOf((await look()).group?.partitions ?? []).records;
   const doubts = async () =>
     unconsumedRecordMessages((await look()).group ?? { groupType: 'share', partitions: [] }).join(' ');
   return { bootstrapServers, queue, work, records, doubts };

@@ -1,10 +1,10 @@
 /** Goal: the console consumer ends when Kafka's does, with the same messages, and waits for a slow reader. */
 import { describe, expect, test } from 'vitest';
 import {
-  type ConsumeOptions,
+  type ConsoleRecordSource,
   exceptionText,
   MessageLoop,
-  type RecordSource,
+  type MessageLoopOptions,
 } from '../../../../src/cli/kafka/console/message-loop.ts';
 import { DefaultMessageFormatter } from '../../../../src/cli/kafka/formatters/formatter.ts';
 import type { RecordVisitor } from '../../../../src/client/consumer/fetch-partition.ts';
@@ -15,7 +15,7 @@ import { RecordCursor as Cursor } from '../../../../src/common/records/record-cu
 import { TestIo } from '../../../support/tool-io.ts';
 
 /** Returns the records of one batch, then nothing; rejects when `failure` is set. */
-class ListedSource implements RecordSource {
+class ListedSource implements ConsoleRecordSource {
   readonly #cursor: RecordCursor;
   polls = 0;
   #isEmpty = false;
@@ -51,7 +51,7 @@ class ListedSource implements RecordSource {
   }
 }
 
-async function consume(values: readonly string[], more: Partial<ConsumeOptions> = {}, properties = {}) {
+async function consume(values: readonly string[], more: Partial<MessageLoopOptions> = {}, properties = {}) {
   const io = new TestIo();
   const source = new ListedSource(values);
   const formatter = new DefaultMessageFormatter(new Map(Object.entries(properties)), () => {});

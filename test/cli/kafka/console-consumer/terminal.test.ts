@@ -5,13 +5,13 @@ import { tool as producer } from '../../../../src/cli/kafka/console-producer/com
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { freePort } from '../../../support/processes.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
 });
 afterAll(() => bench.close());
 

@@ -3,12 +3,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { GroupConsumer } from '../../../../src/client/consumer/group/group-consumer.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runTool } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   await bench.produce('orders', 0, 5);
   await bench.produce('orders', 1, 3);
 });

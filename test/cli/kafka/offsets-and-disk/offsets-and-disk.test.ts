@@ -5,11 +5,11 @@ import { tool as deleteRecords } from '../../../../src/cli/kafka/delete-records/
 import { tool as getOffsets } from '../../../../src/cli/kafka/get-offsets/command.ts';
 import { tool as groups } from '../../../../src/cli/kafka/groups/command.ts';
 import { tool as logDirs } from '../../../../src/cli/kafka/log-dirs/command.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([
+  bench = await ToolFixture.start([
     { name: 'orders', partitions: 3 },
     { name: 'audit' },
     { name: 'purged', partitions: 2 },

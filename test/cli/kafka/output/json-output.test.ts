@@ -11,7 +11,7 @@ import { joptTool } from '../../../../src/cli/kafka/parsers/jopt-tool.ts';
 import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as storage } from '../../../../src/cli/kafka/storage/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 async function answerOf(tool: Tool, argv: readonly string[]) {
@@ -113,9 +113,9 @@ describe('a tool that answers in JSON', () => {
 });
 
 describe('failures of real tools', () => {
-  let bench: ToolBench;
+  let bench: ToolFixture;
   beforeAll(async () => {
-    bench = await ToolBench.start([{ name: 'orders', partitions: 1 }]);
+    bench = await ToolFixture.start([{ name: 'orders', partitions: 1 }]);
   });
   afterAll(() => bench.close());
 

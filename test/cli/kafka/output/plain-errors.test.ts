@@ -12,7 +12,7 @@ import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 const terminal = { terminal: true } as const;
@@ -42,9 +42,9 @@ describe('the error for a mistyped option suggests the right one, and nothing el
 });
 
 describe('with a broker', () => {
-  let bench: ToolBench;
+  let bench: ToolFixture;
   beforeAll(async () => {
-    bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+    bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
   });
   afterAll(() => bench.close());
 
@@ -100,7 +100,7 @@ test("with stdout in a pipe, stdout gets Kafka's text and stderr a sentence for 
     override readonly terminal = { stdin: true, stdout: false, stderr: true };
   }
   const io = new Mixed();
-  const bench = await ToolBench.start([]);
+  const bench = await ToolFixture.start([]);
   const argv = ['--bootstrap-server', bench.broker.bootstrapServers, '--delete', '--topic', 'x'];
   await runKafkaTool(topics, argv, io).finally(() => bench.close());
   expect([io.stdout.text, io.stderr.text]).toEqual([

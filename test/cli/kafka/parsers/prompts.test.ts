@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
 const asked: string[] = [];
 answerPrompts(({ message, choices }: { message: string; choices?: string[] }) => {
@@ -11,9 +11,9 @@ answerPrompts(({ message, choices }: { message: string; choices?: string[] }) =>
   throw new Error('cancelled');
 });
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 't', partitions: 1 }]);
+  bench = await ToolFixture.start([{ name: 't', partitions: 1 }]);
 });
 afterAll(() => bench.close());
 

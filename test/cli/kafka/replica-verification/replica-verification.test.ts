@@ -6,7 +6,7 @@ import { Comparison } from '../../../../src/cli/kafka/replica-verification/compa
 import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import { setBaseOffset } from '../../../../src/common/records/record-batch.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -76,7 +76,7 @@ describe('comparing', () => {
 });
 
 test('against a broker it reports the lag repeatedly until Ctrl-C', async () => {
-  const bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  const bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   try {
     await bench.produce('orders', 1, 3);
     const io = new TestIo();
@@ -100,7 +100,7 @@ test('against a broker it reports the lag repeatedly until Ctrl-C', async () => 
 });
 
 test('at a terminal it shows the progress, including new records, but not with --output json', async () => {
-  const bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  const bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   class TerminalIo extends TestIo {
     override readonly terminal = { stdin: true, stdout: true, stderr: true };
   }
@@ -132,7 +132,7 @@ test('at a terminal it shows the progress, including new records, but not with -
 test.each([['rv(', 'java.lang.RuntimeException: rv( is an invalid regex']])(
   'the pattern %s is refused',
   async (pattern, trace) => {
-    const bench = await ToolBench.start([]);
+    const bench = await ToolFixture.start([]);
     try {
       const argv = ['--broker-list', bench.broker.bootstrapServers, '--topics-include', pattern];
       const { stderr, code } = await runCaptured(tool, argv);

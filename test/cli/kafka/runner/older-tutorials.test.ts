@@ -4,13 +4,13 @@ import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/com
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runTool, TestIo } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
 });
 afterAll(() => bench.close());
 

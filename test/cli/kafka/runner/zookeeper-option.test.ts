@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import {
   checkDeletion,
-  chooseOwner,
+  chooseZooKeeperOwner,
   withoutUnknownChroot,
   type ZooKeeperOwner,
 } from '../../../../src/cli/kafka/runner/zookeeper-option.ts';
@@ -44,7 +44,7 @@ test.each([
   ['localhost:2182', [onDefault(project('localhost:2182/kafka'))], undefined],
   ['localhost:2181', [single, { ...classic('b', 2181), isControllerRunning: false }], 'b'],
 ])('%s finds its cluster (%#)', (connect, instances, name) => {
-  expect(chooseOwner(connect, instances)).toBe(name);
+  expect(chooseZooKeeperOwner(connect, instances)).toBe(name);
 });
 
 test.each([
@@ -63,7 +63,7 @@ test.each([
   ['localhost:2182', [project('localhost:2181'), project('localhost:2182', false)], 'several clusters'],
   ['localhost:2181/b', [plain, stopped(standalone('b', 'localhost:2181/b'))], '"b", which has no running broker'],
 ])('%s is rejected (%#)', (connect, instances, cause) => {
-  expect(() => chooseOwner(connect, instances)).toThrow(cause);
+  expect(() => chooseZooKeeperOwner(connect, instances)).toThrow(cause);
 });
 
 test('a chroot that no instance has is ignored, except in a deletion', () => {

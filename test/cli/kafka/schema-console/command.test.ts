@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let topic = 't';
 beforeAll(async () => {
-  bench = await ToolBench.start([], true);
+  bench = await ToolFixture.start([], true);
 });
 afterAll(() => bench.close());
 beforeEach(async () => {

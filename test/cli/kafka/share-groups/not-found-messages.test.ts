@@ -6,18 +6,18 @@ import { tool as streamsGroups } from '../../../../src/cli/kafka/streams-groups/
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { busyQueue, type ShareQueue } from '../../../support/share-queue.ts';
 import { startStreamsFixtures } from '../../../support/streams-fixtures.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 
 const REWIND = '--reset-offsets --to-earliest --execute';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let queue: ShareQueue;
 let stopGroups: () => void;
 const run = (tool: Runnable, line: string, terminal = true) => bench.run(tool, line.split(' '), { terminal });
 
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolFixture.start([]);
   queue = await busyQueue(bench.broker.bootstrapServers);
   stopGroups = await startStreamsFixtures(bench.broker.bootstrapServers);
   await run(shareGroups, `${REWIND} --group workers --topic jobs`);

@@ -13,10 +13,10 @@ import { tool as verifiable } from '../../../../src/cli/kafka/verifiable-share-c
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { type Runnable, runTool, TestIo } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 const run = (tool: Runnable, line: string, terminal = false) => bench.run(tool, line.split(' '), { terminal });
 const json = async (tool: Runnable, line: string) => JSON.parse((await run(tool, `${line} --output json`)).stdout);
 const rewind = (group: string, tool = shareGroups) =>
@@ -24,7 +24,7 @@ const rewind = (group: string, tool = shareGroups) =>
 const lagOf = async (group: string) => (await json(shareGroups, `--describe --group ${group}`))[0].offsets[0].lag;
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'jobs', partitions: 1 }]);
+  bench = await ToolFixture.start([{ name: 'jobs', partitions: 1 }]);
   await bench.produce('jobs', 0, 3);
   await rewind('idle');
   await rewind('index', consumerGroups);

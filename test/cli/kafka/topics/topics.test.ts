@@ -6,7 +6,7 @@ import { tool } from '../../../../src/cli/kafka/topics/command.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from '../../../../src/cli/kafka/topics/values.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const AT = ['--bootstrap-server', 'localhost:1'];
@@ -97,9 +97,9 @@ describe('values', () => {
 });
 
 describe('--describe at a terminal', () => {
-  let bench: ToolBench;
+  let bench: ToolFixture;
   beforeAll(async () => {
-    bench = await ToolBench.start([{ name: 'customers.invoices.changed.v1' }]);
+    bench = await ToolFixture.start([{ name: 'customers.invoices.changed.v1' }]);
   });
   afterAll(() => bench.close());
 

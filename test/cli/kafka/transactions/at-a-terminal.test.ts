@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/transactions/command.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const answer = vi.fn<() => boolean>();
 answerPrompts(() => answer());
 
-let bench: ToolBench;
+let bench: ToolFixture;
 const run = (line: string, terminal = true) => bench.run(tool, line.split(' '), { terminal, columns: 60 });
 
 async function openTransaction(id: string, topic: string): Promise<RawProducer> {
@@ -20,7 +20,7 @@ async function openTransaction(id: string, topic: string): Promise<RawProducer> 
 
 beforeAll(async () => {
   const topics = ['ledger', 'agreed', 'piped', 'unsure', 'payments'].map((name) => ({ name, partitions: 1 }));
-  bench = await ToolBench.start([...topics, { name: 'a-topic-with-a-long-name', partitions: 4 }]);
+  bench = await ToolFixture.start([...topics, { name: 'a-topic-with-a-long-name', partitions: 4 }]);
 });
 afterAll(() => bench.close());
 

@@ -11,19 +11,19 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { inHashOrder, topicPartitionHash } from '../../../../src/common/base/java/hash.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const HELD_BACK = /records of orders-0 from offset 4 on are held back until the open transaction of shop ends/;
 
-let bench: ToolBench;
+let bench: ToolFixture;
 const run = (tool: Runnable, line: string, terminal = false) => bench.run(tool, line.split(' '), { terminal });
 const json = async (tool: Runnable, line: string) => JSON.parse((await run(tool, `${line} --output json`)).stdout);
 
 beforeAll(async () => {
-  bench = await ToolBench.start([
+  bench = await ToolFixture.start([
     { name: 'orders' },
     { name: 'hanging' },
     { name: 'jobs' },

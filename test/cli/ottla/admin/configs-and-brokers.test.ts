@@ -3,14 +3,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const startCluster = testClusters();
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
 });
 afterAll(() => bench.close());
 

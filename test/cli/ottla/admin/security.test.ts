@@ -5,19 +5,19 @@ import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
 let broker: SecuredBroker;
 /** It has no authorizer and no SASL listener. */
-let open: ToolBench;
+let open: ToolFixture;
 beforeAll(async () => {
   broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256',
     'listener.name.login.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
   });
-  open = await ToolBench.start([]);
+  open = await ToolFixture.start([]);
 });
 afterAll(() => Promise.all([broker.close(), open.close()]));
 

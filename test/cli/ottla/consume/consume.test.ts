@@ -10,16 +10,16 @@ import { deleteTopics } from '../../../../src/client/admin/topics/topic-changes.
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { startBroker } from '../../../../src/index.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
-let bench: ToolBench;
+let bench: ToolFixture;
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 3 }, { name: 'empty' }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }, { name: 'empty' }]);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   await producer.connectTopic('orders');
   const nowMs = Date.now();
@@ -185,7 +185,7 @@ test('ends when its topic is deleted', async () => {
 
 describe('a reader in a group', () => {
   test('reports at its end when its last offsets were not committed', async () => {
-    const own = await ToolBench.start([{ name: 'brief' }]);
+    const own = await ToolFixture.start([{ name: 'brief' }]);
     await own.produce('brief', 0, 1);
     const io = new TypingIo();
     const argv = ['brief', '--group', 'g', '--command-property', 'auto.commit.interval.ms=60000'];

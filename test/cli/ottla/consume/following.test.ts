@@ -8,16 +8,16 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runTool, TestIo, type ToolResult } from '../../../support/tool-io.ts';
 import { NEVER_MS, until } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let client: KafkaClient;
 const running: { io: TestIo; result: Promise<ToolResult> }[] = [];
 
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolFixture.start([]);
   client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
 });
 afterEach(async () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const END = 'THE-END';
@@ -28,9 +28,9 @@ const CASES = [
   ['many headers', { headers: many }, '5,000 headers of 5.0 KB'],
 ] as const;
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }], true);
+  bench = await ToolFixture.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }], true);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   for (const topic of ['large', 'usual', 'avro']) await producer.connectTopic(topic);
   for (const [, record] of CASES) producer.send('large', { key: null, value: null, ...record });

@@ -4,7 +4,7 @@ import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
 const random = seededRandom(seedOf(48));
 const pick = <T>(choices: readonly T[]): T => choices[random.int(choices.length)] as T;
@@ -26,7 +26,7 @@ interface Facts {
 }
 
 const records: Facts[] = [];
-let bench: ToolBench;
+let bench: ToolFixture;
 
 function bytesOf({ topic, order }: Facts): Buffer | null {
   if (order === null) return null;
@@ -37,7 +37,7 @@ function bytesOf({ topic, order }: Facts): Buffer | null {
 
 beforeAll(async () => {
   const topics = ['plain', 'typed'];
-  bench = await ToolBench.start(
+  bench = await ToolFixture.start(
     topics.map((name) => ({ name, partitions: 2 })),
     true,
   );

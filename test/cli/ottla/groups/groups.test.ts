@@ -3,14 +3,14 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import type { groupOverviewJson } from '../../../../src/admin/inspect/group-overview.ts';
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
   const configs = { 'retention.ms': -1 };
-  bench = await ToolBench.start(['orders', 'prices'].map((name) => ({ name, partitions: 2, configs })));
+  bench = await ToolFixture.start(['orders', 'prices'].map((name) => ({ name, partitions: 2, configs })));
   await bench.produce('orders', 0, 5);
   await bench.produce('orders', 1, 2);
   await bench.produce('prices', 0, 4);
@@ -43,7 +43,7 @@ test('a suggested command leaves out the default address, except in JSON', async
 });
 
 test('a group of the same name in another cluster is no earlier look', async () => {
-  const other = await ToolBench.start([{ name: 'orders', partitions: 2, records: ['a', 'b'] }]);
+  const other = await ToolFixture.start([{ name: 'orders', partitions: 2, records: ['a', 'b'] }]);
   onTestFinished(() => other.close());
   const address = `-b ${other.broker.bootstrapServers}`;
   await ottla(`groups reset billing --create -t orders --to start -y ${address}`);

@@ -4,12 +4,12 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as fault } from '../../../../src/cli/ottla/fault/command.ts';
 import { command as force } from '../../../../src/cli/ottla/force/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { type Runnable, runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders' }, { name: '_schemas' }], true);
+  bench = await ToolFixture.start([{ name: 'orders' }, { name: '_schemas' }], true);
 });
 afterAll(() => bench.close());
 

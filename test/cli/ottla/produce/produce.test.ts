@@ -7,15 +7,15 @@ import { command as consumeTool } from '../../../../src/cli/ottla/consume/comman
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { batchesIn, batchSizeBytes } from '../../../../src/common/records/record-batch.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let topics = 0;
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
 });
 afterAll(() => bench.close());
 
@@ -106,7 +106,7 @@ test('typed lines are confirmed with partition and offsets, and an invalid line 
 });
 
 test('typed lines that wait for a lost broker are counted when the person gives up', async () => {
-  const own = await ToolBench.start([{ name: 'brief' }]);
+  const own = await ToolFixture.start([{ name: 'brief' }]);
   const io = new TypingIo();
   const running = runTool(tool, ['brief', '--bootstrap-server', own.broker.bootstrapServers], io);
   await until('it is ready', () => io.stdout.text.includes('Each line becomes a record'));

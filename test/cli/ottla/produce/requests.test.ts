@@ -6,7 +6,7 @@ import { command as produce } from '../../../../src/cli/ottla/produce/command.ts
 import { startBroker } from '../../../../src/index.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const LINE_COUNT = 4000;
@@ -16,10 +16,10 @@ const LINES = Array.from({ length: LINE_COUNT }, (_, i) => `${String(i).padEnd(9
 const PATIENT = ['-X', 'linger.ms=60000'];
 const SUCCESS = { code: 0, stderr: '' };
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let proxy: DelayingProxy;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'one' }, { name: 'many' }, { name: 'tail', partitions: 3 }]);
+  bench = await ToolFixture.start([{ name: 'one' }, { name: 'many' }, { name: 'tail', partitions: 3 }]);
   proxy = await DelayingProxy.start(bench.broker.bootstrapServers);
 });
 afterAll(async () => {

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -34,7 +34,7 @@ const PROTO = ['--schema-file', 'proto/shop/order.proto'];
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 const DONE = { code: 0, stdout: '', stderr: '' };
 
-let bench: ToolBench;
+let bench: ToolFixture;
 let topicCount = 0;
 
 function write(files: Record<string, string | Buffer>): void {
@@ -60,7 +60,7 @@ async function topicWith(...values: (Buffer | null)[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  bench = await ToolBench.start([], true);
+  bench = await ToolFixture.start([], true);
   write(FILES);
 });
 afterAll(() => bench.close());

@@ -7,12 +7,12 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { NEVER_MS } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'pay' }], true);
+  bench = await ToolFixture.start([{ name: 'pay' }], true);
 });
 afterAll(() => bench.close());
 

@@ -10,7 +10,7 @@ import { command as ui } from '../../../../src/cli/ottla/ui/command.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { AUTHORITY, certificateOf } from '../../../support/secured-http.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -29,7 +29,7 @@ const orderWith = (...more: object[]) => ({
 const named = (id: number, payload: string): Buffer =>
   Buffer.from(`00${id.toString(16).padStart(8, '0')}${payload}`, 'hex');
 
-let bench: ToolBench;
+let bench: ToolFixture;
 /** Another broker, whose registry has the schemas. */
 let home: Broker;
 let requests: { path: string; method: string | undefined; authorization: string | undefined }[] = [];
@@ -79,7 +79,7 @@ const read = (url: string, ...more: string[]) =>
 
 beforeAll(async () => {
   [bench, home] = await Promise.all([
-    ToolBench.start(['orders', 'mixed', 'parcels', 'copy', 'staged', 'sent', 'lost'].map((name) => ({ name }))),
+    ToolFixture.start(['orders', 'mixed', 'parcels', 'copy', 'staged', 'sent', 'lost'].map((name) => ({ name }))),
     startBroker({ schemaRegistry: true }),
   ]);
   await register('orders-value', { schema: JSON.stringify(orderWith()) });

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 type Response = readonly [status: number, body: unknown];
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders' }], true);
+  bench = await ToolFixture.start([{ name: 'orders' }], true);
 });
 afterAll(() => bench.close());
 
@@ -306,7 +306,7 @@ test('a subject that cannot be read is unknown, and its name stays text', async 
 });
 
 test('brokers without a registry are not shown as an empty one', async () => {
-  const other = await ToolBench.start([]);
+  const other = await ToolFixture.start([]);
   onTestFinished(() => other.close());
   // A config tells ottla's brokers from others.
   await other.broker.fault({ api: 'DescribeConfigs', error: 'INVALID_REQUEST' });

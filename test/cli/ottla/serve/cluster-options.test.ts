@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseVoters } from '../../../../src/cli/instances/start-options.ts';
-import { watchFaultFile } from '../../../../src/cli/ottla/serve/fault-file.ts';
+import { watchNetworkPartitionFile } from '../../../../src/cli/ottla/serve/fault-file.ts';
 import { nodeOptions } from '../../../../src/cli/ottla/serve/node-options.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
@@ -36,10 +36,10 @@ describe('--initial-controllers', () => {
 });
 
 test.each([
-  ['--cluster-dir', { clusterDir: 'cluster', cutsFile: join('else', 'where', 'faults.json') }, 'cluster'],
+  ['--cluster-dir', { clusterDir: 'cluster', faultsFile: join('else', 'where', 'faults.json') }, 'cluster'],
   [
     '--faults alone, as launchers of 0.1.0 and 0.2.0 pass it',
-    { cutsFile: join('old', 'node-1', 'faults.json') },
+    { faultsFile: join('old', 'node-1', 'faults.json') },
     'old',
   ],
   ['neither', {}, undefined],
@@ -68,7 +68,7 @@ describe('the fault file', () => {
     removeTempDir(folder);
   });
   const watch = () => {
-    file = watchFaultFile(path, systemClock, (nodeIds) => applied.push(nodeIds));
+    file = watchNetworkPartitionFile(path, systemClock, (nodeIds) => applied.push(nodeIds));
   };
   const write = (text: string) => nodeFileSystem.writeFileAtomically(path, text);
 
@@ -87,7 +87,7 @@ describe('the fault file', () => {
     'is applied without a timer in a node that has run for a while',
     async () => {
       const clock = new ManualClock();
-      file = watchFaultFile(path, clock, (nodeIds) => applied.push(nodeIds));
+      file = watchNetworkPartitionFile(path, clock, (nodeIds) => applied.push(nodeIds));
       clock.advance(60_000);
       write('{"cutOffFrom":[2]}');
       await until('the change is applied', () => applied.length > 0);

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { assignReplicas } from '../../../../src/admin/operations/replicas.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   await bench.produce('orders', 1, 3);
 });
 afterAll(() => bench.close());

@@ -7,11 +7,11 @@ import { tool as producer } from '../../../../src/cli/kafka/console-producer/com
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { durationText } from '../../../../src/common/base/text/durations.ts';
 import { sizeText } from '../../../../src/common/base/text/sizes.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([
+  bench = await ToolFixture.start([
     { name: 'orders', partitions: 2 },
     { name: 'state', configs: { 'cleanup.policy': 'compact' } },
   ]);

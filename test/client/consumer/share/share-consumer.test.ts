@@ -1,16 +1,16 @@
 /** Goal: the share consumer delivers exactly the records that it has locked, and every acknowledgement gets a true result. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { tool as shareGroups } from '../../../../src/cli/kafka/share-groups/command.ts';
-import { AcquiredRecords } from '../../../../src/client/consumer/share/acquired-records.ts';
+import { ShareCompletedFetch } from '../../../../src/client/consumer/share/acquired-records.ts';
 import { type AcknowledgeType, ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
 import { ZERO_UUID } from '../../../../src/common/base/uuid.ts';
 import { batchOf, withByte } from '../../../support/batches.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 
 describe('acquired records', () => {
   function acceptAll(batches: Buffer[], ...locked: [number, number][]): string[] {
     const ranges = locked.map(([firstOffset, lastOffset]) => ({ firstOffset, lastOffset, deliveryCount: 1 }));
-    const records = new AcquiredRecords(
+    const records = new ShareCompletedFetch(
       { topic: 't', topicId: ZERO_UUID, partition: 0 },
       Buffer.concat(batches),
       ranges,
@@ -39,9 +39,9 @@ describe('acquired records', () => {
 });
 
 describe('with a broker', () => {
-  let bench: ToolBench;
+  let bench: ToolFixture;
   beforeAll(async () => {
-    bench = await ToolBench.start([{ name: 'jobs', partitions: 1 }]);
+    bench = await ToolFixture.start([{ name: 'jobs', partitions: 1 }]);
     await bench.produce('jobs', 0, 4);
     for (const group of ['outcomes', 'pair', 'lost']) {
       await bench.run(shareGroups, `--reset-offsets --group ${group} --topic jobs --to-earliest --execute`.split(' '));

@@ -7,7 +7,7 @@ import { metadataRequest, metadataResponse } from '../../../../src/common/protoc
 import { saslHandshakeRequest } from '../../../../src/common/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest } from '../../../../src/common/protocol/messages/36-sasl-authenticate.ts';
 import { apis } from '../../../../src/common/protocol/messages/all.ts';
-import type { Credentials } from '../../../../src/common/security/sasl/mechanism.ts';
+import type { HttpCredentials } from '../../../../src/common/security/sasl/mechanism.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { bearer, jwt, saslHandshake, scramFinal, sendToken } from '../../../support/raw-sasl.ts';
 import { seedOf } from '../../../support/seeds.ts';
@@ -58,7 +58,7 @@ test('those who observe requests never see a token that comes without a header',
 });
 
 test('the credentials of HTTP clients are checked with the mechanisms of their listener', async () => {
-  const check = (credentials: Credentials, listener = 'LOGIN') =>
+  const check = (credentials: HttpCredentials, listener = 'LOGIN') =>
     new Promise((resolve) =>
       broker.server.internals.listeners.checkCredentials(listener, credentials, (result) =>
         resolve(result instanceof KafkaError ? result.errorName : result.name),

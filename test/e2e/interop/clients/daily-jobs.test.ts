@@ -1,15 +1,15 @@
 /** Goal: in the manual's table of daily jobs, the lines of kcat and of Kafka's tools do the same jobs as those of ottla. */
 import { describe, test } from 'vitest';
-import { inThisProcess, linesOf, type Runner, tryJob } from '../../../support/daily-jobs.ts';
+import { commandLinesOf, inThisProcess, type Runner, runAndCheckJob } from '../../../support/daily-jobs.ts';
 import { isMissing, run } from '../../../support/processes.ts';
 
 const withKcat: Runner = ([program = '', ...words], input, address, cwd) =>
   run(program, ['-b', address, ...words], { input, cwd });
 
 describe.skipIf(isMissing('kcat'))('kcat', () => {
-  test.each(linesOf('kcat'))('%s: %s', (job, line) => tryJob(job, line, withKcat));
+  test.each(commandLinesOf('kcat'))('%s: %s', (job, line) => runAndCheckJob(job, line, withKcat));
 });
 
 describe("ottla's kafka-* tools", () => {
-  test.each(linesOf("Kafka's tools"))('%s: %s', (job, line) => tryJob(job, line, inThisProcess));
+  test.each(commandLinesOf("Kafka's tools"))('%s: %s', (job, line) => runAndCheckJob(job, line, inThisProcess));
 });

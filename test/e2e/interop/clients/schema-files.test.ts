@@ -9,7 +9,7 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
 import { isMissing, repository, run } from '../../../support/processes.ts';
 import { seedsOf } from '../../../support/seeds.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
@@ -24,7 +24,7 @@ interface Case {
 }
 
 test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro', { timeout: 600_000 }, async () => {
-  const bench = await ToolBench.start([]);
+  const bench = await ToolFixture.start([]);
   onTestFinished(() => bench.close());
   const judge = async (step: string): Promise<string> => {
     const script = join(repository, 'test/e2e/interop/clients/schema-registry/compare_files.py');

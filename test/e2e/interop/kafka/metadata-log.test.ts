@@ -13,7 +13,7 @@ import {
 import { QuorumStateFile } from '../../../../src/server/raft/election/quorum-state-file.ts';
 import { decodeCommittedBatches } from '../../../../src/server/raft/raft-listeners.ts';
 import { parseSnapshot, parseSnapshotFileName } from '../../../../src/server/raft/storage/snapshot-format.ts';
-import { ControlState } from '../../../../src/server/raft/voters/control-state.ts';
+import { KRaftControlState } from '../../../../src/server/raft/voters/control-state.ts';
 import { VoterSet } from '../../../../src/server/raft/voters/voter-set.ts';
 import { linesOf } from '../../../support/java.ts';
 import {
@@ -125,8 +125,8 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
   test('its epochs, its voters and its quorum state are found', () => {
     const batches = decodeCommittedBatches(bytesOf(SEGMENT));
     expect([...new Set(batches.map(({ epoch }) => epoch))]).toEqual([1, 2]);
-    const control = new ControlState(new VoterSet([]));
-    control.observe(bytesOf(SEGMENT));
+    const control = new KRaftControlState(new VoterSet([]));
+    control.applyControlRecords(bytesOf(SEGMENT));
     expect(control.kraftVersion).toBe(1);
     expect(control.votersAt(2)?.ids).toEqual([1]);
     control.truncateFrom(3);

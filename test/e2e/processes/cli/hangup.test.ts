@@ -6,7 +6,7 @@ import { attempt } from '../../../../src/common/base/errors.ts';
 import {
   BackgroundProcess,
   createTempDir,
-  HAS_TERMINALS,
+  HAS_PTY,
   ottla,
   removeTempDir,
   repository,
@@ -43,7 +43,7 @@ async function expectSurvival({ pid, bootstrapServers }: ServeReady): Promise<vo
   expect(await ottla('ottla', ['topics', 'create', 't', '-b', bootstrapServers])).toMatchObject({ code: 0 });
 }
 
-describe.skipIf(!HAS_TERMINALS)('a broker survives', () => {
+describe.skipIf(!HAS_PTY)('a broker survives', () => {
   test.each([
     ['sh', `nohup ${SERVE} >out &`],
     ['bash', `nohup ${SERVE} 2>&1 | cat >out`],

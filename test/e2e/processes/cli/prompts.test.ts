@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { BackgroundProcess, HAS_TERMINALS, ottla, repository } from '../../../support/processes.ts';
+import { BackgroundProcess, HAS_PTY, ottla, repository } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 
 let broker: Broker;
@@ -24,7 +24,7 @@ async function asking(): Promise<BackgroundProcess> {
   return terminal;
 }
 
-test.skipIf(!HAS_TERMINALS).each([
+test.skipIf(!HAS_PTY).each([
   ['Esc', '\u001b'],
   ['Ctrl-C', '\u0003'],
   ['Ctrl-D', '\u0004'],
@@ -35,7 +35,7 @@ test.skipIf(!HAS_TERMINALS).each([
   expect(terminal.exit?.code).toBe(130);
 });
 
-test.skipIf(!HAS_TERMINALS)('a part of a name finds the topic; answering "no" deletes nothing', async () => {
+test.skipIf(!HAS_PTY)('a part of a name finds the topic; answering "no" deletes nothing', async () => {
   const terminal = await asking();
   terminal.child.stdin.write('ment');
   await terminal.untilPrinted(/❯ payments/);
@@ -46,7 +46,7 @@ test.skipIf(!HAS_TERMINALS)('a part of a name finds the topic; answering "no" de
   expect([terminal.exit?.code, terminal.stdout]).toEqual([1, expect.stringContaining('nothing was deleted')]);
 });
 
-test.skipIf(!HAS_TERMINALS)('fast typing finds the same topic as slow typing', async () => {
+test.skipIf(!HAS_PTY)('fast typing finds the same topic as slow typing', async () => {
   const terminal = await asking();
   terminal.child.stdin.write('ment\r');
   await terminal.untilPrinted(/Delete topic (?:payments|orders)/);
@@ -55,7 +55,7 @@ test.skipIf(!HAS_TERMINALS)('fast typing finds the same topic as slow typing', a
   await until('it ends', () => terminal.exit !== undefined);
 });
 
-test.skipIf(!HAS_TERMINALS).each(['ottla produce', 'kafka-console-producer'])(
+test.skipIf(!HAS_PTY).each(['ottla produce', 'kafka-console-producer'])(
   '%s asks for the topic, then sends the typed lines',
   async (command) => {
     const terminal = atTerminal(`${command} --bootstrap-server ${broker.bootstrapServers}`);
@@ -73,7 +73,7 @@ test.skipIf(!HAS_TERMINALS).each(['ottla produce', 'kafka-console-producer'])(
   },
 );
 
-test.skipIf(!HAS_TERMINALS).each(['ottla produce', 'ottla consume'])(
+test.skipIf(!HAS_PTY).each(['ottla produce', 'ottla consume'])(
   '%s finds a topic by a part of its name, and accepts no unknown name',
   async (command) => {
     const terminal = atTerminal(`${command} --bootstrap-server ${broker.bootstrapServers}`);
@@ -90,7 +90,7 @@ test.skipIf(!HAS_TERMINALS).each(['ottla produce', 'ottla consume'])(
 );
 
 // In the package, chalk is a bundled file, and its constructor is missing there.
-test.skipIf(!HAS_TERMINALS)('NO_COLOR prints tables without colours', async () => {
+test.skipIf(!HAS_PTY)('NO_COLOR prints tables without colours', async () => {
   const terminal = atTerminal(`kafka-topics --bootstrap-server ${broker.bootstrapServers} --list`, { NO_COLOR: '1' });
   await until('it ends', () => terminal.exit !== undefined);
   expect(terminal.stdout).toContain('payments');

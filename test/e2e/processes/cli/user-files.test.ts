@@ -10,12 +10,12 @@ import { joinAlone } from '../../../support/joined-group.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { isInstalled, repository, run } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
-import { ToolBench } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-bench.ts';
 import { until } from '../../../support/wait.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 't' }]);
+  bench = await ToolFixture.start([{ name: 't' }]);
   await bench.produce('t', 0, 5);
   mkdirSync(join(bench.directory, 'folder'));
 });

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
-import { HAS_TERMINALS, repository } from '../../../support/processes.ts';
+import { HAS_PTY, repository } from '../../../support/processes.ts';
 import { playFirstSteps } from '../../readme/first-steps.ts';
 import { PICTURE, rowsOf, shownLines } from '../../readme/picture.ts';
 
-test.skipIf(!HAS_TERMINALS)('a broker, a topic, both console tools and a cluster', { timeout: 300_000 }, async () => {
+test.skipIf(!HAS_PTY)('a broker, a topic, both console tools and a cluster', { timeout: 300_000 }, async () => {
   const outputs = await playFirstSteps();
   const outputOf = (start: string): string =>
     stripVTControlCharacters([...outputs].find(([line]) => line.startsWith(start))?.[1] ?? '');

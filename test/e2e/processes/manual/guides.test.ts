@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { HAS_TERMINALS, repository } from '../../../support/processes.ts';
+import { HAS_PTY, repository } from '../../../support/processes.ts';
 import { playPage, stepsOf } from './console-session.ts';
 
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
@@ -26,7 +26,7 @@ test.each(GUIDES)('%s has a tested example before its first section', (guide) =>
   }
 });
 
-test.skipIf(!HAS_TERMINALS).each(GUIDES.filter((guide) => !TESTED_ELSEWHERE.has(guide)))(
+test.skipIf(!HAS_PTY).each(GUIDES.filter((guide) => !TESTED_ELSEWHERE.has(guide)))(
   '%s prints what it shows',
   { timeout: 120_000 },
   (guide) => playPage(guide),

@@ -1,6 +1,6 @@
 /** Goal: the commands of docs/tutorial.md print what the page shows. */
 import { expect, test } from 'vitest';
-import { HAS_TERMINALS } from '../../../support/processes.ts';
+import { HAS_PTY } from '../../../support/processes.ts';
 import { missingLines, playPage, stepsOf } from './console-session.ts';
 
 test('a line that differs, or stands in the wrong order, is missing', () => {
@@ -17,4 +17,4 @@ test('each command of the tutorial shows some of its output, but the console pro
   ]);
 });
 
-test.skipIf(!HAS_TERMINALS)('from a first record to a failover', { timeout: 300_000 }, () => playPage('tutorial.md'));
+test.skipIf(!HAS_PTY)('from a first record to a failover', { timeout: 300_000 }, () => playPage('tutorial.md'));

@@ -9,7 +9,7 @@ import { readPropertiesFile } from '../../../../src/common/configs/properties.ts
 import {
   BackgroundProcess,
   createTempDir,
-  HAS_TERMINALS,
+  HAS_PTY,
   ottla,
   removeTempDir,
   repository,
@@ -95,7 +95,7 @@ test('OTTLA_USERS names users, and the JSON names the files', async () => {
   expect(await mechanismsOf(clientOfFolder(broker.bootstrap), 'alice', 'a:1')).toEqual(MECHANISMS);
 });
 
-test.skipIf(!HAS_TERMINALS)('a terminal asks for a missing password and does not show it', async () => {
+test.skipIf(!HAS_PTY)('a terminal asks for a missing password and does not show it', async () => {
   const line = `${process.execPath} ${OTTLA} serve --port 0 --data-dir ${folder} --user alice`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
   onTestFinished(async () => void (await terminal.stop()));

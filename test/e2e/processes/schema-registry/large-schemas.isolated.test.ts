@@ -19,7 +19,7 @@ afterAll(() => broker.close());
 const counted = vi.hoisted(() => ({ steps: 0 }));
 vi.mock(import('../../../../src/schema-registry/time-slicer.ts'), async (original) => {
   const module = await original();
-  class CountedSteps extends module.TimeSlicer {
+  class CountedSteps extends module.SteppedTaskScheduler {
     constructor(clock: Clock) {
       super(clock);
       const { run } = this;
@@ -30,7 +30,7 @@ vi.mock(import('../../../../src/schema-registry/time-slicer.ts'), async (origina
       Object.assign(this, { run: countAndRun });
     }
   }
-  return { ...module, TimeSlicer: CountedSteps };
+  return { ...module, SteppedTaskScheduler: CountedSteps };
 });
 
 /**

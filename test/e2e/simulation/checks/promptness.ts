@@ -1,7 +1,7 @@
 import type { Partition } from '../../../../src/server/broker/partitions/partition.ts';
 import type { Leadership } from '../../../../src/server/broker/partitions/replication/leadership.ts';
 import type { ReplicaState } from '../../../../src/server/broker/partitions/replication/replica-state.ts';
-import { FetchPartition } from '../../../../src/server/broker/requests/fetch-partitions.ts';
+import { CachedPartition } from '../../../../src/server/broker/requests/fetch-partitions.ts';
 import { REPLICA_LAG_TIME_MAX_MS, type SimulatedNode } from '../simulated-cluster.ts';
 
 /** A leader looks for lagging followers twice within the allowed lag. */
@@ -52,7 +52,7 @@ export class Promptness {
 /** What a fetch of the follower would bring or change, although it rests. */
 function untoldNews({ log, leaderEpoch, isr }: Partition, follower: ReplicaState): string | undefined {
   const { idleFetch } = follower;
-  if (!(idleFetch instanceof FetchPartition)) return undefined;
+  if (!(idleFetch instanceof CachedPartition)) return undefined;
   if (idleFetch.currentLeaderEpoch !== leaderEpoch) return `the leader epoch ${leaderEpoch}`;
   if (idleFetch.fetchOffset !== log.logEndOffset) return `the records before ${log.logEndOffset}`;
   if (idleFetch.sentHighWatermark !== log.highWatermark) return `the high watermark ${log.highWatermark}`;

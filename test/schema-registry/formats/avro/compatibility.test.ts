@@ -13,7 +13,7 @@ import { randomSchema } from './random-schemas.ts';
 function problems(reader: unknown, writer: unknown, role?: 'new' | 'old'): string[] {
   const [newSchema, oldSchema] = [reader, writer].map((schema) => avroFormat.parse(JSON.stringify(schema), []));
   if (newSchema === undefined || oldSchema === undefined) throw new Error('both schemas are needed');
-  return newSchema.readIncompatibilities(oldSchema, role);
+  return newSchema.findReadIncompatibilities(oldSchema, role);
 }
 
 const record = (...fields: object[]): object => ({ type: 'record', name: 'R', fields });
@@ -86,7 +86,7 @@ describe('a reader cannot read', () => {
 
   test('a schema of another format', () => {
     const reader = avroFormat.parse('"int"', []);
-    expect(reader.readIncompatibilities(jsonSchemaFormat.parse('{}', []))).toEqual([
+    expect(reader.findReadIncompatibilities(jsonSchemaFormat.parse('{}', []))).toEqual([
       'Incompatible because of different schema type',
     ]);
   });

@@ -7,7 +7,7 @@ import { jsonSchemaFormat } from '../../../../src/schema-registry/formats/json-s
 
 function problems(before: unknown, after: unknown, role?: 'new' | 'old'): string[] {
   const writer = jsonSchemaFormat.parse(JSON.stringify(before), []);
-  return jsonSchemaFormat.parse(JSON.stringify(after), []).readIncompatibilities(writer, role);
+  return jsonSchemaFormat.parse(JSON.stringify(after), []).findReadIncompatibilities(writer, role);
 }
 
 /** The types and places of the changes that are not allowed. */

@@ -109,7 +109,7 @@ describe('a reference', () => {
   /** True when the schema accepts the same cities as before: the type of a city is read from the reference. */
   function hasCity(schema: ParsedSchema, type: string): boolean {
     const plain = parse({ type: 'object', properties: { home: { type: 'object', properties: { city: { type } } } } });
-    return schema.readIncompatibilities(plain).length === 0;
+    return schema.findReadIncompatibilities(plain).length === 0;
   }
 
   test.each([
@@ -149,6 +149,6 @@ test.each([
   ['the id of draft 4', { definitions: { a: { id: '#node', type: 'string' } } }],
 ])('a reference finds %s', (_, definitions) => {
   const referring = jsonSchemaFormat.parse(JSON.stringify({ items: { $ref: '#node' }, ...definitions }), []);
-  expect(referring.readIncompatibilities(jsonSchemaFormat.parse('{"items":{"type":"string"}}', []))).toEqual([]);
-  expect(referring.readIncompatibilities(jsonSchemaFormat.parse('{"items":{"type":"null"}}', []))).toHaveLength(1);
+  expect(referring.findReadIncompatibilities(jsonSchemaFormat.parse('{"items":{"type":"string"}}', []))).toEqual([]);
+  expect(referring.findReadIncompatibilities(jsonSchemaFormat.parse('{"items":{"type":"null"}}', []))).toHaveLength(1);
 });

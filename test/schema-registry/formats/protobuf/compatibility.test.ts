@@ -6,7 +6,7 @@ import type { ReferencedSchema } from '../../../../src/schema-registry/types.ts'
 
 function findProblems(reader: string, writer: string, syntax = 'proto3'): string[] {
   const parse = (text: string) => protobufFormat.parse(`syntax = "${syntax}"; ${text}`, []);
-  return parse(reader).readIncompatibilities(parse(writer));
+  return parse(reader).findReadIncompatibilities(parse(writer));
 }
 
 function summarize(problems: readonly string[]): string[] {
@@ -177,7 +177,7 @@ test('the description is that of Confluent', () => {
 
 test('the description names the reader the old schema when the new one writes', () => {
   const parse = (field: string) => protobufFormat.parse(`syntax = "proto3"; message M { ${field} }`, []);
-  expect(parse('string a = 1;').readIncompatibilities(parse('int32 a = 1;'), 'old')).toEqual([
+  expect(parse('string a = 1;').findReadIncompatibilities(parse('int32 a = 1;'), 'old')).toEqual([
     `{errorType:"FIELD_SCALAR_KIND_CHANGED", description:"The kind of a SCALAR field at path '#/M/1' in the old schema does not match its kind in the new schema"}`,
   ]);
 });
@@ -193,8 +193,8 @@ test('a change in an imported message is found where it is used', () => {
       [reference],
     );
   };
-  expect(summarize(parse('string units = 1;').readIncompatibilities(parse('int64 units = 1;')))).toEqual([
+  expect(summarize(parse('string units = 1;').findReadIncompatibilities(parse('int64 units = 1;')))).toEqual([
     'FIELD_SCALAR_KIND_CHANGED #/Order/2/1',
   ]);
-  expect(parse('int32 units = 1;').readIncompatibilities(parse('int64 units = 1;'))).toEqual([]);
+  expect(parse('int32 units = 1;').findReadIncompatibilities(parse('int64 units = 1;'))).toEqual([]);
 });

@@ -70,7 +70,7 @@ test('a descriptor and the text that it comes from are the same normalized schem
   const fromText = protobufFormat.parse(WRITTEN, []);
   const fromDescriptor = protobufFormat.parse(DESCRIPTOR, []);
   expect(fromDescriptor.normalizedText).toBe(fromText.normalizedText);
-  expect(fromDescriptor.readIncompatibilities(fromText)).toEqual([]);
+  expect(fromDescriptor.findReadIncompatibilities(fromText)).toEqual([]);
 });
 
 test('text comes back as a descriptor, and the descriptor as the same schema', () => {

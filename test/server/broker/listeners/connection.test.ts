@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import { ClientProblems } from '../../../../src/server/broker/listeners/client-problems.ts';
-import { Connection, type FrameHandler } from '../../../../src/server/broker/listeners/connection.ts';
+import { type FrameHandler, ServerConnection } from '../../../../src/server/broker/listeners/connection.ts';
 import type { ConnectionInfo, ResponseSink } from '../../../../src/server/broker/listeners/connection-info.ts';
 import {
   type ConnectionLimits,
@@ -101,7 +101,7 @@ function mockConnection(handleFrame: FrameHandler, memory: NetworkMemory, clock:
     },
   });
   const stream = Object.assign(socket, { setNoDelay: () => {}, destroySoon: () => {}, readInto: () => {} });
-  const connection = new Connection({
+  const connection = new ServerConnection({
     socket: stream,
     info: { id: 'a' } as ConnectionInfo,
     maxRequestBytes: 100_000_000,

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import type { Clock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import { ClientProblems } from '../../../../src/server/broker/listeners/client-problems.ts';
-import { Connection } from '../../../../src/server/broker/listeners/connection.ts';
+import { ServerConnection } from '../../../../src/server/broker/listeners/connection.ts';
 import type { ConnectionInfo } from '../../../../src/server/broker/listeners/connection-info.ts';
 import { NetworkMemory } from '../../../../src/server/broker/listeners/network-memory.ts';
 import { RequestScheduler } from '../../../../src/server/broker/listeners/request-scheduler.ts';
@@ -31,7 +31,7 @@ function network(costMs: number, responseBytes = 0) {
   function peer() {
     const duplex = new Duplex({ read: () => {}, write: () => {} });
     const socket = Object.assign(duplex, { setNoDelay: () => {}, destroySoon: () => {}, readInto: () => {} });
-    const connection = new Connection({
+    const connection = new ServerConnection({
       ...shared,
       socket,
       info: { id: 'peer' } as ConnectionInfo,

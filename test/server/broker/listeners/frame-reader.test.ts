@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { BufferPool } from '../../../../src/server/broker/listeners/buffer-pool.ts';
+import { NetworkBufferPool } from '../../../../src/server/broker/listeners/buffer-pool.ts';
 import { FrameReader, isBorrowed, receiveBuffer } from '../../../../src/server/broker/listeners/frame-reader.ts';
 import { type AcceptedStream, type ByteReader, tcpListen } from '../../../../src/server/broker/listeners/tcp-server.ts';
 import { seedOf } from '../../../support/seeds.ts';
@@ -33,7 +33,7 @@ test.each([
     framed([Buffer.from(`${'00'.repeat(12)}00007530${'00'.repeat(8)}00000010${'00'.repeat(17)}`, 'hex')]),
   ],
 ])("%s is recognized as ZooKeeper's protocol", (_, bytes) => {
-  const reader = new FrameReader(1000, new BufferPool(), () => {});
+  const reader = new FrameReader(1000, new NetworkBufferPool(), () => {});
   expect(() => receive(reader, bytes, () => bytes.length)).toThrow('uses the ZooKeeper protocol');
 });
 
@@ -43,7 +43,7 @@ describe('frames that are received into shared memory', () => {
     const random = seededRandom(seedOf(11));
     const bodies = Array.from({ length: 40 }, () => random.bytes(random.int(3) === 0 ? 0 : random.int(150_000)));
     const stream = framed(bodies);
-    const pool = new BufferPool();
+    const pool = new NetworkBufferPool();
     for (const longest of [7000, 100_000, 1_000_000]) {
       const frames: Buffer[] = [];
       const reader = new FrameReader(200_000, pool, (frame) => {
@@ -58,7 +58,7 @@ describe('frames that are received into shared memory', () => {
 
   test('a small frame is borrowed memory, a frame from several reads is not', () => {
     const borrowed: boolean[] = [];
-    const reader = new FrameReader(1000, new BufferPool(), (frame) => borrowed.push(isBorrowed(frame)));
+    const reader = new FrameReader(1000, new NetworkBufferPool(), (frame) => borrowed.push(isBorrowed(frame)));
     const stream = framed([Buffer.alloc(10), Buffer.alloc(20)]);
     receive(reader, stream, () => 20);
     expect(borrowed).toEqual([true, false]);
@@ -66,7 +66,7 @@ describe('frames that are received into shared memory', () => {
 
   test('most of a large frame is read directly into its own buffer', () => {
     let frame: Buffer | undefined;
-    const reader = new FrameReader(1_000_000, new BufferPool(), (whole) => {
+    const reader = new FrameReader(1_000_000, new NetworkBufferPool(), (whole) => {
       frame = whole;
     });
     const body = seededRandom(3).bytes(500_000);
@@ -80,7 +80,7 @@ describe('frames that are received into shared memory', () => {
   });
 
   test('the buffer of a large frame grows with the received bytes, and is released when the rest never arrives', () => {
-    const pool = new BufferPool(Number.POSITIVE_INFINITY);
+    const pool = new NetworkBufferPool(Number.POSITIVE_INFINITY);
     const reader = new FrameReader(100_000_000, pool, () => {});
     const body = Buffer.alloc(99_000_000);
     const stream = framed([body]);
@@ -99,7 +99,7 @@ describe('frames that are received into shared memory', () => {
     ['negative', 'ffffffff'],
   ])('a size %s is refused before the frame arrives, also when the size arrives byte by byte', (_name, hex) => {
     for (const length of [4, 1]) {
-      const reader = new FrameReader(100, new BufferPool(), () => {});
+      const reader = new FrameReader(100, new NetworkBufferPool(), () => {});
       expect(() => receive(reader, Buffer.from(hex, 'hex'), () => length)).toThrow(
         expect.objectContaining({ errorName: 'INVALID_REQUEST' }),
       );
@@ -109,7 +109,7 @@ describe('frames that are received into shared memory', () => {
 
 describe('reused buffers', () => {
   test('a buffer is lent again only after it was given back', () => {
-    const pool = new BufferPool();
+    const pool = new NetworkBufferPool();
     const first = pool.allocate(100_000);
     const second = pool.allocate(100_000);
     expect(second.buffer).not.toBe(first.buffer);
@@ -121,7 +121,7 @@ describe('reused buffers', () => {
   });
 
   test('foreign and small buffers are left to the garbage collector', () => {
-    const pool = new BufferPool();
+    const pool = new NetworkBufferPool();
     const foreign = Buffer.alloc(100_000);
     const small = pool.allocate(100);
     pool.release(foreign);
@@ -131,7 +131,7 @@ describe('reused buffers', () => {
   });
 
   test('buffers above the limit and very large buffers are released to the system at once', () => {
-    const pool = new BufferPool(200_000);
+    const pool = new NetworkBufferPool(200_000);
     const lent = [pool.allocate(100_000), pool.allocate(100_000), pool.allocate(5_000_000)];
     for (const buffer of lent) pool.release(buffer);
     expect(pool.freeBytes).toBe(131_072);

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import {
-  type AccountOwner,
   type MemoryAccount,
+  type MemoryAccountOwner,
   NetworkMemory,
 } from '../../../../src/server/broker/listeners/network-memory.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -11,7 +11,7 @@ import { ManualClock } from '../../../support/clock.ts';
 const MB = 1_000_000;
 
 /** A fake connection with its account in the network memory. */
-class Peer implements AccountOwner {
+class Peer implements MemoryAccountOwner {
   readonly account: MemoryAccount;
   readonly #clock: ManualClock;
   lastActiveMs: number;
@@ -63,7 +63,7 @@ function scene(limitBytes = 100 * MB) {
 
 test('a thousand connections that use their whole share leave memory for more', () => {
   const { memory, peer } = scene(512 * MB);
-  for (let i = 0; i < 1000; i++) peer().answer(memory.shareBytes);
+  for (let i = 0; i < 1000; i++) peer().answer(memory.fairShareBytes);
   expect(memory.usedBytes).toBeLessThan(500 * MB);
 });
 

@@ -7,7 +7,7 @@ import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import { systemRandom } from '../../../../src/common/base/random.ts';
 import { tcpConnector } from '../../../../src/common/network/connector.ts';
-import { type NodeAddress, NodeNetwork } from '../../../../src/common/network/node-network.ts';
+import { type NodeListenerAddress, NodeNetwork } from '../../../../src/common/network/node-network.ts';
 import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
 import type { CreateTopicsResponseInput } from '../../../../src/common/protocol/messages/19-create-topics.ts';
 import {
@@ -54,7 +54,7 @@ function idleController(): ControllerApi {
   });
 }
 
-let leader: NodeAddress | undefined;
+let leader: NodeListenerAddress | undefined;
 let network: NodeNetwork;
 let channel: ControllerChannel;
 const fakes: FakeBroker[] = [];
@@ -85,7 +85,7 @@ afterEach(async () => {
 });
 
 /** Starts a fake controller that is reached through a socket. */
-async function remote(id: number): Promise<{ fake: FakeBroker; address: NodeAddress }> {
+async function remote(id: number): Promise<{ fake: FakeBroker; address: NodeListenerAddress }> {
   const fake = await FakeBroker.start();
   fakes.push(fake);
   const address = { id, host: '127.0.0.1', port: fake.port };

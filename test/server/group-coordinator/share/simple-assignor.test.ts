@@ -1,14 +1,14 @@
 /** Goal: every partition and every member is served, the load is even, and few partitions move. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import type { TopicPartitions } from '../../../../src/server/group-coordinator/modern/partitions.ts';
+import type { PartitionsByTopicId } from '../../../../src/server/group-coordinator/modern/partitions.ts';
 import {
   assignSimple,
   validateShareAssignors,
 } from '../../../../src/server/group-coordinator/share/simple-assignor.ts';
 import { seedOf } from '../../../support/seeds.ts';
 
-type Targets = ReadonlyMap<string, TopicPartitions>;
+type Targets = ReadonlyMap<string, PartitionsByTopicId>;
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
 

@@ -2,20 +2,24 @@
 
 import { expect, test } from 'vitest';
 import {
-  type MemberSpec,
   StickyAssignor,
+  type StreamsMemberSpec,
   type SubtopologySpec,
 } from '../../../../src/server/group-coordinator/streams/sticky-assignor.ts';
 import { NO_TASKS, type Tasks } from '../../../../src/server/group-coordinator/streams/tasks.ts';
 
 const stateful = (taskCount: number) => [{ subtopologyId: '0', taskCount, isStateful: true }];
 
-function assignSticky(specs: MemberSpec[], subtopologies: SubtopologySpec[], standbys: number): Map<string, Tasks> {
+function assignSticky(
+  specs: StreamsMemberSpec[],
+  subtopologies: SubtopologySpec[],
+  standbys: number,
+): Map<string, Tasks> {
   const assigned = new StickyAssignor(subtopologies).assign(specs, standbys);
   return new Map(assigned.map(({ member, tasks }) => [member.memberId, new Map(tasks.map((task) => [task.id, task]))]));
 }
 
-function members(count: number, threads = 1, tasks?: ReadonlyMap<string, Tasks>): MemberSpec[] {
+function members(count: number, threads = 1, tasks?: ReadonlyMap<string, Tasks>): StreamsMemberSpec[] {
   return Array.from({ length: count }, (_, i) => ({
     memberId: `m${i}`,
     processId: `p${Math.floor(i / threads)}`,

@@ -6,14 +6,20 @@ import assert from 'node:assert/strict';
 import { test } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { AcknowledgeType } from '../../../../src/server/share/partition/acknowledgement.ts';
-import { isTerminal, type OffsetRange, RECORD_STATES, sizeOf } from '../../../../src/server/share/partition/window.ts';
+import {
+  type InclusiveOffsetRange,
+  isTerminal,
+  RECORD_STATES,
+  sizeOf,
+} from '../../../../src/server/share/partition/window.ts';
 import type { StateBatch } from '../../../../src/server/share/persister.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 import { LOCK_MS, logOf, ShareBench } from './harness.ts';
 
 const { accept, release, renew } = AcknowledgeType;
 const LIMIT = 4;
-const offsetsOf = (range: OffsetRange) => Array.from({ length: sizeOf(range) }, (_, i) => range.firstOffset + i);
+const offsetsOf = (range: InclusiveOffsetRange) =>
+  Array.from({ length: sizeOf(range) }, (_, i) => range.firstOffset + i);
 
 interface ModelRecord {
   isDone: boolean;
@@ -49,7 +55,7 @@ class Model {
     else this.#changeLeader();
   }
 
-  #fetch(memberId: string): OffsetRange[] {
+  #fetch(memberId: string): InclusiveOffsetRange[] {
     const demand = { maxRecords: 1 + this.#below(12), batchSize: this.#below(8), isRecordLimit: this.#below(2) === 0 };
     const acquired = this.#bench.acquire(memberId, demand);
     assert(!demand.isRecordLimit || acquired.flatMap(offsetsOf).length <= demand.maxRecords);

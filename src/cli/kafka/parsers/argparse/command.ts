@@ -1,4 +1,4 @@
-import { closest } from '../../../../common/base/text/closest.ts';
+import { closestNames } from '../../../../common/base/text/closest.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
 import { examplesText } from '../../../framework/examples.ts';
@@ -11,7 +11,7 @@ import {
 } from '../../../framework/tool-options/argparse.ts';
 import type { OptionToken } from '../../../framework/tool-options/tokens.ts';
 import { ArgReader } from '../added-options.ts';
-import { type Action, exitCodeOf } from '../jopt-tool.ts';
+import { exitCodeOf, type ToolAction } from '../jopt-tool.ts';
 import { argparseHelp } from './help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText, MISSING_SUBCOMMAND, type ParsedArguments } from './parser.ts';
 
@@ -63,7 +63,7 @@ function defaultReason(parser: ArgumentParser, error: ArgumentError): string {
   const [command] = commands.includes(word)
     ? [word]
     : word.length > 1 && candidates.length === 0
-      ? closest(word, commands)
+      ? closestNames(word, commands)
       : [];
   if (command !== undefined) return `${message}. Did you mean the command ${command}?`;
   return candidates.length === 0 ? message : `${message}. Did you mean ${candidates.join(' or ')}?`;
@@ -85,7 +85,7 @@ export function argumentFailure(
 
 const TARGET_OPTIONS = ['bootstrap-server', 'bootstrap-controller', 'command-config'];
 
-export function argparseTool(spec: ArgparseSpec, action: Action<ParsedArguments>): ParsingTool {
+export function argparseTool(spec: ArgparseSpec, action: ToolAction<ParsedArguments>): ParsingTool {
   const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
     const parser = withOutputOption(spec.parser, OUTPUT_ARGUMENT);
     const reader = new ArgReader(argv, added);

@@ -1,4 +1,4 @@
-import { closest } from '../../../../common/base/text/closest.ts';
+import { closestNames } from '../../../../common/base/text/closest.ts';
 import {
   type ArgumentDeclaration,
   type ArgumentGroup,
@@ -136,7 +136,7 @@ export class ArgumentScan {
       throw new ArgumentError(
         `invalid choice: '${arg}' (choose from ${choices.map((name) => `'${name}'`).join(', ')})`,
         undefined,
-        closest(arg, choices),
+        closestNames(arg, choices),
       );
     }
     this.#subcommand = subcommand;
@@ -177,7 +177,7 @@ export class ArgumentScan {
     const candidates =
       body.length < 2
         ? []
-        : closest(
+        : closestNames(
             body,
             longFlags.map((candidate) => candidate.slice(2)),
           );

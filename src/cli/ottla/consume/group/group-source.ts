@@ -4,13 +4,13 @@ import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
 import { unwrapResults } from '../../../../client/results.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
-import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
+import type { DisplayRecordSource, DisplayRecordVisitor } from '../../../records/record-source.ts';
 import type { RangeLookup } from '../partitions/range-lookup.ts';
 import { StallTimeout } from '../partitions/stall-timeout.ts';
 import type { TopicWatcher } from '../partitions/topic-watcher.ts';
 
 /** An unbounded source for the partitions that a group assigns to this member. */
-export function followGroup(consumer: GroupConsumer): RecordSource {
+export function followGroup(consumer: GroupConsumer): DisplayRecordSource {
   const record = new FetchedRecord();
   return {
     isAtEnd: () => false,
@@ -25,7 +25,7 @@ export function followGroup(consumer: GroupConsumer): RecordSource {
  * another member of a stable group. This member's assignment alone is not enough: it is empty during a rebalance, and
  * stale when a member has just left.
  */
-export class GroupRangeSource implements RecordSource {
+export class GroupRangeSource implements DisplayRecordSource {
   readonly #consumer: GroupConsumer;
   readonly #lookup: RangeLookup;
   readonly #watcher: TopicWatcher;

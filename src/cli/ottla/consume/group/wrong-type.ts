@@ -3,7 +3,7 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
-import { kindOf, siblingTool } from '../../../targeting/sibling-tools.ts';
+import { groupKindOfListing, siblingTool } from '../../../targeting/sibling-tools.ts';
 import { suggestOnTarget } from '../../../targeting/suggested-command.ts';
 
 /** The errors for joining a group of another type, in the classic protocol and in the consumer protocol. */
@@ -20,7 +20,7 @@ export async function wrongGroupTypeError(
   const { listGroups } = await import('../../../../client/admin/groups/list-groups.ts');
   const result = await listGroups(client, { timeoutMs: 2000 }).catch(() => undefined);
   const listing = result?.groups.find(({ groupId }) => groupId === group);
-  const kind = listing && kindOf(listing);
+  const kind = listing && groupKindOfListing(listing);
   if (kind !== 'streams' && kind !== 'share') return undefined;
   const command = suggestOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
   const hint = `Choose another --group${kind === 'share' ? `, or run:\n  ${command}` : '.'}`;

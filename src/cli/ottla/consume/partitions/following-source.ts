@@ -2,17 +2,17 @@ import type { Assignment } from '../../../../client/consumer/fetch-partition.ts'
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';
-import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
+import type { DisplayRecordSource, DisplayRecordVisitor } from '../../../records/record-source.ts';
 import type { TopicRange } from './range-source.ts';
-import type { TopicLayouts, TopicWatcher } from './topic-watcher.ts';
+import type { TopicWatcher, WatchedTopics } from './topic-watcher.ts';
 
 /** An unbounded source with manual assignment. Partitions and topics that appear later are read from the beginning. */
-export class FollowingSource implements RecordSource {
+export class FollowingSource implements DisplayRecordSource {
   readonly #fetcher: Fetcher;
   readonly #watcher: TopicWatcher;
   readonly #record = new FetchedRecord();
   /** The topics that the assignment was made for. */
-  #layouts: TopicLayouts;
+  #layouts: WatchedTopics;
   /** The initial partitions that have not been added yet. */
   readonly #pendingPartitions: Set<string>;
 
@@ -42,7 +42,7 @@ export class FollowingSource implements RecordSource {
     await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
   }
 
-  #assign(layouts: TopicLayouts): void {
+  #assign(layouts: WatchedTopics): void {
     const assignments = [...layouts].flatMap(([topic, { topicId, partitions }]) => {
       const before = this.#layouts.get(topic);
       const known = new Set(before?.topicId === topicId ? before.partitions : []);

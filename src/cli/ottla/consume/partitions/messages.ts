@@ -4,18 +4,18 @@ import type { OffsetResetEvent } from '../../../../client/consumer/fetcher-confi
 import type { KafkaClient } from '../../../../client/index.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';
-import { fetchLogRanges, type OffsetRange } from '../../../records/offset-ranges.ts';
+import { fetchLogRanges, type PartitionOffsetRange } from '../../../records/offset-ranges.ts';
 import { partitionsText } from '../../../records/partitions.ts';
-import type { TopicChange } from './topic-watcher.ts';
+import type { WatchedTopicChange } from './topic-watcher.ts';
 
-function namesOf({ topic, partition }: OffsetRange, count: number): string {
+function namesOf({ topic, partition }: PartitionOffsetRange, count: number): string {
   return `${partitionName(topic, partition)}${count > 1 ? ` (and of ${pluralize(count - 1, 'other partition')})` : ''}`;
 }
 
 /** Warns about partitions for which `offset` is out of range. The log end offset itself is valid. */
 export async function outOfRangeWarnings(
   client: KafkaClient,
-  logRanges: readonly OffsetRange[],
+  logRanges: readonly PartitionOffsetRange[],
   offset: number,
   isBounded: boolean,
 ): Promise<string[]> {
@@ -26,12 +26,15 @@ export async function outOfRangeWarnings(
     texts.push(`offset ${offset} was deleted from the start of ${names}; reading begins at offset ${deleted[0].from}`);
   }
   // With an open transaction, a range ends at the last stable offset, before the end of the log.
-  const short = logRanges.filter(({ to }) => offset > to);
-  const past = short.length === 0 ? [] : (await fetchLogRanges(client, short, false)).filter(({ to }) => offset > to);
-  if (past[0] !== undefined) {
-    const next = `the next record there gets offset ${past[0].to}`;
+  const pastStableOffset = logRanges.filter(({ to }) => offset > to);
+  const pastLogEnd =
+    pastStableOffset.length === 0
+      ? []
+      : (await fetchLogRanges(client, pastStableOffset, false)).filter(({ to }) => offset > to);
+  if (pastLogEnd[0] !== undefined) {
+    const next = `the next record there gets offset ${pastLogEnd[0].to}`;
     const wait = isBounded ? '' : `, so this waits for offset ${offset}`;
-    texts.push(`offset ${offset} is past the end of ${namesOf(past[0], past.length)}; ${next}${wait}`);
+    texts.push(`offset ${offset} is past the end of ${namesOf(pastLogEnd[0], pastLogEnd.length)}; ${next}${wait}`);
   }
   return texts;
 }
@@ -45,7 +48,7 @@ export function offsetResetText({ topic, partition, from, to, isTruncated }: Off
   return `${lost} deleted unread; reading continues at offset ${to}`;
 }
 
-export function topicChangeText(change: TopicChange): string {
+export function topicChangeText(change: WatchedTopicChange): string {
   const { topic } = change;
   if (change.kind === 'grown')
     return `also reads the new ${partitionsText(change.partitions.map((partition) => ({ topic, partition })))}`;

@@ -2,17 +2,17 @@ import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { nameOfPartition, partitionName } from '../../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
-import type { OffsetRange } from '../../../records/offset-ranges.ts';
-import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
+import type { PartitionOffsetRange } from '../../../records/offset-ranges.ts';
+import type { DisplayRecordSource, DisplayRecordVisitor } from '../../../records/record-source.ts';
 import { StallTimeout } from './stall-timeout.ts';
 
 /** An offset range tied to a topic ID. It is not valid for a re-created topic of the same name. */
-export interface TopicRange extends OffsetRange {
+export interface TopicRange extends PartitionOffsetRange {
   readonly topicId: Uuid | undefined;
 }
 
 /** Partitions that are read without a group, each up to the end of its range. */
-export class RangeSource implements RecordSource {
+export class RangeSource implements DisplayRecordSource {
   readonly #fetcher: Fetcher;
   readonly #stallTimeout: StallTimeout;
   /** The ranges that are not finished. */
@@ -59,7 +59,7 @@ export class RangeSource implements RecordSource {
     if (done.size > 0) this.#ranges = this.#ranges.filter((range) => !done.has(range));
   }
 
-  #isDone({ topic, partition, to }: OffsetRange): boolean {
+  #isDone({ topic, partition, to }: PartitionOffsetRange): boolean {
     return (this.#fetcher.position(topic, partition) ?? -1) >= to || this.#fetcher.wasTruncated(topic, partition);
   }
 

@@ -15,27 +15,27 @@ const RECHECK_DELAY_MS = 200;
 const DELETED_ID_TTL_MS = 10_000;
 
 /** A topic's ID and the partitions that are consumed. */
-export interface TopicLayout {
+export interface WatchedTopic {
   readonly topicId: Uuid;
   readonly partitions: readonly number[];
 }
-export type TopicLayouts = ReadonlyMap<string, TopicLayout>;
+export type WatchedTopics = ReadonlyMap<string, WatchedTopic>;
 
-export type TopicChange =
+export type WatchedTopicChange =
   | { readonly kind: 'created' | 'deleted' | 'replaced'; readonly topic: string }
   | { readonly kind: 'grown'; readonly topic: string; readonly partitions: readonly number[] };
 
 export interface TopicWatcherListener {
-  onChange(change: TopicChange): void;
+  onChange(change: WatchedTopicChange): void;
   /** Called after each metadata refresh, once the consumer has the new metadata. */
   onRefresh(): void;
 }
 
 /** Polls metadata to detect when the selected topics are created, deleted or get more partitions. */
 export class TopicWatcher {
-  readonly initialLayouts: TopicLayouts;
+  readonly initialLayouts: WatchedTopics;
   /** The present topics. Each change makes a new map. */
-  layouts: TopicLayouts;
+  layouts: WatchedTopics;
   readonly #consumer: KafkaClient;
   readonly #selection: TopicSelection;
   readonly #partitionFilter: readonly number[];
@@ -67,7 +67,7 @@ export class TopicWatcher {
     this.layouts = this.initialLayouts;
   }
 
-  #layoutOf(topicId: Uuid, count: number): TopicLayout {
+  #layoutOf(topicId: Uuid, count: number): WatchedTopic {
     const all = Array.from({ length: count }, (_, partition) => partition);
     return {
       topicId,
@@ -103,7 +103,7 @@ export class TopicWatcher {
     }
   }
 
-  async #refresh(client: KafkaClient): Promise<TopicChange[]> {
+  async #refresh(client: KafkaClient): Promise<WatchedTopicChange[]> {
     const selection = this.#selection;
     const deadlineMs = client.environment.clock.nowMs() + client.config.requestTimeoutMs;
     const response = await client.fetchMetadata(selection.hasPatterns ? null : selection.names, deadlineMs);
@@ -113,7 +113,7 @@ export class TopicWatcher {
     for (const [topicId, untilMs] of this.#ignoredUntilMs) if (untilMs < nowMs) this.#ignoredUntilMs.delete(topicId);
     const layouts = new Map(this.layouts);
     const missing = new Set(layouts.keys());
-    const changes: TopicChange[] = [];
+    const changes: WatchedTopicChange[] = [];
     for (const { name: topic, topicId, errorCode, partitions } of topics) {
       const error = errorOf(errorCode);
       if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
@@ -145,7 +145,11 @@ export class TopicWatcher {
   }
 }
 
-function changeOf(topic: string, previous: TopicLayout | undefined, current: TopicLayout): TopicChange | undefined {
+function changeOf(
+  topic: string,
+  previous: WatchedTopic | undefined,
+  current: WatchedTopic,
+): WatchedTopicChange | undefined {
   if (previous === undefined) return { kind: 'created', topic };
   if (previous.topicId !== current.topicId) return { kind: 'replaced', topic };
   if (current.partitions.length <= previous.partitions.length) return undefined;

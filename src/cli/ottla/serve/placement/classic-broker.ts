@@ -11,7 +11,12 @@ import { listOf } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { containsClusterData } from '../../../../instances/instance-records.ts';
 import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
-import { addressKey, addressOf, parseConnect, resolvesToThisMachine } from '../../../../instances/node-addresses.ts';
+import {
+  addressKey,
+  addressOf,
+  parseZooKeeperConnect,
+  resolvesToThisMachine,
+} from '../../../../instances/node-addresses.ts';
 import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-options.ts';
 import {
   brokerListenersOf,
@@ -28,10 +33,10 @@ import { shareSettings } from './classic-controller.ts';
 import {
   type LocalNode,
   lastPropertiesOf,
+  type NodePlacement,
+  type NodeProperties,
   nodeStorageOf,
   otherNodes,
-  type Placement,
-  type Properties,
   type StartContext,
 } from './local-nodes.ts';
 
@@ -50,7 +55,7 @@ interface ClassicStartContext extends StartContext {
   /** The value of `zookeeper.connect`. */
   readonly connectText: string;
   readonly directory: string;
-  readonly meta: Properties | undefined;
+  readonly meta: NodeProperties | undefined;
   /** The configured id; undefined when ZooKeeper would generate one. */
   readonly id: string | undefined;
 }
@@ -102,7 +107,7 @@ function withSameConnect({ connect }: ClassicStartContext, others: readonly Loca
     const last = lastPropertiesOf(other);
     return last.has('process.roles') || other.node.isEphemeral
       ? []
-      : parseConnect(last.get('zookeeper.connect') ?? '').keys;
+      : parseZooKeeperConnect(last.get('zookeeper.connect') ?? '').keys;
   };
   return others.filter((other) => keysOf(other).some((key) => connect.keys.includes(key)));
 }
@@ -160,7 +165,7 @@ function checkCanRunStandalone(start: ClassicStartContext): void {
   );
 }
 
-function standalonePlacement(start: ClassicStartContext, reason: string): Placement {
+function standalonePlacement(start: ClassicStartContext, reason: string): NodePlacement {
   const { node, connect, id, warn } = start;
   warn(`this broker is standalone: ${reason}`);
   warnOfSeparateClusters(start);
@@ -210,7 +215,7 @@ function nodeIdOf({ id, meta, node }: ClassicStartContext, members: readonly Loc
 }
 
 function checkCanJoin({ node, connect }: ClassicStartContext, members: readonly LocalNode[]): void {
-  if (node.properties.get('authorizer.class.name')?.trim() || node.security.choice.acls) {
+  if (node.properties.get('authorizer.class.name')?.trim() || node.security.flags.acls) {
     throw invalidConfigError(
       "the controller in ZooKeeper's place cannot check ACLs, so a broker with an authorizer cannot join it",
       'Remove authorizer.class.name, or start a cluster with ACLs: ottla cluster start --user NAME --acls',
@@ -225,7 +230,11 @@ function checkCanJoin({ node, connect }: ClassicStartContext, members: readonly 
   );
 }
 
-function memberPlacement(start: ClassicStartContext, clusterId: string, running: RunningNode | undefined): Placement {
+function memberPlacement(
+  start: ClassicStartContext,
+  clusterId: string,
+  running: RunningNode | undefined,
+): NodePlacement {
   const { node, connect, directory, meta, warn, io } = start;
   const members = otherNodes(directory, io.env).filter((other) => other.clusterId === clusterId);
   checkCanJoin(start, members);
@@ -255,7 +264,7 @@ function memberPlacement(start: ClassicStartContext, clusterId: string, running:
   };
 }
 
-function classicStartOf(context: StartContext, properties: Properties): ClassicStartContext {
+function classicStartOf(context: StartContext, properties: NodeProperties): ClassicStartContext {
   const connectText = properties.get('zookeeper.connect')?.trim() ?? '';
   const configured = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
   const id = configured === '-1' || configured === '' ? undefined : configured;
@@ -264,7 +273,7 @@ function classicStartOf(context: StartContext, properties: Properties): ClassicS
     node: { ...context.node, properties },
     ...nodeStorageOf(context),
     connectText,
-    connect: parseConnect(connectText),
+    connect: parseZooKeeperConnect(connectText),
     id,
   };
 }
@@ -273,7 +282,7 @@ function classicStartOf(context: StartContext, properties: Properties): ClassicS
  * Decides between KRaft and ZooKeeper mode for a file that supports both: by the existing data, else by the user's
  * edits, else by whether a controller is running.
  */
-async function staysKraft(start: ClassicStartContext, properties: Properties): Promise<boolean> {
+async function staysKraft(start: ClassicStartContext, properties: NodeProperties): Promise<boolean> {
   const { meta, id, directory, connect, connectText, io } = start;
   if (meta?.get('version') === '0' || isClassicClusterId(meta?.get('cluster.id'))) return false;
   const roles = listOf(properties.get('process.roles'));
@@ -292,7 +301,7 @@ async function staysKraft(start: ClassicStartContext, properties: Properties): P
  * Resolves to undefined for a KRaft node. Throws CommandError, before anything is written, when the broker would end up
  * in a different cluster than its config intends.
  */
-export async function placeClassicBroker(context: StartContext): Promise<Placement | undefined> {
+export async function placeClassicBroker(context: StartContext): Promise<NodePlacement | undefined> {
   const { properties } = context.node;
   const isOptional = hasOptionalZooKeeper(properties);
   const start = classicStartOf(context, isOptional ? withoutKraft(properties) : properties);

@@ -11,14 +11,20 @@ import { BOOTSTRAP_FEATURE_LEVELS, ELR_VERSION } from '../../../../common/config
 import { propertiesText, readPropertiesFile } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, newClassicClusterId } from '../../../../instances/classic-clusters.ts';
 import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
-import { nodeStorageOf, otherNodes, type Placement, type Properties, type StartContext } from './local-nodes.ts';
+import {
+  type NodePlacement,
+  type NodeProperties,
+  nodeStorageOf,
+  otherNodes,
+  type StartContext,
+} from './local-nodes.ts';
 
 /** The properties that a KRaft controller reads. With ZooKeeper, a broker was the controller, so they are in the brokers' files. */
 const CONTROLLER_PROPERTY =
   /^(?:num\.partitions|default\.replication\.factor|delete\.topic\.enable|min\.insync\.replicas|message\.max\.bytes|compression\..*|unclean\.leader\..*|auto\.leader\..*|leader\.imbalance\..*|delegation\.token\..*|log\.(?!dirs?$).*)$/;
 
 /** Passes a broker's cluster-wide properties to the controller. The last broker to start wins. */
-export function shareSettings(properties: Properties, controllerDirectory: string): void {
+export function shareSettings(properties: NodeProperties, controllerDirectory: string): void {
   const shared = Object.fromEntries([...properties].filter(([name]) => CONTROLLER_PROPERTY.test(name)));
   const path = join(controllerDirectory, BROKER_SETTINGS_FILE_NAME);
   nodeFileSystem.writeFileAtomically(path, propertiesText(shared), OWNER_ONLY);
@@ -37,7 +43,7 @@ function warnOfNewCluster({ node, warn, io }: StartContext, directory: string): 
   warn(`this controller begins a new cluster, which these running brokers are not part of: ${names}`);
 }
 
-export function placeController(start: StartContext): Placement {
+export function placeController(start: StartContext): NodePlacement {
   const { io } = start;
   const { directory, meta } = nodeStorageOf(start);
   if (meta === undefined) warnOfNewCluster(start, directory);

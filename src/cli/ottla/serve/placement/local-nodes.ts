@@ -12,7 +12,7 @@ import type { RunningNode } from '../../../../instances/running-nodes.ts';
 import type { NodeOptions } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 
-export type Properties = ReadonlyMap<string, string>;
+export type NodeProperties = ReadonlyMap<string, string>;
 
 /** The context of a starting node, before its cluster is known. */
 export interface StartContext {
@@ -26,7 +26,7 @@ export interface StartContext {
 }
 
 /** The result of deciding which cluster a node joins. */
-export interface Placement {
+export interface NodePlacement {
   /** The options that put the node into its cluster. `onOpened` is called in addition to the node's own. */
   readonly node?: Partial<NodeOptions>;
   /** The fields by which later nodes find this one. */
@@ -40,7 +40,7 @@ export interface LocalNode extends LocalInstance {
 /** The real path of a node's first data directory, and the meta.properties of its first formatted one. */
 export function nodeStorageOf({ node: { properties }, io }: StartContext): {
   directory: string;
-  meta: Properties | undefined;
+  meta: NodeProperties | undefined;
 } {
   const paths = [...dataDirsOf(properties), properties.get('metadata.log.dir') || []].flat();
   const directories = paths.map((path) => realDirectory(resolve(io.cwd, path)));
@@ -59,7 +59,7 @@ export function otherNodes(directory: string, env: NodeJS.ProcessEnv): LocalNode
  * The properties of a node's last start. Needed because entries written before version 0.6.0 lack the ZooKeeper and
  * quorum addresses.
  */
-export function lastPropertiesOf({ nodes }: LocalNode): Properties {
+export function lastPropertiesOf({ nodes }: LocalNode): NodeProperties {
   const { configFile, fileProperties, isFilePiped, config = {} } = nodes[0]?.lastStart?.options ?? {};
   const inFile =
     configFile === undefined || isFilePiped ? undefined : attempt(() => readPropertiesFile(configFile, '.'));

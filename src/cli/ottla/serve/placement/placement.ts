@@ -11,9 +11,9 @@ import { takeLauncherLock } from '../../../../local/cluster/processes/launcher-l
 import { dryRunNode } from '../../../../node/dry-run.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
-import type { Placement, StartContext } from './local-nodes.ts';
+import type { NodePlacement, StartContext } from './local-nodes.ts';
 
-async function placementOf(start: StartContext): Promise<Placement> {
+async function placementOf(start: StartContext): Promise<NodePlacement> {
   const { node, options } = start;
   if (options.isZooKeeper === true) return (await import('./classic-controller.ts')).placeController(start);
   // A classic broker is one configured with `zookeeper.connect`.
@@ -27,7 +27,7 @@ async function placementOf(start: StartContext): Promise<Placement> {
   return (await import('./quorum.ts')).placeInQuorum(start);
 }
 
-async function resolvePlacement(start: StartContext): Promise<Placement> {
+async function resolvePlacement(start: StartContext): Promise<NodePlacement> {
   const placement = await placementOf(start);
   const { env } = start.io;
   // The launcher of a cluster checks its ports itself.
@@ -56,7 +56,7 @@ export async function checkInCluster(node: NodeOptions, options: ServeOptions, i
 export async function startInCluster(
   node: NodeOptions,
   context: Pick<StartContext, 'options' | 'io'> & { readonly logger: Logger },
-  setDiscovery: (discovery: Placement['discovery']) => void,
+  setDiscovery: (discovery: NodePlacement['discovery']) => void,
 ): Promise<StartedNode> {
   let release = (): void => {};
   const lock = async (): Promise<void> => {

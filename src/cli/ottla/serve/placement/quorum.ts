@@ -9,23 +9,23 @@ import {
   describeClusterRequest,
   describeClusterResponse,
 } from '../../../../common/protocol/messages/60-describe-cluster.ts';
-import type { Address } from '../../../../instances/node-addresses.ts';
+import type { ServerAddress } from '../../../../instances/node-addresses.ts';
 import { addressKey, addressOf } from '../../../../instances/node-addresses.ts';
 import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
 import {
   type LocalNode,
   lastPropertiesOf,
+  type NodePlacement,
+  type NodeProperties,
   nodeStorageOf,
   otherNodes,
-  type Placement,
-  type Properties,
   type StartContext,
 } from './local-nodes.ts';
 
 const DESCRIBE_TIMEOUT_MS = 1000;
 const CONTROLLER_ENDPOINT = 2;
 
-function controllersIn(properties: Properties): Address[] {
+function controllersIn(properties: NodeProperties): ServerAddress[] {
   const list = properties.get('controller.quorum.voters') || properties.get('controller.quorum.bootstrap.servers');
   return listOf(list).map((text) => addressOf(text));
 }
@@ -41,7 +41,7 @@ function derivedId(keys: readonly string[]): string {
 }
 
 /** The cluster id of a running controller, possibly Apache Kafka's; undefined when it returns none. */
-function fetchClusterId({ host, port }: Address, clock: Clock): Promise<string | undefined> {
+function fetchClusterId({ host, port }: ServerAddress, clock: Clock): Promise<string | undefined> {
   const connection = new PeerConnection({ host, port, clientId: 'ottla', connector: tcpConnector, clock });
   return new Promise((resolve) => {
     const body = { endpointType: CONTROLLER_ENDPOINT };
@@ -60,7 +60,7 @@ function fetchClusterId({ host, port }: Address, clock: Clock): Promise<string |
 }
 
 /** The address keys of a node's configured controllers, and of its own controller listeners. */
-function quorumKeys(properties: Properties): { configured: string[]; local: string[] } {
+function quorumKeys(properties: NodeProperties): { configured: string[]; local: string[] } {
   const names = listOf(properties.get('controller.listener.names')?.toUpperCase());
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
   const controllerListeners = listeners.filter((listener) =>
@@ -85,7 +85,7 @@ function knownId(peers: readonly LocalNode[], nodeId: string, isOnlyVoter: boole
   return peers.find(isEligible)?.clusterId;
 }
 
-export async function placeInQuorum(start: StartContext): Promise<Placement> {
+export async function placeInQuorum(start: StartContext): Promise<NodePlacement> {
   const { node, options, io } = start;
   const { properties, initialControllers } = node;
   const { configured, local } = quorumKeys(properties);

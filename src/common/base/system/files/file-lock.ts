@@ -158,9 +158,9 @@ function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; une
 function takeLock(path: string, descriptor: number, tryLock: TryLock): string | undefined {
   const { isFree, unenforcedReason } = tryToLock(descriptor, tryLock);
   const holder = readLockInfo(descriptor);
-  const mayHolderRun = holder !== undefined && mayRun(holder);
-  if (!isFree) throw new FileInUseError(path, mayHolderRun ? nameOf(holder) : undefined);
-  if (!mayHolderRun || (unenforcedReason === undefined && holder.isEnforced)) return unenforcedReason;
+  const mayHolderBeRunning = holder !== undefined && mayBeRunning(holder);
+  if (!isFree) throw new FileInUseError(path, mayHolderBeRunning ? nameOf(holder) : undefined);
+  if (!mayHolderBeRunning || (unenforcedReason === undefined && holder.isEnforced)) return unenforcedReason;
   const hint = isLocalHolder(holder) ? '' : `; if it has ended, remove ${path}`;
   throw new FileInUseError(path, nameOf(holder) + hint);
 }
@@ -223,7 +223,7 @@ function isLocalHolder(holder: LockInfo): boolean {
 }
 
 /** True when a holder may still run. A holder in another container or machine counts as running, until a reboot. */
-function mayRun(holder: LockInfo): boolean {
+function mayBeRunning(holder: LockInfo): boolean {
   if (isLocalHolder(holder)) return findProcess(holder) !== undefined;
   const { host, boot, pidNamespace } = ownIdentity();
   const hasRestarted = holder.host === host && holder.pidNamespace === pidNamespace && holder.boot !== boot;

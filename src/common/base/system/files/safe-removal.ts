@@ -50,7 +50,7 @@ export const SEED_COPY_PREFIX = 'ottla-seed-';
  * dir.
  */
 export const SNAPSHOT_FILE_PREFIX = 'ottla-state-';
-export const SEEDS_FILES: FilePatterns = [
+export const TEST_API_FILES: FilePatterns = [
   [/^ottla-(seeds|state-\w+)\.json(\.tmp)?$/],
   [/^ottla-seed-([0-9a-f]{64}\.(json|records|held)(\.tmp)?|[\w-]+\.upload)$/],
 ];
@@ -74,7 +74,7 @@ const FILES_EXCEPT_LOCK: FilePatterns = [
   [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...SECURITY_FILES,
-  ...SEEDS_FILES,
+  ...TEST_API_FILES,
   [/^ottla-brokers\.properties(\.tmp)?$/],
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];

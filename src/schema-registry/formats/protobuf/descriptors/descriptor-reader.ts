@@ -5,11 +5,11 @@ import {
   bytesOfText,
   type Enum,
   type Extend,
-  type Field,
   type Import,
   type Label,
   type Message,
   type NumberRange,
+  type ProtoField,
   type ProtoFile,
   type ProtoOption,
   VISIBILITIES,
@@ -116,7 +116,7 @@ class DescriptorReader {
     };
   }
 
-  #readField(field: FieldDescriptor, siblings: readonly MessageDescriptor[]): Field {
+  #readField(field: FieldDescriptor, siblings: readonly MessageDescriptor[]): ProtoField {
     const type =
       field.type === undefined || field.type_name
         ? (field.type_name ?? '')
@@ -148,7 +148,7 @@ class DescriptorReader {
     extensions: readonly FieldDescriptor[] | undefined,
     siblings: readonly MessageDescriptor[],
   ): Extend[] {
-    const blocks: { type: string; fields: Field[] }[] = [];
+    const blocks: { type: string; fields: ProtoField[] }[] = [];
     for (const extension of extensions ?? []) {
       const type = extension.extendee ?? '';
       const last = blocks.at(-1);

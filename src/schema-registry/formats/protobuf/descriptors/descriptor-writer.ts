@@ -4,10 +4,10 @@ import { allFields, type LinkedFile, qualify } from '../schema/linker.ts';
 import {
   type Enum,
   type Extend,
-  type Field,
   findOption,
   type Message,
   type NumberRange,
+  type ProtoField,
   type ProtoOption,
   SCALAR_TYPES,
   textOfBytes,
@@ -134,7 +134,7 @@ class DescriptorWriter {
   }
 
   /** The message behind a group or a map. */
-  #createImplicitMessage(field: Field, scope: string): MessageDescriptor[] {
+  #createImplicitMessage(field: ProtoField, scope: string): MessageDescriptor[] {
     if (field.group) return [this.#createMessage(field.group, scope)];
     if (field.mapKey === undefined) return [];
     const entryField = (name: string, number: number, type: string) => ({
@@ -153,7 +153,7 @@ class DescriptorWriter {
     return { type: found.message ? 'TYPE_MESSAGE' : 'TYPE_ENUM', type_name: `.${found.fullName}` };
   }
 
-  #createField(field: Field, scope: string): FieldDescriptor {
+  #createField(field: ProtoField, scope: string): FieldDescriptor {
     const isMap = field.mapKey !== undefined;
     const jsonName = findOption(field.options, 'json_name');
     const type = isMap
@@ -194,7 +194,7 @@ class DescriptorWriter {
   }
 }
 
-function extendedFields(extendBlocks: readonly Extend[]): readonly Field[] {
+function extendedFields(extendBlocks: readonly Extend[]): readonly ProtoField[] {
   return extendBlocks.flatMap(({ fields }) => fields);
 }
 
@@ -215,7 +215,7 @@ function mapEntryName(fieldName: string): string {
   return `${fieldName.replace(/(?:^|_)(.?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
 }
 
-function defaultValueOf({ type, options }: Field): string | undefined {
+function defaultValueOf({ type, options }: ProtoField): string | undefined {
   const value = findOption(options, 'default');
   if (value?.kind === 'string') return type === 'bytes' ? escapeBytes(value.bytes) : textOfBytes(value.bytes);
   if (value?.kind !== 'word') return undefined;

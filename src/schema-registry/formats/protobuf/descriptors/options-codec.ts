@@ -12,7 +12,7 @@ import {
   textOfBytes,
 } from '../schema/model.ts';
 import { isObject } from '../values/message-encoder.ts';
-import type { FieldType, MessageType, MessageTypes } from '../values/message-types.ts';
+import type { FieldType, MessageTypes, ProtoMessageType } from '../values/message-types.ts';
 import type { OptionsObject } from './descriptor.ts';
 
 const INTEGER = /^-?(?:0[xX][0-9a-fA-F]+|[0-9]+)$/;
@@ -29,14 +29,14 @@ export type FindExtension = (name: string) => string | undefined;
 /** Options that no imported file defines are left out, as in Confluent's registry. */
 export function optionsToObject(
   types: MessageTypes,
-  type: MessageType,
+  type: ProtoMessageType,
   options: readonly ProtoOption[],
   find: FindExtension,
 ): OptionsObject | undefined {
   const object: OptionsObject = {};
   const setOption = (
     parent: OptionsObject,
-    parentType: MessageType,
+    parentType: ProtoMessageType,
     name: readonly OptionNamePart[],
     value: OptionValue,
   ): void => {
@@ -91,7 +91,7 @@ export function parseIntegerLiteral(word: string): bigint {
 /** The options in the order of their numbers. */
 export function objectToOptions(
   types: MessageTypes,
-  type: MessageType,
+  type: ProtoMessageType,
   object: OptionsObject | undefined,
 ): ProtoOption[] {
   if (!object) return [];
@@ -105,7 +105,7 @@ export function objectToOptions(
   });
 }
 
-function entriesOf(types: MessageTypes, type: MessageType, object: OptionsObject): OptionEntry[] {
+function entriesOf(types: MessageTypes, type: ProtoMessageType, object: OptionsObject): OptionEntry[] {
   const fields = Object.keys(object).flatMap((name) => type.fieldsByName.get(name) ?? []);
   fields.sort((a, b) => a.number - b.number);
   return fields.map((field): OptionEntry => {

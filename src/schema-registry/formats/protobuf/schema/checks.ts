@@ -5,10 +5,10 @@ import { allFields, type LinkedFile, qualify } from './linker.ts';
 import {
   type Enum,
   type Extend,
-  type Field,
   findOption,
   isOptionTrue,
   type Message,
+  type ProtoField,
   type ProtoFile,
   SCALAR_TYPES,
 } from './model.ts';
@@ -21,7 +21,7 @@ const LAST_RESERVED_NUMBER = 19_999;
 
 /** Receives each declaration of a file, with the full name of its enclosing scope. */
 interface Visitor {
-  field(field: Field, scope: string): void;
+  field(field: ProtoField, scope: string): void;
   extend?(extend: Extend, scope: string): void;
   message?(message: Message, fullName: string): void;
   enum?(declaration: Enum, scope: string): void;
@@ -60,7 +60,7 @@ export function checkTypes(linked: LinkedFile): void {
 }
 
 /** The rules for new schemas: the clients' libraries reject descriptors that break them. Throws {@link InvalidSchemaError}. */
-export function checkRules(file: ProtoFile): void {
+export function checkNewSchema(file: ProtoFile): void {
   visit(file, file.package, {
     field({ name, number, mapKey, options }, scope) {
       const invalid = (problem: string) => new InvalidSchemaError(`${problem} (${qualify(scope, name)})`);

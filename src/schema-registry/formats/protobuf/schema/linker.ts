@@ -2,7 +2,7 @@
 
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { InvalidSchemaError } from '../../../types.ts';
-import { type Enum, type Field, isMapEntry, type Message, type ProtoFile, SCALAR_TYPES } from './model.ts';
+import { type Enum, isMapEntry, type Message, type ProtoField, type ProtoFile, SCALAR_TYPES } from './model.ts';
 import { parseProtoFile } from './parser.ts';
 import { MAX_NAME_LENGTH } from './tokenizer.ts';
 import { WELL_KNOWN_FILES } from './well-known-files.ts';
@@ -18,7 +18,7 @@ export interface TypeDeclaration {
 export interface ExtensionDeclaration {
   readonly fullName: string;
   readonly file: ProtoFile;
-  readonly field: Field;
+  readonly field: ProtoField;
   /** The extended message, as written. */
   readonly type: string;
   readonly scope: string;

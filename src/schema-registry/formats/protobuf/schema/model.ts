@@ -35,7 +35,7 @@ export interface NumberRange {
   readonly last: number;
 }
 
-export interface Field {
+export interface ProtoField {
   readonly label: Label | undefined;
   /** The type as written; of a map, the type of its values; of a group, the name of its message. */
   readonly type: string;
@@ -51,12 +51,12 @@ export interface Field {
 export interface Oneof {
   readonly name: string;
   readonly options: readonly ProtoOption[];
-  readonly fields: readonly Field[];
+  readonly fields: readonly ProtoField[];
 }
 
 export interface Extend {
   readonly type: string;
-  readonly fields: readonly Field[];
+  readonly fields: readonly ProtoField[];
 }
 
 export interface ExtensionRanges {
@@ -71,7 +71,7 @@ export interface Message {
   /** Each inner list is one `reserved` statement. */
   readonly reserved: readonly (readonly (NumberRange | string)[])[];
   /** The fields outside of oneofs. */
-  readonly fields: readonly Field[];
+  readonly fields: readonly ProtoField[];
   readonly oneofs: readonly Oneof[];
   readonly extensions: readonly ExtensionRanges[];
   readonly messages: readonly Message[];

@@ -7,12 +7,12 @@ import { allFields, type LinkedFile, qualify } from './linker.ts';
 import {
   type Enum,
   type Extend,
-  type Field,
   findOption,
   type Message,
   type NumberRange,
   type OptionNamePart,
   type OptionValue,
+  type ProtoField,
   type ProtoFile,
   type ProtoOption,
   SCALAR_TYPES,
@@ -46,7 +46,8 @@ export function normalizeFile(linked: LinkedFile, file: ProtoFile = linked.file)
 
 function normalizeMessage(linked: LinkedFile, message: Message, parentScope: string): Message {
   const scope = qualify(parentScope, message.name);
-  const fields = (list: readonly Field[]) => list.map((field) => normalizeField(linked, field, scope)).sort(byNumber);
+  const fields = (list: readonly ProtoField[]) =>
+    list.map((field) => normalizeField(linked, field, scope)).sort(byNumber);
   const mapEntries = new Set(allFields(message).map(({ type }) => linked.findMapEntry(type, scope)));
   return {
     name: message.name,
@@ -66,7 +67,7 @@ function normalizeMessage(linked: LinkedFile, message: Message, parentScope: str
   };
 }
 
-function normalizeField(linked: LinkedFile, field: Field, scope: string): Field {
+function normalizeField(linked: LinkedFile, field: ProtoField, scope: string): ProtoField {
   const options = sortOptions(field.options.filter((option) => !isDefaultJsonName(field, option)));
   if (field.group) return { ...field, options, group: normalizeMessage(linked, field.group, scope) };
   const typeName = (type: string, parentScope: string) =>
@@ -83,7 +84,7 @@ function normalizeField(linked: LinkedFile, field: Field, scope: string): Field 
   };
 }
 
-function isDefaultJsonName(field: Field, option: ProtoOption): boolean {
+function isDefaultJsonName(field: ProtoField, option: ProtoOption): boolean {
   const jsonName = findOption([option], 'json_name');
   return jsonName?.kind === 'string' && textOfBytes(jsonName.bytes) === defaultJsonName(field.name);
 }

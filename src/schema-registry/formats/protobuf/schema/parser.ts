@@ -5,7 +5,6 @@ import {
   type EnumValue,
   type Extend,
   type ExtensionRanges,
-  type Field,
   type Import,
   type Label,
   MAX_ENUM_NUMBER,
@@ -14,6 +13,7 @@ import {
   type Method,
   type NumberRange,
   type Oneof,
+  type ProtoField,
   type ProtoFile,
   type ProtoOption,
   type Service,
@@ -167,7 +167,7 @@ class Parser {
     const tokens = this.#tokens;
     const name = tokens.takeName('the name of a oneof');
     const options: ProtoOption[] = [];
-    const fields: Field[] = [];
+    const fields: ProtoField[] = [];
     tokens.expect('{');
     while (!tokens.takeIf('}')) {
       if (tokens.takeIf(';')) continue;
@@ -180,14 +180,14 @@ class Parser {
   #parseExtend(depth: number): Extend {
     const tokens = this.#tokens;
     const type = tokens.takeFullName('the name of a message');
-    const fields: Field[] = [];
+    const fields: ProtoField[] = [];
     tokens.expect('{');
     while (!tokens.takeIf('}'))
       if (!tokens.takeIf(';')) fields.push(this.#withPosition(() => this.#parseField(depth, false)));
     return { type, fields };
   }
 
-  #parseField(depth: number, isInOneof: boolean): Field {
+  #parseField(depth: number, isInOneof: boolean): ProtoField {
     const tokens = this.#tokens;
     const start = tokens.next;
     const label = this.#parseLabel(isInOneof);
@@ -219,7 +219,7 @@ class Parser {
     return next.text as Label;
   }
 
-  #parseGroup(label: Label | undefined, depth: number): Field {
+  #parseGroup(label: Label | undefined, depth: number): ProtoField {
     const tokens = this.#tokens;
     const start = tokens.take();
     if (this.#isProto3 || this.#hasEdition) tokens.failAtToken('only proto2 has groups', start);

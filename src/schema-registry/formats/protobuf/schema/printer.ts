@@ -8,7 +8,6 @@ import {
   bytesOfText,
   type Enum,
   type Extend,
-  type Field,
   MAX_ENUM_NUMBER,
   MAX_FIELD_NUMBER,
   type Message,
@@ -18,6 +17,7 @@ import {
   type OptionEntry,
   type OptionNamePart,
   type OptionValue,
+  type ProtoField,
   type ProtoFile,
   type ProtoOption,
   type Service,
@@ -81,7 +81,7 @@ function messageSections(message: Message): string[][] {
   ];
 }
 
-function printField(field: Field): string {
+function printField(field: ProtoField): string {
   const label = field.label === undefined ? '' : `${field.label} `;
   const options = printBracketOptions(field.options);
   if (field.group) {

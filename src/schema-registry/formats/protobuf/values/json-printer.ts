@@ -24,7 +24,7 @@ export interface PrintOptions {
   readonly keepsFieldNames?: boolean;
 }
 
-export class JsonPrinter {
+export class ProtoJsonPrinter {
   readonly #types: MessageTypes;
   readonly #options: PrintOptions;
   #anyDepth = 0;

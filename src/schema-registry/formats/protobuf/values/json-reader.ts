@@ -2,12 +2,12 @@
 
 import { closestName } from '../../../../common/base/text/closest.ts';
 import { isNumber, scaledInteger } from '../../../../common/base/text/decimal.ts';
-import { type Json, JsonNumber, type JsonObject } from '../../../../common/base/text/json-values.ts';
+import { JsonNumber, type LosslessJson, type LosslessJsonObject } from '../../../../common/base/text/json-values.ts';
 import { formatJsonPath, type JsonPath, mismatchError, WELL_FORMED_STRING } from '../../mismatch.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';
 import { encodeMessage, type MessageObject } from './message-encoder.ts';
-import { type FieldType, findValueName, type MessageType, type MessageTypes } from './message-types.ts';
+import { type FieldType, findValueName, type MessageTypes, type ProtoMessageType } from './message-types.ts';
 
 /** The limit of Protobuf's own libraries. */
 const MAX_DEPTH = 100;
@@ -21,16 +21,21 @@ interface MessageNames {
   readonly required: readonly FieldType[];
 }
 
-export class JsonReader {
+export class ProtoJsonReader {
   readonly #types: MessageTypes;
-  readonly #names = new Map<MessageType, MessageNames>();
+  readonly #names = new Map<ProtoMessageType, MessageNames>();
 
   constructor(types: MessageTypes) {
     this.#types = types;
   }
 
   /** Returns an object for {@link encodeMessage}. Throws Error when the value does not fit. */
-  readMessage(type: MessageType, value: Json, path: JsonPath | undefined = undefined, depth = 0): MessageObject {
+  readMessage(
+    type: ProtoMessageType,
+    value: LosslessJson,
+    path: JsonPath | undefined = undefined,
+    depth = 0,
+  ): MessageObject {
     if (depth > MAX_DEPTH) throw new Error(`The message has more than ${MAX_DEPTH} levels`);
     const wellKnown = this.#readWellKnownType(type, value, path, depth);
     if (wellKnown) return wellKnown;
@@ -38,7 +43,12 @@ export class JsonReader {
     return this.#readMembers(type, value, path, depth);
   }
 
-  #readMembers(type: MessageType, value: JsonObject, path: JsonPath | undefined, depth: number): MessageObject {
+  #readMembers(
+    type: ProtoMessageType,
+    value: LosslessJsonObject,
+    path: JsonPath | undefined,
+    depth: number,
+  ): MessageObject {
     const { fields, required } = this.#namesOf(type);
     const members = new Map<FieldType, unknown>();
     const oneofs = new Map<string, string>();
@@ -73,7 +83,7 @@ export class JsonReader {
     );
   }
 
-  #readField(field: FieldType, value: Json, path: JsonPath, depth: number): unknown {
+  #readField(field: FieldType, value: LosslessJson, path: JsonPath, depth: number): unknown {
     if (field.isMap && value instanceof Map) return this.#readMap(field, value, path, depth);
     if (field.isMap) throw mismatchError(path, 'an object', value);
     if (!field.isRepeated) return this.#readValue(field, value, path, depth);
@@ -81,7 +91,7 @@ export class JsonReader {
     return value.map((item, name) => this.#readValue(field, item, { parent: path, name }, depth));
   }
 
-  #readMap(field: FieldType, value: JsonObject, path: JsonPath, depth: number): MessageObject[] {
+  #readMap(field: FieldType, value: LosslessJsonObject, path: JsonPath, depth: number): MessageObject[] {
     const { fieldsByName } = this.#types.get(field.type);
     const [keyField, valueField] = [fieldsByName.get('key'), fieldsByName.get('value')];
     if (!keyField || !valueField) throw new Error('The entries of a map have no key or no value');
@@ -96,12 +106,12 @@ export class JsonReader {
     });
   }
 
-  #readValue(field: FieldType, value: Json, path: JsonPath | undefined, depth: number): unknown {
+  #readValue(field: FieldType, value: LosslessJson, path: JsonPath | undefined, depth: number): unknown {
     if (!field.isMessage) return readScalar(field, value, path);
     return this.readMessage(this.#types.get(field.type), value, path, depth + 1);
   }
 
-  #namesOf(type: MessageType): MessageNames {
+  #namesOf(type: ProtoMessageType): MessageNames {
     const cached = this.#names.get(type);
     if (cached) return cached;
     const all = [...type.fieldsByNumber.values()];
@@ -124,8 +134,8 @@ export class JsonReader {
 
   /** Gives undefined for other types, and for values that are written like other messages. */
   #readWellKnownType(
-    type: MessageType,
-    value: Json,
+    type: ProtoMessageType,
+    value: LosslessJson,
     path: JsonPath | undefined,
     depth: number,
   ): MessageObject | undefined {
@@ -158,7 +168,7 @@ export class JsonReader {
   }
 
   /** The type `Value` has one field for each type of JSON. */
-  #readAnyValue(type: MessageType, value: Json, path: JsonPath | undefined, depth: number): MessageObject {
+  #readAnyValue(type: ProtoMessageType, value: LosslessJson, path: JsonPath | undefined, depth: number): MessageObject {
     if (value === null) return { null_value: 0 };
     if (typeof value === 'string') return { string_value: readString(value, path) };
     if (typeof value === 'boolean') return { bool_value: value };
@@ -169,7 +179,7 @@ export class JsonReader {
   }
 
   /** The bytes of an `Any` are a message. Its fields are beside `@type`, or in `value` for a well-known type. */
-  #readAny(value: JsonObject, path: JsonPath | undefined, depth: number): MessageObject {
+  #readAny(value: LosslessJsonObject, path: JsonPath | undefined, depth: number): MessageObject {
     const typeUrl = value.get('@type');
     if (typeof typeUrl !== 'string') throw mismatchError({ parent: path, name: '@type' }, 'the URL of a type', typeUrl);
     const members = new Map([...value].filter(([name]) => name !== '@type'));
@@ -205,7 +215,7 @@ function isDefault(value: unknown): boolean {
   );
 }
 
-function readString(value: Json, path: JsonPath | undefined): string {
+function readString(value: LosslessJson, path: JsonPath | undefined): string {
   if (typeof value !== 'string') throw mismatchError(path, 'a string', value);
   if (!value.isWellFormed()) throw mismatchError(path, WELL_FORMED_STRING, value);
   return value;
@@ -214,7 +224,7 @@ function readString(value: Json, path: JsonPath | undefined): string {
 /** Numbers can also be written as strings, as JavaScript would round large ones. */
 function readScalar(
   { type, enum: declaration, isClosedEnum }: FieldType,
-  value: Json,
+  value: LosslessJson,
   path: JsonPath | undefined,
 ): unknown {
   if (type === 'google.protobuf.NullValue' && value === null) return 0;
@@ -248,7 +258,7 @@ function readScalar(
 }
 
 /** Enums have 32 bits, too. */
-function readInteger(type: string, text: string, value: Json, path: JsonPath | undefined): bigint {
+function readInteger(type: string, text: string, value: LosslessJson, path: JsonPath | undefined): bigint {
   const bits = type.endsWith('64') ? 64n : 32n;
   const isUnsigned = /^(?:uint|fixed)(?:32|64)$/.test(type);
   const min = isUnsigned ? 0n : -(2n ** (bits - 1n));
@@ -260,7 +270,7 @@ function readInteger(type: string, text: string, value: Json, path: JsonPath | u
   return number;
 }
 
-function readBase64(value: Json, path: JsonPath | undefined): Buffer {
+function readBase64(value: LosslessJson, path: JsonPath | undefined): Buffer {
   const padding = typeof value === 'string' ? BASE64.exec(value)?.[1] : undefined;
   const hasValidLength =
     typeof value === 'string' && (padding === '' ? value.length % 4 !== 1 : value.length % 4 === 0);

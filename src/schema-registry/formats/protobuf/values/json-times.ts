@@ -1,6 +1,6 @@
 /** The well-known types that are strings in JSON. */
 
-import type { Json } from '../../../../common/base/text/json-values.ts';
+import type { LosslessJson } from '../../../../common/base/text/json-values.ts';
 import { parseInstant } from '../../../../common/base/text/timestamps.ts';
 import { type JsonPath, mismatchError } from '../../mismatch.ts';
 import type { MessageObject } from './message-encoder.ts';
@@ -9,7 +9,7 @@ const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
 /** 10,000 years. */
 export const MAX_DURATION_SECONDS = 315_576_000_000n;
 
-export function readTimestamp(value: Json, path: JsonPath | undefined): MessageObject {
+export function readTimestamp(value: LosslessJson, path: JsonPath | undefined): MessageObject {
   // The years 1 to 9999.
   const instant = typeof value === 'string' && /^(?!0000)\d{4}-/.test(value) ? parseInstant(value) : undefined;
   if (instant === undefined || instant.seconds < -62_135_596_800n || instant.seconds > 253_402_300_799n)
@@ -17,7 +17,7 @@ export function readTimestamp(value: Json, path: JsonPath | undefined): MessageO
   return withoutZeros({ ...instant });
 }
 
-export function readDuration(value: Json, path: JsonPath | undefined): MessageObject {
+export function readDuration(value: LosslessJson, path: JsonPath | undefined): MessageObject {
   const match = typeof value === 'string' ? DURATION.exec(value) : null;
   if (match === null) throw mismatchError(path, 'a duration like "1.500s"', value);
   const [, sign = '', seconds = '', fraction = ''] = match;
@@ -27,7 +27,7 @@ export function readDuration(value: Json, path: JsonPath | undefined): MessageOb
 }
 
 /** Field paths are camelCase in JSON and snake_case in a message. */
-export function readFieldMask(value: Json, path: JsonPath | undefined): MessageObject {
+export function readFieldMask(value: LosslessJson, path: JsonPath | undefined): MessageObject {
   if (typeof value !== 'string') throw mismatchError(path, 'the names of fields with commas between them', value);
   const paths = value.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   return { paths: paths === '' ? [] : paths.split(',') };

@@ -2,7 +2,7 @@
 
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { decodeUtf8Strict } from '../../mismatch.ts';
-import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
+import type { FieldType, MessageTypes, ProtoMessageType } from './message-types.ts';
 
 /** The limit of Protobuf's own libraries. */
 const MAX_DEPTH = 100;
@@ -37,7 +37,7 @@ export type UnknownFields = Map<MessageValue, Buffer[]>;
 /** Unknown fields are skipped, or added to `unknown`. Throws Error when the bytes do not fit the type. */
 export function decodeMessage(
   types: MessageTypes,
-  type: MessageType,
+  type: ProtoMessageType,
   bytes: Buffer,
   unknown?: UnknownFields,
 ): MessageValue {
@@ -59,7 +59,7 @@ class Decoder {
   }
 
   /** Reads up to `end`, or to the end of the group with this number. */
-  readFields(type: MessageType, value: MessageValue, end: number, groupNumber: number, depth: number): void {
+  readFields(type: ProtoMessageType, value: MessageValue, end: number, groupNumber: number, depth: number): void {
     if (depth > MAX_DEPTH) throw new Error(`The message has more than ${MAX_DEPTH} levels`);
     while (this.#position < end) {
       const start = this.#position;
@@ -86,7 +86,7 @@ class Decoder {
 
   #readField(
     field: FieldType,
-    type: MessageType,
+    type: ProtoMessageType,
     value: MessageValue,
     wireType: number,
     end: number,
@@ -198,7 +198,7 @@ class Decoder {
   }
 }
 
-const UNKNOWN_TYPE: MessageType = { fullName: '', fieldsByNumber: new Map(), fieldsByName: new Map() };
+const UNKNOWN_TYPE: ProtoMessageType = { fullName: '', fieldsByNumber: new Map(), fieldsByName: new Map() };
 
 function listOf(value: MessageValue, field: FieldType): unknown[] {
   const previous = value.get(field);

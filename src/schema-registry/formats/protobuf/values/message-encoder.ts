@@ -1,6 +1,6 @@
 /** Encodes messages from objects with the names of their fields. */
 
-import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
+import type { FieldType, MessageTypes, ProtoMessageType } from './message-types.ts';
 
 export type MessageObject = Readonly<Record<string, unknown>>;
 
@@ -8,7 +8,7 @@ export type MessageObject = Readonly<Record<string, unknown>>;
 export const UNKNOWN_FIELDS = 'unknown fields';
 
 /** Undefined values and names that the type does not have are left out. */
-export function encodeMessage(types: MessageTypes, type: MessageType, object: MessageObject): Buffer {
+export function encodeMessage(types: MessageTypes, type: ProtoMessageType, object: MessageObject): Buffer {
   const parts: Buffer[] = [];
   for (const [name, value] of Object.entries(object)) {
     const field = type.fieldsByName.get(name);

@@ -3,7 +3,7 @@
 import { groupBy } from '../../../../common/base/get-or-insert.ts';
 import { type Features, featureOf, featuresIn } from '../schema/features.ts';
 import type { ExtensionDeclaration, LinkedFile } from '../schema/linker.ts';
-import { type Enum, type Field, findOption, type Message, textOfBytes } from '../schema/model.ts';
+import { type Enum, findOption, type Message, type ProtoField, textOfBytes } from '../schema/model.ts';
 import { defaultJsonName } from '../schema/normalizer.ts';
 
 export interface FieldType {
@@ -30,7 +30,7 @@ export interface FieldType {
   readonly isClosedEnum: boolean;
 }
 
-export interface MessageType {
+export interface ProtoMessageType {
   readonly fullName: string;
   readonly fieldsByNumber: ReadonlyMap<number, FieldType>;
   readonly fieldsByName: ReadonlyMap<string, FieldType>;
@@ -38,7 +38,7 @@ export interface MessageType {
 
 export class MessageTypes {
   readonly #linked: LinkedFile;
-  readonly #types = new Map<string, MessageType>();
+  readonly #types = new Map<string, ProtoMessageType>();
   #extensions: Map<string, ExtensionDeclaration[]> | undefined;
 
   constructor(linked: LinkedFile) {
@@ -46,7 +46,7 @@ export class MessageTypes {
   }
 
   /** The name is full, without a leading dot. */
-  find(fullName: string): MessageType | undefined {
+  find(fullName: string): ProtoMessageType | undefined {
     const cached = this.#types.get(fullName);
     if (cached) return cached;
     const declaration = this.#linked.findType(`.${fullName}`, '');
@@ -54,13 +54,13 @@ export class MessageTypes {
     return this.#create(fullName, declaration.message, featuresIn(this.#linked, declaration.file, fullName));
   }
 
-  get(fullName: string): MessageType {
+  get(fullName: string): ProtoMessageType {
     const type = this.find(fullName);
     if (!type) throw new Error(`The schema has no message "${fullName}"`);
     return type;
   }
 
-  #create(fullName: string, message: Message, features: Features): MessageType {
+  #create(fullName: string, message: Message, features: Features): ProtoMessageType {
     const fields = [
       ...message.fields.map((field) => this.#createField(field, fullName, features, field.name)),
       ...message.oneofs.flatMap(({ name: oneof, fields: members, options }) =>
@@ -78,8 +78,8 @@ export class MessageTypes {
     return this.#add(fullName, fields);
   }
 
-  #add(fullName: string, fields: readonly FieldType[]): MessageType {
-    const type: MessageType = {
+  #add(fullName: string, fields: readonly FieldType[]): ProtoMessageType {
+    const type: ProtoMessageType = {
       fullName,
       fieldsByNumber: new Map(fields.map((field) => [field.number, field])),
       fieldsByName: new Map(fields.map((field) => [field.name, field])),
@@ -96,7 +96,7 @@ export class MessageTypes {
     return this.#extensions.get(fullName) ?? [];
   }
 
-  #createField(field: Field, scope: string, outer: Features, name: string): FieldType {
+  #createField(field: ProtoField, scope: string, outer: Features, name: string): FieldType {
     const features = [field.options, ...outer];
     const presence = featureOf(features, 'field_presence');
     const jsonName = findOption(field.options, 'json_name');

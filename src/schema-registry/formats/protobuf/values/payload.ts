@@ -16,8 +16,8 @@ import { ByteOutput } from '../../avro/output.ts';
 import { parseRecordJson } from '../../json-text.ts';
 import { qualify } from '../schema/linker.ts';
 import { isMapEntry, type Message, type ProtoFile } from '../schema/model.ts';
-import { JsonPrinter, type PrintOptions } from './json-printer.ts';
-import { JsonReader } from './json-reader.ts';
+import { type PrintOptions, ProtoJsonPrinter } from './json-printer.ts';
+import { ProtoJsonReader } from './json-reader.ts';
 import { decodeMessage } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
 import type { MessageTypes } from './message-types.ts';
@@ -33,7 +33,7 @@ const MAX_LISTED = 20;
 export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, options?: PrintOptions): string {
   const { name, length } = readMessageType(payload, file);
   const type = types.get(name);
-  return new JsonPrinter(types, options).printMessage(
+  return new ProtoJsonPrinter(types, options).printMessage(
     type.fullName,
     decodeMessage(types, type, payload.subarray(length)),
   );
@@ -62,11 +62,11 @@ export function encodePayload(
   const value = parseRecordJson(text);
   let bytes: Buffer;
   try {
-    bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, value));
+    bytes = encodeMessage(types, type, new ProtoJsonReader(types).readMessage(type, value));
   } catch (error) {
     const others = requestedType || originalType ? [] : messagesIn(file.messages, file.package, []).slice(1);
     const matching = others.find((other) =>
-      attempt(() => new JsonReader(types).readMessage(types.get(other.name), value)),
+      attempt(() => new ProtoJsonReader(types).readMessage(types.get(other.name), value)),
     );
     if (matching && error instanceof Error) error.message += `; the message ${matching.name} would fit, if it is named`;
     throw error;

@@ -1,10 +1,10 @@
 /** JSON omits unknown fields, so they are copied from the original message into the edited one. */
 
 import { matchEditedItems } from '../../item-pairs.ts';
-import { JsonPrinter } from './json-printer.ts';
+import { ProtoJsonPrinter } from './json-printer.ts';
 import { decodeMessage, type MessageValue, type UnknownFields } from './message-decoder.ts';
 import { encodeMessage, type MessageObject, UNKNOWN_FIELDS } from './message-encoder.ts';
-import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
+import type { FieldType, MessageTypes, ProtoMessageType } from './message-types.ts';
 
 const ANY = 'google.protobuf.Any';
 const NO_BYTES = Buffer.alloc(0);
@@ -13,7 +13,12 @@ const NO_BYTES = Buffer.alloc(0);
  * Throws Error when it is ambiguous which items of a repeated field the unknown fields belong to. `original` must match
  * the type.
  */
-export function withUnknownFields(types: MessageTypes, type: MessageType, edited: Buffer, original: Buffer): Buffer {
+export function withUnknownFields(
+  types: MessageTypes,
+  type: ProtoMessageType,
+  edited: Buffer,
+  original: Buffer,
+): Buffer {
   const unknown: UnknownFields = new Map();
   const before = decodeMessage(types, type, original, unknown);
   if (unknown.size === 0 && !types.find(ANY)) return edited;
@@ -35,7 +40,7 @@ class UnknownFieldMerger {
     this.#unknown = unknown;
   }
 
-  merge(type: MessageType, edited: MessageValue, original: MessageValue | undefined): MessageObject {
+  merge(type: ProtoMessageType, edited: MessageValue, original: MessageValue | undefined): MessageObject {
     const members = new Map<string, unknown>();
     for (const [field, value] of edited) members.set(field.name, this.#mergeField(field, value, original?.get(field)));
     if (type.fullName === ANY && original) this.#mergeAny(type, members, original);
@@ -57,7 +62,7 @@ class UnknownFieldMerger {
       const byKey = new Map(originalItems.map((entry) => [entry.get(key) || undefined, entry]));
       return items.map((entry) => this.merge(type, entry, byKey.get(entry.get(key) || undefined)));
     }
-    const printer = new JsonPrinter(this.#types);
+    const printer = new ProtoJsonPrinter(this.#types);
     const print = (item: MessageValue): string => printer.printMessage(type.fullName, item);
     const originalTexts = originalItems.map((item) => ({
       displayText: print(item),
@@ -73,7 +78,7 @@ class UnknownFieldMerger {
     return items.map((item, index) => this.merge(type, item, originalItems[pairs[index] ?? -1]));
   }
 
-  #mergeAny(type: MessageType, members: Map<string, unknown>, original: MessageValue): void {
+  #mergeAny(type: ProtoMessageType, members: Map<string, unknown>, original: MessageValue): void {
     const [url, bytes = NO_BYTES] = this.#partsOfAny(type, original);
     const inner = typeof url === 'string' ? this.#types.find(url.slice(url.lastIndexOf('/') + 1)) : undefined;
     const edited = members.get('value') ?? NO_BYTES;
@@ -82,7 +87,7 @@ class UnknownFieldMerger {
     if (merged.length > 0) members.set('value', merged);
   }
 
-  #partsOfAny({ fieldsByName }: MessageType, message: MessageValue): unknown[] {
+  #partsOfAny({ fieldsByName }: ProtoMessageType, message: MessageValue): unknown[] {
     return ['type_url', 'value'].map((name) => fieldsByName.get(name)).map((field) => field && message.get(field));
   }
 

@@ -4,7 +4,7 @@ import type { Uuid } from '../../../../common/base/uuid.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
 import { parseCheckpointRows, replaceFile } from '../../../log/directories/text-file.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
-import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
@@ -83,7 +83,7 @@ export class DataLossTracker {
     this.#load();
   }
 
-  metadataChanged({ partitionChanges, deletedTopics }: MetadataChanges): void {
+  metadataChanged({ partitionChanges, deletedTopics }: MetadataDelta): void {
     const elected = new Set<string>();
     for (const { topicId, partition, before, after } of partitionChanges) {
       const key = keyOf({ topicId, partition });

@@ -93,7 +93,7 @@ export class DirectoryMoves {
     if (logManager.hasOfflineDirectories) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `an offline log directory may hold another replica of ${partition}`);
     }
-    const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS && !this.#hasFormerCopy(partition);
+    const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS && !this.#hasPendingRename(partition);
     this.#add(partition, path, isImmediate ? logManager.futureLogs.start(partition.log, path) : undefined);
   }
 
@@ -104,8 +104,8 @@ export class DirectoryMoves {
   }
 
   // An earlier copy of the log must be renamed first: after a crash, the two would be indistinguishable.
-  #hasFormerCopy({ log }: Partition): boolean {
-    return this.#options.logManager.disks.renames.isWaiting(log.topicPartition);
+  #hasPendingRename({ log }: Partition): boolean {
+    return this.#options.logManager.dataDirectories.renames.isWaiting(log.topicPartition);
   }
 
   #add(partition: Partition, path: string, future: FutureLog | undefined): void {
@@ -177,7 +177,7 @@ export class DirectoryMoves {
   #step(move: Move, nowMs: number): void {
     const { config, logManager, logger } = this.#options;
     const { partition, path } = move;
-    if (this.#hasFormerCopy(partition)) {
+    if (this.#hasPendingRename(partition)) {
       move.nextMs = nowMs + POLL_MS;
       return;
     }

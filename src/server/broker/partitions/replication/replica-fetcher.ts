@@ -1,6 +1,6 @@
 import type { Timer } from '../../../../common/base/clock.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
-import { type FetchPosition, FetchSession } from '../../../../common/network/fetch-session.ts';
+import { FetchSession, type SessionFetchPosition } from '../../../../common/network/fetch-session.ts';
 import type { NodeLink } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
@@ -193,7 +193,7 @@ export class ReplicaFetcher {
   #failed(error: KafkaError): void {
     const { logger, leaderId, settings } = this.#options;
     logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
-    this.#session.failed(false);
+    this.#session.handleError(false);
     this.#delayAll();
     this.#scheduleFetch(settings.fetchBackoffMs);
   }
@@ -213,7 +213,7 @@ export class ReplicaFetcher {
     const { errorCode, sessionId } = response;
     if (errorCode !== ErrorCode.NONE) {
       this.#options.logger.info(`broker ${this.#options.leaderId} ended the fetch session: ${errorNameOf(errorCode)}`);
-      this.#session.failed(errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+      this.#session.handleError(errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
       // The broker may have just restarted and know no metadata yet; it must not be flooded with requests.
       const isUnknown =
         errorCode !== ErrorCode.FETCH_SESSION_ID_NOT_FOUND && errorCode !== ErrorCode.INVALID_FETCH_SESSION_EPOCH;
@@ -221,7 +221,7 @@ export class ReplicaFetcher {
       this.#fetch();
       return;
     }
-    this.#session.succeeded(sessionId);
+    this.#session.handleResponse(sessionId);
     for (const { topicId, partitions } of response.responses) {
       const topicPartitions = this.#byTopicId.get(topicId);
       if (topicPartitions === undefined) continue;
@@ -385,7 +385,7 @@ export class ReplicaFetcher {
   }
 }
 
-function positionOf({ log }: Partition, { leaderEpoch }: PartitionFetchState): FetchPosition {
+function positionOf({ log }: Partition, { leaderEpoch }: PartitionFetchState): SessionFetchPosition {
   const { logStartOffset, logEndOffset, latestEpoch = -1 } = log;
   return { fetchOffset: logEndOffset, logStartOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch: latestEpoch };
 }

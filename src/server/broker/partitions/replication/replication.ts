@@ -40,7 +40,7 @@ export class Replication {
   readonly directories: DirectoryAssignments;
   readonly moves: DirectoryMoves;
   readonly repair: DamageRepair;
-  readonly lost: LostReplicas;
+  readonly lostReplicas: LostReplicas;
   readonly dataLoss: DataLossTracker;
   /** The data directory for the files that belong to no partition. */
   readonly stateDirectory: string;
@@ -62,7 +62,7 @@ export class Replication {
     this.selector = replicaSelector(config.stringOrNull('replica.selector.class'));
     this.alterPartitions = new AlterPartitionSender({ nodeId, clock, logger, channel, brokerEpoch });
     this.directories = new DirectoryAssignments({ nodeId, clock, logger, channel, brokerEpoch });
-    this.lost = new LostReplicas({
+    this.lostReplicas = new LostReplicas({
       nodeId,
       clock,
       logger,
@@ -83,7 +83,7 @@ export class Replication {
       image,
       logManager,
       assignments: this.directories,
-      isLost: (partition) => this.lost.ownsDirectoryAssignment(partition),
+      isLost: (partition) => this.lostReplicas.ownsDirectoryAssignment(partition),
     });
     this.repair = new DamageRepair({
       nodeId,
@@ -156,7 +156,7 @@ export class Replication {
     this.directories.close();
     this.moves.close();
     this.repair.close();
-    this.lost.close();
+    this.lostReplicas.close();
     this.dataLoss.close();
   }
 }

@@ -7,7 +7,7 @@ import type { ErrorName } from '../../../../common/protocol/error-codes.ts';
 import { crc32c } from '../../../../common/records/crc32c.ts';
 import { BATCH_HEADER_SIZE, hasProducerId } from '../../../../common/records/record-batch.ts';
 import { forEachRecord, type RecordCursor } from '../../../../common/records/record-cursor.ts';
-import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { quoteName } from '../../listeners/client-problems.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
@@ -149,7 +149,7 @@ export class RejectedWrites {
     this.#checkLater();
   }
 
-  metadataChanged({ deletedTopics, partitionChanges }: MetadataChanges): void {
+  metadataChanged({ deletedTopics, partitionChanges }: MetadataDelta): void {
     const { clock, image } = this.#options;
     for (const { name } of deletedTopics.values()) if (this.#topics.delete(name)) this.#changed();
     for (const { topicId, before, after } of partitionChanges) {

@@ -4,7 +4,7 @@ import {
   FAILOVER_TOLERANCE,
   MAX_STREAK_GAP_MS,
   REJECTION_RETENTION_MS,
-  type RejectionKind,
+  type RequestRejection,
   type Tolerance,
   toleranceOf,
   UNLIMITED_TOLERANCE,
@@ -13,7 +13,7 @@ import type { ErrorResource } from '../../../../common/protocol/outcomes.ts';
 import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 
 /** One error code for one resource in one response. */
-export interface Rejection extends RejectionKind, Omit<ErrorResource, 'partition'> {
+export interface Rejection extends RequestRejection, Omit<ErrorResource, 'partition'> {
   /** The first partitions that got the code. */
   readonly partitions: readonly number[];
   /** The `group.instance.id` of a static member. */

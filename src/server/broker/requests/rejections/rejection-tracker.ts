@@ -24,11 +24,11 @@ import type { MessageSchema } from '../../../../common/protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
 import { THIS_NODE } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
-import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
 import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
-import type { ConnectionInfo, EncodedResponse } from '../../listeners/connection-info.ts';
+import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 import type { RequestContext } from '../request-context.ts';
 import { rejectedBatches } from './rejected-batches.ts';
@@ -89,7 +89,7 @@ export class RejectionTracker {
     this.writes = writes;
   }
 
-  metadataChanged(changes: MetadataChanges): void {
+  metadataChanged(changes: MetadataDelta): void {
     this.writes.metadataChanged(changes);
     if (changes.partitionChanges.some(({ before, after }) => after.leader !== before.leader))
       this.counter.leaderChanged();
@@ -135,7 +135,7 @@ export class RejectionTracker {
   }
 
   /** Counts the errors of a response, and clears the rejections that its successful parts resolve. */
-  recordResponse(schema: MessageSchema, context: RequestContext, { body, reason }: EncodedResponse): void {
+  recordResponse(schema: MessageSchema, context: RequestContext, { body, reason }: ResponseDetails): void {
     const { clientId, connection, apiVersion } = context;
     const { name: api } = schema;
     const request = (context.body ?? {}) as Struct;

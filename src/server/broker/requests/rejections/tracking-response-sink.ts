@@ -2,7 +2,7 @@ import type { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { readResponseHeader } from '../../../../common/protocol/header.ts';
 import { Reader } from '../../../../common/protocol/reader.ts';
 import type { MessageSchema } from '../../../../common/protocol/schema.ts';
-import type { EncodedResponse, ResponseSink } from '../../listeners/connection-info.ts';
+import type { ResponseDetails, ResponseSink } from '../../listeners/connection-info.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -25,7 +25,7 @@ export class TrackingResponseSink implements ResponseSink {
     this.#sink = sink;
   }
 
-  send(chunks: Uint8Array[], encoded?: EncodedResponse): void {
+  send(chunks: Uint8Array[], encoded?: ResponseDetails): void {
     const { counter } = this.#services.monitoring.rejections;
     if (encoded?.hasErrors !== false || counter.awaitsSuccess(this.#schema.name, this.#context.clientId))
       this.#count(encoded ?? chunks);
@@ -36,7 +36,7 @@ export class TrackingResponseSink implements ResponseSink {
     this.#sink.noResponse();
   }
 
-  disconnect(reason: string, rejection?: EncodedResponse | KafkaError): void {
+  disconnect(reason: string, rejection?: ResponseDetails | KafkaError): void {
     const { clientId, connection } = this.#context;
     if (rejection instanceof Error)
       this.#services.monitoring.rejections.recordDisconnect(this.#schema.name, clientId, connection, rejection);
@@ -46,7 +46,7 @@ export class TrackingResponseSink implements ResponseSink {
     this.#sink.disconnect(reason);
   }
 
-  #count(response: EncodedResponse | Uint8Array[]): void {
+  #count(response: ResponseDetails | Uint8Array[]): void {
     const { monitoring, logger } = this.#services;
     try {
       monitoring.rejections.recordResponse(
@@ -59,7 +59,7 @@ export class TrackingResponseSink implements ResponseSink {
     }
   }
 
-  #decode(chunks: Uint8Array[]): EncodedResponse {
+  #decode(chunks: Uint8Array[]): ResponseDetails {
     const { apiVersion } = this.#context;
     const reader = new Reader(Buffer.concat(chunks), SIZE_BYTES);
     readResponseHeader(this.#schema, apiVersion, reader);

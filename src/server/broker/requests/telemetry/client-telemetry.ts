@@ -9,9 +9,9 @@ import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 import { type DataPoint, readDataPoints } from './otlp.ts';
 import {
   type ClientAttributes,
+  type ClientMetricsSubscription,
   type ClientSubscription,
   readSubscriptions,
-  type Subscription,
   subscriptionFor,
 } from './subscriptions.ts';
 
@@ -35,7 +35,7 @@ export interface ReportingClient {
 
 interface ClientInstance extends ReportingClient {
   /** The subscriptions from which `subscription` was made. */
-  readonly source: readonly Subscription[];
+  readonly source: readonly ClientMetricsSubscription[];
   readonly subscription: ClientSubscription;
   readonly connectionId: string;
   /** The monotonic times from which the next requests are accepted. */
@@ -62,7 +62,7 @@ export class ClientTelemetry {
   readonly #options: ClientTelemetryOptions;
   /** The clients in the order of their last requests. */
   readonly #instances = new Map<Uuid, ClientInstance>();
-  #subscriptions: readonly Subscription[] | undefined;
+  #subscriptions: readonly ClientMetricsSubscription[] | undefined;
   #seriesCount = 0;
 
   constructor(options: ClientTelemetryOptions) {
@@ -80,7 +80,7 @@ export class ClientTelemetry {
     this.#options.logger.warn('client metrics have a subscription, but no receiver; start with metric.reporters=ottla');
   }
 
-  #currentSubscriptions(): readonly Subscription[] {
+  #currentSubscriptions(): readonly ClientMetricsSubscription[] {
     this.#subscriptions ??= readSubscriptions(this.#options.image, this.#options.logger);
     return this.#subscriptions;
   }

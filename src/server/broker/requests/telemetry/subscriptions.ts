@@ -13,7 +13,7 @@ const ALL_METRICS = '*';
 /** The attributes of a client, by the names that `match` uses: `client_id`, `client_software_name`, … */
 export type ClientAttributes = ReadonlyMap<string, string>;
 
-export interface Subscription {
+export interface ClientMetricsSubscription {
   /** Metric name prefixes. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
@@ -27,7 +27,7 @@ export interface ClientSubscription {
   readonly pushIntervalMs: number;
 }
 
-export function readSubscriptions(image: MetadataImage, logger: Logger): Subscription[] {
+export function readSubscriptions(image: MetadataImage, logger: Logger): ClientMetricsSubscription[] {
   return [...image.configuredResources()].flatMap(([type, name]) => {
     try {
       return type === RESOURCE_CLIENT_METRICS ? [subscriptionOf(image.configs(type, name))] : [];
@@ -40,7 +40,7 @@ export function readSubscriptions(image: MetadataImage, logger: Logger): Subscri
   });
 }
 
-function subscriptionOf(configs: ReadonlyMap<string, string>): Subscription {
+function subscriptionOf(configs: ReadonlyMap<string, string>): ClientMetricsSubscription {
   const list = (name: string) =>
     (configs.get(name) ?? '')
       .split(',')
@@ -59,7 +59,11 @@ function subscriptionOf(configs: ReadonlyMap<string, string>): Subscription {
 }
 
 /** The id is Kafka's (ClientMetricsManager.computeSubscriptionId), so a client may push to any broker of a cluster. */
-export function subscriptionFor(id: Uuid, client: ClientAttributes, all: readonly Subscription[]): ClientSubscription {
+export function subscriptionFor(
+  id: Uuid,
+  client: ClientAttributes,
+  all: readonly ClientMetricsSubscription[],
+): ClientSubscription {
   const matching = all.filter((subscription) => subscription.matches(client));
   const metrics = new Set(matching.flatMap((subscription) => subscription.metrics));
   const requestedMetrics = metrics.has(ALL_METRICS) ? [ALL_METRICS] : inHashMapOrder([...metrics], (name) => name);

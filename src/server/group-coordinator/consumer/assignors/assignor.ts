@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../../common/base/uuid.ts';
-import type { TopicPartitions } from '../../modern/partitions.ts';
+import type { PartitionsByTopicId } from '../../modern/partitions.ts';
 import { assignRange } from './range-assignor.ts';
 import { assignUniform } from './uniform-assignor.ts';
 
@@ -10,7 +10,7 @@ export interface MemberSpec {
   /** The ids of the subscribed topics that exist. */
   readonly subscribedTopicIds: ReadonlySet<Uuid>;
   /** The member's current target assignment. */
-  readonly current: TopicPartitions;
+  readonly current: PartitionsByTopicId;
 }
 
 /** The data of a group that an assignor uses. */
@@ -25,13 +25,13 @@ export interface GroupSpec {
 }
 
 /** Assignments by member id. Members without an entry get no partitions. */
-export type GroupAssignment = ReadonlyMap<string, TopicPartitions>;
+export type GroupAssignment = ReadonlyMap<string, PartitionsByTopicId>;
 
 /** Computes the partitions of each member. */
-export type Assignor = (group: GroupSpec) => GroupAssignment;
+export type ConsumerGroupPartitionAssignor = (group: GroupSpec) => GroupAssignment;
 
 /** Kafka's assignors by name. */
-export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
+export const ASSIGNORS: ReadonlyMap<string, ConsumerGroupPartitionAssignor> = new Map([
   ['uniform', assignUniform],
   ['range', assignRange],
 ]);

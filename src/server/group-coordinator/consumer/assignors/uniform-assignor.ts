@@ -1,6 +1,6 @@
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import { copyCapacity, partitionOrder, topicIdOrder } from '../../modern/hash-order.ts';
-import type { TopicPartitions } from '../../modern/partitions.ts';
+import type { PartitionsByTopicId } from '../../modern/partitions.ts';
 import type { GroupAssignment, GroupSpec, MemberSpec } from './assignor.ts';
 import { assignHeterogeneous } from './uniform-heterogeneous.ts';
 
@@ -33,7 +33,7 @@ export function assignUniform(group: GroupSpec): GroupAssignment {
 }
 
 // Sorts the partitions in the order of Kafka's maps, which start as copies of the member's current assignment.
-function inKafkaOrder({ current }: MemberSpec, partitions: TopicPartitions = new Map()): TopicPartitions {
+function inKafkaOrder({ current }: MemberSpec, partitions: PartitionsByTopicId = new Map()): PartitionsByTopicId {
   return new Map(
     topicIdOrder(partitions.keys(), current.size).map((topicId) => {
       const capacity = Math.max(copyCapacity(current.get(topicId)?.size ?? 0), SET_CAPACITY);
@@ -47,10 +47,10 @@ function assignHomogeneous(group: GroupSpec): GroupAssignment {
   const { members } = group;
   const topicIds = members[0]?.subscribedTopicIds ?? new Set<Uuid>();
   if (topicIds.size === 0) return new Map();
-  const { free: unassigned, count } = countPartitions(group, topicIdOrder(topicIds));
+  const { unassigned, count } = countPartitions(group, topicIdOrder(topicIds));
   const quota = Math.floor(count / members.length);
   let withExtra = count % members.length;
-  const assignment = new Map<string, TopicPartitions>();
+  const assignment = new Map<string, PartitionsByTopicId>();
   const quotas: MemberQuota[] = [];
   members.forEach((member, i) => {
     let hasExtra = withExtra > 0;
@@ -74,7 +74,7 @@ function assignHomogeneous(group: GroupSpec): GroupAssignment {
 
 /** Counts a member's partitions in the subscribed topics. */
 function countSubscribedPartitions(
-  current: TopicPartitions,
+  current: PartitionsByTopicId,
   topicIds: ReadonlySet<Uuid>,
 ): { size: number; hasOtherTopics: boolean } {
   let size = 0;
@@ -86,7 +86,10 @@ function countSubscribedPartitions(
   return { size, hasOtherTopics };
 }
 
-function countPartitions(group: GroupSpec, topicIds: readonly Uuid[]): { free: UnassignedPartition[]; count: number } {
+function countPartitions(
+  group: GroupSpec,
+  topicIds: readonly Uuid[],
+): { unassigned: UnassignedPartition[]; count: number } {
   const unassigned: UnassignedPartition[] = [];
   let count = 0;
   for (const topicId of topicIds) {
@@ -96,7 +99,7 @@ function countPartitions(group: GroupSpec, topicIds: readonly Uuid[]): { free: U
       if (!group.isAssigned(topicId, partition)) unassigned.push({ topicId, partition });
     }
   }
-  return { free: unassigned, count };
+  return { unassigned, count };
 }
 
 function keepCurrent(
@@ -123,7 +126,7 @@ function keepCurrent(
   return retained;
 }
 
-function partitionsOf(current: TopicPartitions, topicId: Uuid): number[] {
+function partitionsOf(current: PartitionsByTopicId, topicId: Uuid): number[] {
   return partitionOrder(current.get(topicId) ?? []);
 }
 

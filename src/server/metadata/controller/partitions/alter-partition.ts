@@ -17,7 +17,7 @@ import {
 } from '../../partition-registration.ts';
 import { checkBrokerEpoch } from '../brokers.ts';
 import type { ControllerResult, ControllerState } from '../controller-state.ts';
-import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
+import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 import { updatePartitions } from './partition-updates.ts';
 
 const FIRST_VERSION_WITH_BROKER_EPOCHS = 3;
@@ -46,10 +46,12 @@ export function decideAlterPartition(
       const errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
       return { topicId, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) };
     }
-    const rules = topicRules(state, topic);
+    const electionConfig = topicElectionConfig(state, topic);
     return {
       topicId,
-      partitions: partitions.map((data) => alterPartition(state, rules, request.brokerId, data, apiVersion, records)),
+      partitions: partitions.map((data) =>
+        alterPartition(state, electionConfig, request.brokerId, data, apiVersion, records),
+      ),
     };
   });
   return { records, response: { topics } };
@@ -57,7 +59,7 @@ export function decideAlterPartition(
 
 function alterPartition(
   state: ControllerState,
-  rules: TopicRules,
+  electionConfig: TopicElectionConfig,
   leaderId: number,
   data: PartitionData,
   apiVersion: number,
@@ -68,12 +70,12 @@ function alterPartition(
     apiVersion >= FIRST_VERSION_WITH_BROKER_EPOCHS
       ? data.newIsrWithEpochs
       : data.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
-  const partition = rules.topic.partitions[partitionIndex];
+  const partition = electionConfig.topic.partitions[partitionIndex];
   if (partition === undefined) return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
   const error = validateAlterPartition(state, leaderId, partition, data, isr);
   if (error !== undefined) return { partitionIndex, errorCode: ErrorCode[error] };
-  const record = decidePartitionChange(state, rules, partitionIndex, partition, {
-    election: rules.uncleanElection ? 'unclean' : 'online',
+  const record = decidePartitionChange(state, electionConfig, partitionIndex, partition, {
+    election: electionConfig.uncleanElection ? 'unclean' : 'online',
     isr: isr.map(({ brokerId }) => brokerId),
     leaderRecoveryState: data.leaderRecoveryState,
   });
@@ -141,14 +143,14 @@ export function decideAssignReplicasToDirs(
     id,
     topics: topics.map(({ topicId, partitions }) => {
       const topic = state.image.topicById(topicId);
-      const rules = topic === undefined ? undefined : topicRules(state, topic);
+      const electionConfig = topic === undefined ? undefined : topicElectionConfig(state, topic);
       const assign = (partitionIndex: number): ErrorName => {
-        if (rules === undefined) return 'UNKNOWN_TOPIC_ID';
-        const partition = rules.topic.partitions[partitionIndex];
+        if (electionConfig === undefined) return 'UNKNOWN_TOPIC_ID';
+        const partition = electionConfig.topic.partitions[partitionIndex];
         if (partition === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION';
         if (!partition.replicas.includes(brokerId)) return 'NOT_LEADER_OR_FOLLOWER';
         const target = { directory: { brokerId, directoryId: id } };
-        const record = decidePartitionChange(state, rules, partitionIndex, partition, target);
+        const record = decidePartitionChange(state, electionConfig, partitionIndex, partition, target);
         if (record !== undefined) records.push(record);
         if (broker.directories.length > 0 && !broker.directories.includes(id)) inOfflineDirectory.add(partition);
         return 'NONE';

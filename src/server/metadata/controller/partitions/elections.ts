@@ -8,7 +8,7 @@ import type { TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER } from '../../partition-registration.ts';
 import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
-import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
+import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 import { forEachPartition } from './partition-updates.ts';
 
 const PREFERRED = 0;
@@ -31,10 +31,10 @@ export function decideElectLeaders(
   }
   const records: MetadataRecord[] = [];
   const elect = (topicName: string, topic: TopicImage | undefined, ids: readonly number[]): PartitionResult[] => {
-    const rules = topic === undefined ? undefined : topicRules(state, topic);
+    const electionConfig = topic === undefined ? undefined : topicElectionConfig(state, topic);
     return ids.map((partitionId) => {
       try {
-        addRecords(records, [electLeader(state, topicName, rules, partitionId, electionType)]);
+        addRecords(records, [electLeader(state, topicName, electionConfig, partitionId, electionType)]);
         return { partitionId, errorMessage: null };
       } catch (error) {
         return { partitionId, ...apiError(error) };
@@ -65,19 +65,20 @@ function isElectionNeeded(topic: TopicImage, partitionId: number, electionType: 
 function electLeader(
   state: ControllerState,
   topicName: string,
-  rules: TopicRules | undefined,
+  electionConfig: TopicElectionConfig | undefined,
   partitionId: number,
   electionType: number,
 ): MetadataRecord {
-  if (rules === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `No such topic as ${topicName}`);
-  const partition = rules.topic.partitions[partitionId];
+  if (electionConfig === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `No such topic as ${topicName}`);
+  const partition = electionConfig.topic.partitions[partitionId];
   if (partition === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `No such partition as ${topicName}-${partitionId}`);
   }
-  if (!isElectionNeeded(rules.topic, partitionId, electionType)) throw errorWithDefaultMessage('ELECTION_NOT_NEEDED');
+  if (!isElectionNeeded(electionConfig.topic, partitionId, electionType))
+    throw errorWithDefaultMessage('ELECTION_NOT_NEEDED');
   const isPreferred = electionType === PREFERRED;
   const election = isPreferred ? 'preferred' : 'unclean';
-  const record = decidePartitionChange(state, rules, partitionId, partition, { election });
+  const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election });
   if (record !== undefined) return record;
   throw errorWithDefaultMessage(isPreferred ? 'PREFERRED_LEADER_NOT_AVAILABLE' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE');
 }
@@ -92,8 +93,8 @@ export function balanceLeaders(state: ControllerState, limit: number): MetadataR
   forEachPartition(
     state,
     ({ leader, replicas }) => records.length < limit && leader !== replicas[0],
-    (rules, partitionId, partition) => {
-      const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'preferred' });
+    (electionConfig, partitionId, partition) => {
+      const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election: 'preferred' });
       if (record !== undefined) records.push(record);
     },
     state.image.imbalancedTopics(),
@@ -107,9 +108,9 @@ export function electUncleanLeaders(state: ControllerState, limit: number): Meta
   forEachPartition(
     state,
     ({ leader }) => records.length < limit && leader === NO_LEADER,
-    (rules, partitionId, partition) => {
-      if (!rules.uncleanElection) return;
-      const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'unclean' });
+    (electionConfig, partitionId, partition) => {
+      if (!electionConfig.uncleanElection) return;
+      const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election: 'unclean' });
       if (record !== undefined) records.push(record);
     },
     state.image.imbalancedTopics(),

@@ -53,13 +53,13 @@ interface Plan {
 }
 
 /** The effective configs that all partition changes of one topic need, computed once. */
-export interface TopicRules {
+export interface TopicElectionConfig {
   readonly topic: TopicImage;
   readonly minIsr: number;
   readonly uncleanElection: boolean;
 }
 
-export function topicRules(state: ControllerState, topic: TopicImage): TopicRules {
+export function topicElectionConfig(state: ControllerState, topic: TopicImage): TopicElectionConfig {
   return {
     topic,
     minIsr: effectiveMinIsr(state, topic),
@@ -74,7 +74,7 @@ export function topicRules(state: ControllerState, topic: TopicImage): TopicRule
  */
 export function decidePartitionChange(
   state: ControllerState,
-  rules: TopicRules,
+  electionConfig: TopicElectionConfig,
   partitionId: number,
   partition: PartitionRegistration,
   target: PartitionTarget,
@@ -83,7 +83,7 @@ export function decidePartitionChange(
   const elrEnabled = isElrEnabled(state.image);
   const record = metadataRecord(
     'PartitionChangeRecord',
-    { topicId: rules.topic.id, partitionId },
+    { topicId: electionConfig.topic.id, partitionId },
     partitionChangeRecordVersion(metadataVersion),
   );
   const change = record.body;
@@ -95,7 +95,7 @@ export function decidePartitionChange(
     elr: partition.elr,
   };
   completeReassignment(plan);
-  if (elrEnabled) updateElr(plan, partition, rules.minIsr, target.uncleanShutdownReplicas ?? []);
+  if (elrEnabled) updateElr(plan, partition, electionConfig.minIsr, target.uncleanShutdownReplicas ?? []);
   const isAcceptable = leaderAcceptor(state, partition, target.isAcceptableLeader);
   elect(change, plan, partition, target.election ?? 'online', elrEnabled, isAcceptable);
   // A new leader epoch tells the leader that replicas were removed.

@@ -6,7 +6,7 @@ import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER, type PartitionRegistration } from '../../partition-registration.ts';
 import { brokerRegistrationChangeVersion } from '../../record-versions.ts';
 import { type ControllerState, isBrokerActive, isElrEnabled } from '../controller-state.ts';
-import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
+import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 
 interface BrokerUpdate {
   /** This broker leaves every ISR and leads no partition any more. */
@@ -44,9 +44,9 @@ export function updatePartitions(
   const isAcceptableLeader = (id: number): boolean =>
     !isRemoved(id) && (id === update.added || isBrokerActive(state.image, id));
   const records: MetadataRecord[] = [];
-  forEachPartition(state, filter, (rules, partitionId, partition) => {
-    const record = decidePartitionChange(state, rules, partitionId, partition, {
-      election: rules.uncleanElection ? 'unclean' : 'online',
+  forEachPartition(state, filter, (electionConfig, partitionId, partition) => {
+    const record = decidePartitionChange(state, electionConfig, partitionId, partition, {
+      election: electionConfig.uncleanElection ? 'unclean' : 'online',
       isr: partition.isr.filter((id) => !isRemoved(id)),
       uncleanShutdownReplicas: update.crashed === undefined ? [] : [update.crashed],
       isAcceptableLeader,
@@ -60,15 +60,20 @@ export function updatePartitions(
 export function forEachPartition(
   state: ControllerState,
   filter: PartitionFilter,
-  visit: (rules: TopicRules, partitionId: number, partition: PartitionRegistration, topic: TopicImage) => void,
+  visit: (
+    electionConfig: TopicElectionConfig,
+    partitionId: number,
+    partition: PartitionRegistration,
+    topic: TopicImage,
+  ) => void,
   topics: Iterable<TopicImage> = state.image.topics(),
 ): void {
   for (const topic of topics) {
-    let rules: TopicRules | undefined;
+    let electionConfig: TopicElectionConfig | undefined;
     for (const [partitionId, partition] of topic.partitions.entries()) {
       if (!filter(partition)) continue;
-      rules ??= topicRules(state, topic);
-      visit(rules, partitionId, partition, topic);
+      electionConfig ??= topicElectionConfig(state, topic);
+      visit(electionConfig, partitionId, partition, topic);
     }
   }
 }
@@ -107,14 +112,18 @@ export function unregisterBroker(state: ControllerState, id: number, epoch: numb
 }
 
 /** Removes the old incarnation of a broker from all ISRs and, after a crash, from all ELRs. */
-export function cleanUpIncarnation(state: ControllerState, id: number, wasCleanShutdown: boolean): MetadataRecord[] {
+export function handlePreviousIncarnation(
+  state: ControllerState,
+  id: number,
+  wasCleanShutdown: boolean,
+): MetadataRecord[] {
   const isInIsr = inIsr(id);
   if (!isElrEnabled(state.image) || wasCleanShutdown) return updatePartitions(state, { removed: id }, isInIsr);
   return updatePartitions(state, { crashed: id }, (partition) => isInIsr(partition) || partition.elr.includes(id));
 }
 
 /** Handles failed directories: the broker no longer leads partitions that have their replica there. */
-export function directoriesOffline(
+export function handleDirectoriesOffline(
   state: ControllerState,
   id: number,
   epoch: number,

@@ -12,7 +12,7 @@ import type { MetadataRecord } from '../../metadata-record.ts';
 import { isReassigning, type PartitionRegistration } from '../../partition-registration.ts';
 import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 import { checkManualAssignment } from '../topics/new-partitions.ts';
-import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
+import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 
 /** AlterPartitionReassignments (KIP-455): starts or changes a reassignment; `replicas` null cancels it. */
 export function decideAlterPartitionReassignments(
@@ -25,11 +25,11 @@ export function decideAlterPartitionReassignments(
     name,
     partitions: partitions.map(({ partitionIndex, replicas }) => {
       try {
-        const { rules, partition } = findPartition(state, name, partitionIndex);
+        const { rules: electionConfig, partition } = findPartition(state, name, partitionIndex);
         const record =
           replicas === null
-            ? cancel(state, rules, partitionIndex, partition)
-            : reassign(state, rules, partitionIndex, partition, replicas, allowReplicationFactorChange);
+            ? cancel(state, electionConfig, partitionIndex, partition)
+            : reassign(state, electionConfig, partitionIndex, partition, replicas, allowReplicationFactorChange);
         if (record !== undefined) addRecords(records, [record]);
         return { partitionIndex, errorMessage: null };
       } catch (error) {
@@ -44,7 +44,7 @@ function findPartition(
   state: ControllerState,
   topicName: string,
   partitionId: number,
-): { rules: TopicRules; partition: PartitionRegistration } {
+): { rules: TopicElectionConfig; partition: PartitionRegistration } {
   const topic = state.image.topic(topicName);
   if (topic === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `Unable to find a topic named ${topicName}.`);
@@ -53,12 +53,12 @@ function findPartition(
   if (partition === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `Unable to find partition ${topicName}:${partitionId}.`);
   }
-  return { rules: topicRules(state, topic), partition };
+  return { rules: topicElectionConfig(state, topic), partition };
 }
 
 function cancel(
   state: ControllerState,
-  rules: TopicRules,
+  electionConfig: TopicElectionConfig,
   partitionId: number,
   partition: PartitionRegistration,
 ): MetadataRecord | undefined {
@@ -74,17 +74,17 @@ function cancel(
         'Invalid replica assignment: addingReplicas contains all replicas.',
       );
     }
-    if (!rules.uncleanElection) {
+    if (!electionConfig.uncleanElection) {
       throw new KafkaError(
         'INVALID_REPLICA_ASSIGNMENT',
-        `Unable to revert partition assignment for ${rules.topic.name}:${partitionId} because it would require ` +
+        `Unable to revert partition assignment for ${electionConfig.topic.name}:${partitionId} because it would require ` +
           'an unclean leader election.',
       );
     }
     isr = [first];
   }
-  return decidePartitionChange(state, rules, partitionId, partition, {
-    election: rules.uncleanElection ? 'unclean' : 'online',
+  return decidePartitionChange(state, electionConfig, partitionId, partition, {
+    election: electionConfig.uncleanElection ? 'unclean' : 'online',
     isr,
     replicas,
     removingReplicas: [],
@@ -94,7 +94,7 @@ function cancel(
 
 function reassign(
   state: ControllerState,
-  rules: TopicRules,
+  electionConfig: TopicElectionConfig,
   partitionId: number,
   partition: PartitionRegistration,
   target: readonly number[],
@@ -114,7 +114,7 @@ function reassign(
   // when the new target adds none; a replica can then be both added and removed, and the reassignment never ends.
   const isOriginal = (id: number): boolean => partition.replicas.includes(id) && !partition.addingReplicas.includes(id);
   const adding = target.filter((id) => !isOriginal(id)).sort(ascending);
-  return decidePartitionChange(state, rules, partitionId, partition, {
+  return decidePartitionChange(state, electionConfig, partitionId, partition, {
     replicas: [...target, ...removing],
     removingReplicas: removing,
     addingReplicas: adding,

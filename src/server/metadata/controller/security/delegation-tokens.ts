@@ -20,7 +20,7 @@ import {
 import { type KafkaPrincipal, principalText } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../configs/broker-config.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
-import type { DelegationToken } from '../../security-image.ts';
+import type { DelegationTokenData } from '../../security-image.ts';
 import type { ControllerResult, ControllerState } from '../controller-state.ts';
 
 /** metadata.version 3.6-IV2. */
@@ -55,11 +55,11 @@ function atMost(configuredMs: number, requestedMs: number): number {
   return requestedMs > 0 ? Math.min(configuredMs, requestedMs) : configuredMs;
 }
 
-function isExpired(token: DelegationToken, nowMs: number): boolean {
+function isExpired(token: DelegationTokenData, nowMs: number): boolean {
   return token.maxTimestamp < nowMs || token.expirationTimestamp < nowMs;
 }
 
-function mayRenew({ owner, renewers }: DelegationToken, principal: KafkaPrincipal): boolean {
+function mayRenew({ owner, renewers }: DelegationTokenData, principal: KafkaPrincipal): boolean {
   return owner === principalText(principal) || renewers.includes(principalText(principal));
 }
 
@@ -67,7 +67,7 @@ function errorResult(errorCode: number): ControllerResult<TokenExpiry> {
   return { records: [], response: { errorCode, expiryTimestampMs: 0 } };
 }
 
-function expireAfter(token: DelegationToken, nowMs: number, durationMs: number): ControllerResult<TokenExpiry> {
+function expireAfter(token: DelegationTokenData, nowMs: number, durationMs: number): ControllerResult<TokenExpiry> {
   const expirationTimestamp = Math.min(token.maxTimestamp, saturatingAdd(nowMs, durationMs));
   return {
     records: [metadataRecord('DelegationTokenRecord', { ...token, expirationTimestamp })],
@@ -171,7 +171,7 @@ export class TokenRenewals {
   }
 
   /** The token with an HMAC, or the code of an error. */
-  #find(state: ControllerState, hmac: Uint8Array): DelegationToken | number {
+  #find(state: ControllerState, hmac: Uint8Array): DelegationTokenData | number {
     const secretKey = secretKeyOrErrorCode(state);
     if (typeof secretKey === 'number') return secretKey;
     const tokens = state.image.security.delegationTokens;

@@ -8,14 +8,14 @@ import { NO_LEADER, type PartitionRegistration, partitionToRecord, RECOVERED } f
 import {
   addRecords,
   apiError,
+  type ControllerMutation,
   type ControllerResult,
   type ControllerState,
   defaultDirectory,
   isBrokerActive,
-  type Mutation,
 } from '../controller-state.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
-import { TopicDirectories } from './topic-directories.ts';
+import { TopicDirectoryValidator } from './topic-directories.ts';
 
 type PartitionsTopic = CreatePartitionsRequest['topics'][number];
 
@@ -63,7 +63,7 @@ export function checkManualAssignment(
 }
 
 /** A CreatePartitions request with the permission of its sender; without it, all topics may be changed. */
-export interface PartitionCreations extends CreatePartitionsRequest, Mutation {
+export interface PartitionCreations extends CreatePartitionsRequest, ControllerMutation {
   readonly mayAlter?: (topic: string) => boolean;
 }
 
@@ -83,7 +83,7 @@ export function decideCreatePartitions(
     else if (forbidden.has(name)) results.push({ name, ...apiError(new KafkaError('TOPIC_AUTHORIZATION_FAILED')) });
   }
   const records: MetadataRecord[] = [];
-  const directories = new TopicDirectories(state.disks, state.image);
+  const directories = new TopicDirectoryValidator(state.diskLimits, state.image);
   for (const topic of uniqueTopics) {
     try {
       const added = addPartitions(state, topic);

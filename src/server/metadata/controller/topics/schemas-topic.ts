@@ -45,14 +45,14 @@ export function withSchemasDefaults(state: ControllerState, topic: CreatableTopi
 }
 
 /** Throws KafkaError INVALID_CONFIG when the configs of the topic would let retention delete its records. */
-export function checkSchemasPolicy(topic: string, configs: ReadonlyMap<string, string>): void {
+export function checkSchemasCleanupPolicy(topic: string, configs: ReadonlyMap<string, string>): void {
   if (topic !== SCHEMAS_TOPIC || isOnlyCompact(configs.get(POLICY))) return;
   const reason = 'the schema registry keeps its schemas there, and any other policy would delete them';
   throw new KafkaError('INVALID_CONFIG', `The topic ${SCHEMAS_TOPIC} must have ${POLICY}=${COMPACT}: ${reason}.`);
 }
 
 /** The record that corrects the policy of a topic that Apache Kafka or an earlier release has created. */
-export function compactSchemasTopic({ image, logger }: ControllerState): MetadataRecord[] {
+export function enforceSchemasCleanupPolicy({ image, logger }: ControllerState): MetadataRecord[] {
   if (image.topic(SCHEMAS_TOPIC) === undefined) return [];
   if (isOnlyCompact(image.configs(RESOURCE_TOPIC, SCHEMAS_TOPIC).get(POLICY))) return [];
   logger.warn(`the topic ${SCHEMAS_TOPIC} gets ${POLICY}=${COMPACT}, so that retention deletes no schemas`);

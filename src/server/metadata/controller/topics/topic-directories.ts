@@ -13,20 +13,20 @@ export interface DiskLimits {
 }
 
 /** Checks that the file system can hold the partition directories of one request's topics, without name collisions. */
-export class TopicDirectories {
-  readonly #disks: DiskLimits | undefined;
+export class TopicDirectoryValidator {
+  readonly #diskLimits: DiskLimits | undefined;
   readonly #image: MetadataImage;
   /** The names of the topics that the request creates, by their lower case. */
   readonly #added = new Map<string, string>();
 
-  constructor(disks: DiskLimits | undefined, image: MetadataImage) {
-    this.#disks = disks;
+  constructor(diskLimits: DiskLimits | undefined, image: MetadataImage) {
+    this.#diskLimits = diskLimits;
     this.#image = image;
   }
 
   /** Throws KafkaError INVALID_TOPIC_EXCEPTION. */
   checkNewTopic(topic: string, partitionCount: number): void {
-    const problem = this.#disks?.directoryProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
+    const problem = this.#diskLimits?.directoryProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
     if (problem === undefined) return;
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${topic}' cannot be stored: ${problem}.`);
   }
@@ -38,13 +38,13 @@ export class TopicDirectories {
 
   /** Throws KafkaError INVALID_PARTITIONS. A higher number makes the name of a directory longer. */
   checkMorePartitions(topic: string, partitionCount: number): void {
-    const problem = this.#disks?.directoryProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
+    const problem = this.#diskLimits?.directoryProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
     if (problem === undefined) return;
     throw new KafkaError('INVALID_PARTITIONS', `More partitions of '${topic}' cannot be stored: ${problem}.`);
   }
 
   #caseProblem(topic: string): string | undefined {
-    const path = this.#disks?.caseInsensitivePath();
+    const path = this.#diskLimits?.caseInsensitivePath();
     if (path === undefined) return undefined;
     const lowerCase = topic.toLowerCase();
     const existing = this.#image.similarNames(topic).findLast((name) => name.toLowerCase() === lowerCase);

@@ -23,16 +23,16 @@ import { decideConfigChange } from '../config-changes.ts';
 import {
   addRecords,
   apiError,
+  type ControllerMutation,
   type ControllerResult,
   type ControllerState,
   controllerConfigLayers,
   isBrokerActive,
-  type Mutation,
 } from '../controller-state.ts';
 import { checkManualAssignment, newPartition } from './new-partitions.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
 import { withSchemasDefaults } from './schemas-topic.ts';
-import { TopicDirectories } from './topic-directories.ts';
+import { TopicDirectoryValidator } from './topic-directories.ts';
 
 const FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED = 3;
 
@@ -41,12 +41,12 @@ type CreatableTopicResult = NonNullable<CreateTopicsResponseInput['topics']>[num
 type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[number];
 
 /** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
-export interface TopicCreations extends CreateTopicsRequest, Mutation {
+export interface TopicCreations extends CreateTopicsRequest, ControllerMutation {
   readonly permissions?: { mayCreate(topic: string): boolean; mayDescribeConfigs(topic: string): boolean };
 }
 
 /** A DeleteTopics request with the permissions of its sender, like {@link TopicCreations}. */
-export interface TopicDeletions extends DeleteTopicsRequest, Mutation {
+export interface TopicDeletions extends DeleteTopicsRequest, ControllerMutation {
   readonly permissions?: { mayDescribe(topic: string): boolean; mayDelete(topic: string): boolean };
 }
 
@@ -78,7 +78,7 @@ export function decideCreateTopics(
     .filter((topic) => isCreatable(topic) && mayCreate(topic.name))
     .map((topic) => withSchemasDefaults(state, topic));
   checkPartitionCount(state, newTopics);
-  const directories = new TopicDirectories(state.disks, state.image);
+  const directories = new TopicDirectoryValidator(state.diskLimits, state.image);
   const records: MetadataRecord[] = [];
   // Computed once, because most topics have no configs of their own and a request may have thousands of topics.
   const defaults = responseConfigs(state, new Map());
@@ -332,7 +332,7 @@ export function decideDeleteTopics(
   return { records, response: { responses }, isAtomic: true };
 }
 
-function chargeDeletion({ chargeQuota }: Mutation, partitionCount: number): ReturnType<typeof apiError> {
+function chargeDeletion({ chargeQuota }: ControllerMutation, partitionCount: number): ReturnType<typeof apiError> {
   try {
     chargeQuota?.(partitionCount);
     return { errorCode: ErrorCode.NONE, errorMessage: null };

@@ -8,7 +8,7 @@ import type { KafkaClient } from '../../../../client/index.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { recordNewGroups } from '../../external-cluster/owned-groups.ts';
 import { checkOwnedTopics } from '../../external-cluster/ownership.ts';
-import type { Session } from '../../session.ts';
+import type { TestApiSession } from '../../session.ts';
 import { commitOffsets } from './groups.ts';
 import { planSeed, type SeedPlan } from './plan.ts';
 import { writeRecords } from './records.ts';
@@ -24,7 +24,7 @@ export class PartialSeedError extends KafkaError {}
 
 /** Returns the plan, recomputed if a topic was created concurrently. */
 async function createTopics(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   plan: SeedPlan,
   created: string[],
@@ -45,7 +45,11 @@ async function createTopics(
 }
 
 /** Returns the number of written records. Throws KafkaError. Nothing is rolled back once the session has ended. */
-export async function executeSeedPlan(session: Session, client: KafkaClient, initialPlan: SeedPlan): Promise<number> {
+export async function executeSeedPlan(
+  session: TestApiSession,
+  client: KafkaClient,
+  initialPlan: SeedPlan,
+): Promise<number> {
   const { target, clock } = session;
   const { schemas } = initialPlan.seed;
   const undoLog = new SeedUndoLog();

@@ -5,13 +5,13 @@ import { listGroups } from '../../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
-import { hintFor } from '../parse/field.ts';
+import { unknownNameHint } from '../parse/field.ts';
 import { checkPartition, type ParsedGroup } from '../parse/parse.ts';
 import { seedError } from '../parse/source-location.ts';
 import type { KnownTopic } from './topics.ts';
 
 /** The range that a seed's relative offsets refer to: its own records, or the existing ones when it writes none. */
-export interface OffsetRange {
+export interface SeedOffsetRange {
   readonly first: number;
   readonly end: number;
 }
@@ -46,13 +46,13 @@ export async function checkNoMembers(client: KafkaClient, groups: readonly Parse
 export function resolveOffsets(
   group: ParsedGroup,
   topics: ReadonlyMap<string, KnownTopic>,
-  ranges: ReadonlyMap<string, OffsetRange>,
+  ranges: ReadonlyMap<string, SeedOffsetRange>,
 ): GroupCommit {
   const offsets = group.offsets.flatMap((seedOffset) => {
     const { location, topic, offset } = seedOffset;
     const known = topics.get(topic);
     if (known === undefined)
-      throw seedError(location, `: there is no topic ${topic}${hintFor(topic, [...topics.keys()])}`);
+      throw seedError(location, `: there is no topic ${topic}${unknownNameHint(topic, [...topics.keys()])}`);
     checkPartition(topic, seedOffset, known.partitions);
     const partitions =
       seedOffset.partition === undefined ? [...Array(known.partitions).keys()] : [seedOffset.partition];

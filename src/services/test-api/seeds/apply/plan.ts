@@ -9,18 +9,18 @@ import { partitionName } from '../../../../common/base/topic-partition.ts';
 import { checkOwnedGroups } from '../../external-cluster/owned-groups.ts';
 import { claimTopics } from '../../external-cluster/ownership.ts';
 import { needsOttlaBrokerError } from '../../external-cluster/unsupported.ts';
-import type { Session } from '../../session.ts';
+import type { TestApiSession } from '../../session.ts';
 import type { ParsedSeed, ParsedTopic } from '../parse/parse.ts';
 import { RECORDS_PER_CHUNK } from '../parse/records-file.ts';
-import { Warnings } from '../parse/source-location.ts';
+import { SeedWarnings } from '../parse/source-location.ts';
 import type { SeedProgress, SeedResources } from '../store/seed-store.ts';
-import { checkNoMembers, type GroupCommit, type OffsetRange, resolveOffsets } from './groups.ts';
+import { checkNoMembers, type GroupCommit, resolveOffsets, type SeedOffsetRange } from './groups.ts';
 import { checkRecords, type TopicWrite } from './records.ts';
-import { needsRegistry, type RecordSource, registerSchemas, withRegistryIf } from './schemas.ts';
+import { needsRegistry, registerSchemas, type SeedRecordSource, withRegistryIf } from './schemas.ts';
 import { checkTopicMatches, findTopics, type KnownTopic, validateCreation } from './topics.ts';
 
 /** A seed's record counts, by topic and partition. */
-export type RecordCounts = ReadonlyMap<string, readonly number[]>;
+export type SeedRecordCounts = ReadonlyMap<string, readonly number[]>;
 
 export interface PlanOptions {
   /** The topics and groups to write; the default is all. Schemas are always registered, which is idempotent. */
@@ -32,7 +32,7 @@ export interface PlanOptions {
   /** True when the caller has just restored the topics' partitions and configs. */
   readonly skipsTopicCheck?: boolean;
   /** The result of {@link checkSeedRecords}, when the caller has just validated the seed against these topics. */
-  readonly counts?: RecordCounts | undefined;
+  readonly counts?: SeedRecordCounts | undefined;
 }
 
 export interface SeedPlan {
@@ -42,7 +42,7 @@ export interface SeedPlan {
   /** The topics that are written, as they are or will be. */
   readonly topics: readonly KnownTopic[];
   /** The current offset ranges, by `topic-partition`. */
-  readonly currentRanges: ReadonlyMap<string, OffsetRange>;
+  readonly currentRanges: ReadonlyMap<string, SeedOffsetRange>;
   readonly writes: readonly TopicWrite[];
   readonly commits: readonly GroupCommit[];
   /** The groups that exist already, if the seed has any. */
@@ -53,7 +53,7 @@ export interface SeedPlan {
 export async function readOffsetRanges(
   client: KafkaClient,
   topics: readonly KnownTopic[],
-): Promise<Map<string, OffsetRange>> {
+): Promise<Map<string, SeedOffsetRange>> {
   const partitions = topics.flatMap(({ name: topic, partitions: length }) =>
     Array.from({ length }, (_, partition) => ({ topic, partition })),
   );
@@ -69,13 +69,13 @@ export async function readOffsetRanges(
 export function missingRecords(
   { name }: KnownTopic,
   counts: readonly number[],
-  ranges: Map<string, OffsetRange>,
+  ranges: Map<string, SeedOffsetRange>,
   { resumeFrom, fillsOnlyEmpty = false }: PlanOptions,
 ): Pick<TopicWrite, 'counts' | 'skips' | 'hasExistingRecords'> | undefined {
   const currentRanges = counts.map((_, i) => ranges.get(partitionName(name, i)) ?? { first: 0, end: 0 });
   const hasExistingRecords = currentRanges.some(({ first, end }) => end > first);
-  const isFilled = hasExistingRecords && (fillsOnlyEmpty || resumeFrom?.filled?.includes(name) === true);
-  if (isFilled || counts.every((count) => count === 0)) return undefined;
+  const isAlreadyPopulated = hasExistingRecords && (fillsOnlyEmpty || resumeFrom?.filled?.includes(name) === true);
+  if (isAlreadyPopulated || counts.every((count) => count === 0)) return undefined;
   const skips = currentRanges.map(({ first: start, end }, i) => {
     const count = counts[i] ?? 0;
     // The records of the last attempt may have been rolled back or cleared.
@@ -89,16 +89,16 @@ export function missingRecords(
 
 /** Validates all records against the existing or planned topics. Throws KafkaError with the location in the seed. */
 export async function checkSeedRecords(
-  { clock }: Session,
-  source: RecordSource,
+  { clock }: TestApiSession,
+  source: SeedRecordSource,
   topics: readonly ParsedTopic[],
   knownTopics: ReadonlyMap<string, KnownTopic>,
-  warnings = new Warnings(),
-): Promise<RecordCounts> {
+  warnings = new SeedWarnings(),
+): Promise<SeedRecordCounts> {
   const counts = new Map<string, number[]>();
-  const pace = new StepBudget(RECORDS_PER_CHUNK);
+  const budget = new StepBudget(RECORDS_PER_CHUNK);
   for (const parsed of topics) {
-    if (pace.shouldYield(1 + parsed.records.length)) await sleep(clock, 0);
+    if (budget.shouldYield(1 + parsed.records.length)) await sleep(clock, 0);
     const topic = knownTopics.get(parsed.name);
     if (topic) counts.set(topic.name, await checkRecords(source, parsed, topic, clock.nowMs(), warnings));
   }
@@ -107,7 +107,7 @@ export async function checkSeedRecords(
 
 /** Throws KafkaError with the location in the seed. */
 export async function planSeed(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   seed: ParsedSeed,
   options: PlanOptions = {},
@@ -130,13 +130,13 @@ export async function planSeed(
     return found === undefined;
   };
   for (const topic of await validateCreation(client, selected.filter(isNew))) knownTopics.set(topic.name, topic);
-  const warnings = new Warnings();
+  const warnings = new SeedWarnings();
   for (const warning of seed.warnings) warnings.add(warning);
-  const check = (source: RecordSource) => checkSeedRecords(session, source, selected, knownTopics, warnings);
-  const fits = (counts: RecordCounts): boolean =>
+  const check = (source: SeedRecordSource) => checkSeedRecords(session, source, selected, knownTopics, warnings);
+  const matchesPartitionCounts = (counts: SeedRecordCounts): boolean =>
     selected.every(({ name }) => counts.get(name)?.length === knownTopics.get(name)?.partitions);
   const counts =
-    options.counts !== undefined && fits(options.counts)
+    options.counts !== undefined && matchesPartitionCounts(options.counts)
       ? options.counts
       : await withRegistryIf(needsRegistry(seed.schemas, selected), session, true, async (registry) =>
           check(await registerSchemas(session, registry, seed.schemas)),
@@ -149,14 +149,16 @@ export async function planSeed(
     return missing ? { parsed, topic, ...missing } : [];
   });
   // Each partition's range now begins where the seed's records do, unless its topic gets none.
-  const isFilled = (name: string): boolean =>
+  const isAlreadyPopulated = (name: string): boolean =>
     (counts.get(name) ?? []).some((_, i) => {
       const [range, now] = [ranges, currentRanges].map((all) => all.get(partitionName(name, i)));
       return range === now && now !== undefined && now.end > now.first;
     });
   const ends = Object.fromEntries(Array.from(ranges, ([name, { first }]) => [name, first]));
   // The topics that are skipped because they already have records.
-  const filled = progress.topics.filter((name) => counts.get(name)?.some((count) => count > 0) && isFilled(name));
+  const filled = progress.topics.filter(
+    (name) => counts.get(name)?.some((count) => count > 0) && isAlreadyPopulated(name),
+  );
   return {
     ...{
       seed,

@@ -9,16 +9,20 @@ import type { BatchResult, Producer } from '../../../../client/producer/producer
 import { StepBudget } from '../../../../common/base/async/steps.ts';
 import { sleep, systemClock } from '../../../../common/base/clock.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
-import { guessTimestampUnit, timestampUnitWarning, unitHint } from '../../../../common/base/text/time-units.ts';
+import {
+  guessTimestampUnit,
+  timestampUnitHint,
+  timestampUnitWarning,
+} from '../../../../common/base/text/time-units.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';
 import { BatchBuilder } from '../../../../common/records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
-import type { Session } from '../../session.ts';
+import type { TestApiSession } from '../../session.ts';
 import { checkPartition, type ParsedTopic } from '../parse/parse.ts';
-import type { ParsedRecord } from '../parse/records.ts';
+import type { ParsedSeedRecord } from '../parse/records.ts';
 import { RECORDS_PER_CHUNK } from '../parse/records-file.ts';
-import { messageAt, type SourceLocation, seedError, type Warnings } from '../parse/source-location.ts';
-import type { RecordSource } from './schemas.ts';
+import { messageAt, type SeedWarnings, type SourceLocation, seedError } from '../parse/source-location.ts';
+import type { SeedRecordSource } from './schemas.ts';
 import type { KnownTopic } from './topics.ts';
 
 /** Upper bounds for the encoding overhead. */
@@ -52,7 +56,7 @@ function batchLimitOf(topic: KnownTopic): { readonly name: string; readonly byte
   return { name, bytes: limitOf(topic, name) };
 }
 
-function contentBytes({ key, value, headers }: ParsedRecord): number {
+function contentBytes({ key, value, headers }: ParsedSeedRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) bytes += 3 * header.key.length + (header.value?.length ?? 0) + HEADER_OVERHEAD_BYTES;
   return bytes;
@@ -62,7 +66,7 @@ function contentBytes({ key, value, headers }: ParsedRecord): number {
  * A record above half the limit is sent in its own batch. Broker-side compression slightly enlarges incompressible
  * data.
  */
-function sizeProblem({ key, value, headers }: ParsedRecord, topic: KnownTopic): string | undefined {
+function sizeProblem({ key, value, headers }: ParsedSeedRecord, topic: KnownTopic): string | undefined {
   const limit = batchLimitOf(topic);
   const batch = new BatchBuilder();
   batch.append(0, key, value, headers);
@@ -78,7 +82,7 @@ function sizeProblem({ key, value, headers }: ParsedRecord, topic: KnownTopic): 
 }
 
 /** Returns a function that finds the problem of a record. */
-function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => string | undefined {
+function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedSeedRecord) => string | undefined {
   const needsKeys = topic.effectiveConfigs.get('cleanup.policy')?.includes('compact') === true;
   const usesLogAppendTime = topic.effectiveConfigs.get('message.timestamp.type') === 'LogAppendTime';
   const limitsMs = {
@@ -86,7 +90,7 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => 
     after: limitOf(topic, 'message.timestamp.after.max.ms'),
   };
   const safeBytes = batchLimitOf(topic).bytes / 2 - BATCH_OVERHEAD_BYTES;
-  const timeProblem = (record: ParsedRecord): string | undefined => {
+  const timeProblem = (record: ParsedSeedRecord): string | undefined => {
     const timestampMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
     // Every exported line has a timestamp, also when nobody cares about it.
     if (timestampMs === undefined || (usesLogAppendTime && record.isFromFile)) return undefined;
@@ -95,7 +99,7 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => 
     const side = timestampMs > nowMs ? 'after' : 'before';
     if (Math.abs(timestampMs - nowMs) <= limitsMs[side]) return undefined;
     const limit = `message.timestamp.${side}.max.ms of its topic is ${limitsMs[side]}`;
-    const hint = record.hasSuspectUnit ? unitHint(String(timestampMs)) : '';
+    const hint = record.hasSuspectUnit ? timestampUnitHint(String(timestampMs)) : '';
     return `the time is too far in the ${side === 'after' ? 'future' : 'past'}: ${limit}${hint}`;
   };
   return (record) => {
@@ -105,7 +109,7 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => 
 }
 
 /** Deterministic, so that group offsets can refer to the records and an interrupted seeding can resume. */
-function partitionerOf({ partitions }: KnownTopic): (record: ParsedRecord) => number {
+function partitionerOf({ partitions }: KnownTopic): (record: ParsedSeedRecord) => number {
   let keyless = 0;
   return ({ partition, key }) =>
     partition ?? (key ? partitionOfKey(key, 0, key.length, partitions) : keyless++ % partitions);
@@ -125,11 +129,11 @@ function replicaProblem(topic: KnownTopic): string | undefined {
 
 /** The first pass. Returns the record count per partition. Throws KafkaError with the location of an invalid record. */
 export async function checkRecords(
-  source: RecordSource,
+  source: SeedRecordSource,
   parsed: ParsedTopic,
   topic: KnownTopic,
   nowMs: number,
-  warnings: Warnings,
+  warnings: SeedWarnings,
 ): Promise<number[]> {
   const counts = new Array<number>(topic.partitions).fill(0);
   const [problemOf, partitionOf] = [checkerOf(topic, nowMs), partitionerOf(topic)];
@@ -154,7 +158,7 @@ export async function checkRecords(
   return counts;
 }
 
-function warnOfUnit({ timestampMs = 0, location }: ParsedRecord, warnings: Warnings): void {
+function warnOfUnit({ timestampMs = 0, location }: ParsedSeedRecord, warnings: SeedWarnings): void {
   const unit = guessTimestampUnit(String(timestampMs));
   const kind = `${unit} ${location.topic}`;
   if (unit === undefined || !warnings.accepts(kind)) return;
@@ -195,13 +199,13 @@ class Sender {
     throw seedError({ ...(location ?? write.parsed.location), topic: name }, problem, error.errorName);
   }
 
-  async sendAll(producer: Producer, source: RecordSource, nowMs: number): Promise<void> {
+  async sendAll(producer: Producer, source: SeedRecordSource, nowMs: number): Promise<void> {
     const connect = (name: string) =>
       producer.connectTopic(name).catch((error: unknown) => this.#failAt(name, undefined, error));
     await Promise.all(Array.from(this.#writes.keys(), connect));
-    const pace = new StepBudget(RECORDS_PER_CHUNK);
+    const budget = new StepBudget(RECORDS_PER_CHUNK);
     for (const write of this.#writes.values()) {
-      if (pace.shouldYield(write.parsed.records.length)) await sleep(systemClock, 0);
+      if (budget.shouldYield(write.parsed.records.length)) await sleep(systemClock, 0);
       await this.#send(producer, source, write, nowMs);
     }
     await this.#flush(producer);
@@ -214,7 +218,7 @@ class Sender {
   }
 
   /** Records without a timestamp get consecutive milliseconds up to now, which keeps their order across partitions. */
-  async #send(producer: Producer, source: RecordSource, write: TopicWrite, nowMs: number): Promise<void> {
+  async #send(producer: Producer, source: SeedRecordSource, write: TopicWrite, nowMs: number): Promise<void> {
     const { parsed, topic, counts } = write;
     const skips = [...write.skips];
     const inFlight = counts.map((): SourceLocation[] => []);
@@ -254,8 +258,8 @@ class Sender {
  * @param acknowledged receives the written record counts by `topic-partition`, even when a later write fails
  */
 export async function writeRecords(
-  session: Session,
-  source: RecordSource,
+  session: TestApiSession,
+  source: SeedRecordSource,
   writes: readonly TopicWrite[],
   nowMs: number,
   acknowledged: Map<string, number>,
@@ -265,13 +269,13 @@ export async function writeRecords(
     writes.toSorted((a, b) => Number(a.hasExistingRecords) - Number(b.hasExistingRecords)),
     acknowledged,
   );
-  const leastLimit = writes.reduce(
+  const minBatchLimit = writes.reduce(
     (least, { topic }) => Math.min(least, batchLimitOf(topic).bytes),
     Number.POSITIVE_INFINITY,
   );
   const producerOptions = {
     topics: writes.map(({ topic }) => topic.name),
-    maxBatchBytes: Math.floor(leastLimit / 2),
+    maxBatchBytes: Math.floor(minBatchLimit / 2),
     // An older Kafka rejects such a topic with a retriable error, which would be retried until the timeout.
     disablesRetries:
       session.target.external !== undefined && writes.some(({ topic }) => replicaProblem(topic) !== undefined),

@@ -3,7 +3,7 @@
  * update replaces the entries that match `like` with `by`; `shapes` are the topic specs.
  */
 import type { KafkaClient } from '../../../../client/index.ts';
-import type { Session } from '../../session.ts';
+import type { TestApiSession } from '../../session.ts';
 import { openSeed, removeSeedCopies } from '../store/copies.ts';
 import { readPendingMarker, removePendingMarker, withPendingMarker } from '../store/pending.ts';
 import { isVersionOf, readSeedStore, type StoredSeed, updateSeedStore, withWritten } from '../store/seed-store.ts';
@@ -14,7 +14,7 @@ import { planSeed, type SeedPlan } from './plan.ts';
  * Runs the steps under a pending marker, the file that records the operation (`work`) in progress. An existing marker
  * is kept. A seed's marker is removed once no seed is unfinished.
  */
-async function withSeedMarker<T>(session: Session, steps: () => Promise<T>): Promise<T> {
+async function withSeedMarker<T>(session: TestApiSession, steps: () => Promise<T>): Promise<T> {
   const { target } = session;
   try {
     return await (readPendingMarker(target) === undefined
@@ -31,7 +31,7 @@ async function withSeedMarker<T>(session: Session, steps: () => Promise<T>): Pro
  * resume it.
  */
 export function writeAndStoreSeed(
-  session: Session,
+  session: TestApiSession,
   client: KafkaClient,
   entry: StoredSeed,
   plan: SeedPlan,
@@ -61,7 +61,7 @@ export function writeAndStoreSeed(
 }
 
 /** Writes the missing parts of a seed that is unfinished. */
-export async function resumeSeed(session: Session, client: KafkaClient, seed: StoredSeed): Promise<void> {
+export async function resumeSeed(session: TestApiSession, client: KafkaClient, seed: StoredSeed): Promise<void> {
   const { unfinished } = seed;
   if (unfinished === undefined) return;
   const parsed = await openSeed(session.target, seed.source);
@@ -69,7 +69,7 @@ export async function resumeSeed(session: Session, client: KafkaClient, seed: St
   await writeAndStoreSeed(session, client, seed, await planSeed(session, client, parsed, options));
 }
 
-export function resumeSeeds(session: Session): Promise<void> {
+export function resumeSeeds(session: TestApiSession): Promise<void> {
   const { seeds } = readSeedStore(session.target);
   return withPendingMarker(session, { kind: 'seed' }, () =>
     session.withClient(async (client) => {

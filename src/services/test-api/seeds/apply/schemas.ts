@@ -10,17 +10,17 @@ import { parseObject } from '../../../../common/base/json-object.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { silentLogger } from '../../../../common/base/logger.ts';
 import type { SchemaRegistry, TopicEncoder } from '../../../../schema-registry/index.ts';
-import type { Session } from '../../session.ts';
-import type { ParsedSchema, ParsedTopic } from '../parse/parse.ts';
-import type { ParsedRecord } from '../parse/records.ts';
+import type { TestApiSession } from '../../session.ts';
+import type { ParsedSeedSchema, ParsedTopic } from '../parse/parse.ts';
+import type { ParsedSeedRecord } from '../parse/records.ts';
 import { type PassOptions, recordsOf } from '../parse/records-file.ts';
 import { seedError } from '../parse/source-location.ts';
 
 /** Yields a topic's records in chunks, encoded with their schemas. */
-export type RecordSource = (topic: ParsedTopic, pass: PassOptions) => AsyncIterable<readonly ParsedRecord[]>;
+export type SeedRecordSource = (topic: ParsedTopic, pass: PassOptions) => AsyncIterable<readonly ParsedSeedRecord[]>;
 
 export async function withRegistry<T>(
-  session: Session,
+  session: TestApiSession,
   isDryRun: boolean,
   action: (registry: SchemaRegistry) => Promise<T>,
 ): Promise<T> {
@@ -37,9 +37,9 @@ export async function withRegistry<T>(
 
 /** Returns the ids of the schemas, in the order of the seed. */
 async function register(
-  { clock }: Session,
+  { clock }: TestApiSession,
   registry: SchemaRegistry,
-  schemas: readonly ParsedSchema[],
+  schemas: readonly ParsedSeedSchema[],
 ): Promise<number[]> {
   const versions = new Map<string, number>();
   const ids: number[] = [];
@@ -77,18 +77,18 @@ async function register(
 /** Most seeds need no registry, and then its code is not loaded. */
 export function withRegistryIf<T>(
   isNeeded: boolean,
-  session: Session,
+  session: TestApiSession,
   isDryRun: boolean,
   action: (registry: SchemaRegistry | undefined) => Promise<T>,
 ): Promise<T> {
   return isNeeded ? withRegistry(session, isDryRun, action) : action(undefined);
 }
 
-const hasEncoded = ({ file, records }: ParsedTopic): boolean =>
+const hasSchemaRecords = ({ file, records }: ParsedTopic): boolean =>
   file?.needsSchema === true || records.some(({ needsSchema }) => needsSchema);
 
-export function needsRegistry(schemas: readonly ParsedSchema[], topics: readonly ParsedTopic[]): boolean {
-  return schemas.length > 0 || topics.some(hasEncoded);
+export function needsRegistry(schemas: readonly ParsedSeedSchema[], topics: readonly ParsedTopic[]): boolean {
+  return schemas.length > 0 || topics.some(hasSchemaRecords);
 }
 
 /** @param seedSchemaId the last schema that the seed has for the values; a test may have registered a newer one */
@@ -98,8 +98,8 @@ async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopi
     seedSchemaId === undefined || (await registry.decoder.idsOf(`${name}-value`)).at(-1) === seedSchemaId;
   const schema = isNewest ? undefined : String(seedSchemaId);
   const encoders = new Map<boolean, TopicEncoder>();
-  return async (records: readonly ParsedRecord[]): Promise<ParsedRecord[]> => {
-    const encoded: ParsedRecord[] = [];
+  return async (records: readonly ParsedSeedRecord[]): Promise<ParsedSeedRecord[]> => {
+    const encoded: ParsedSeedRecord[] = [];
     for (const record of records) {
       try {
         const { needsSchema, isFromFile: isFromJson } = record;
@@ -119,14 +119,14 @@ async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopi
  * nothing.
  */
 export async function registerSchemas(
-  session: Session,
+  session: TestApiSession,
   registry: SchemaRegistry | undefined,
-  schemas: readonly ParsedSchema[],
-): Promise<RecordSource> {
+  schemas: readonly ParsedSeedSchema[],
+): Promise<SeedRecordSource> {
   const ids = registry === undefined ? [] : await register(session, registry, schemas);
   return async function* (topic, pass) {
     const seedSchemaId = ids[schemas.findLastIndex(({ subject }) => subject === `${topic.name}-value`)];
-    const encode = registry && hasEncoded(topic) ? await encoderOf(registry, topic, seedSchemaId) : undefined;
+    const encode = registry && hasSchemaRecords(topic) ? await encoderOf(registry, topic, seedSchemaId) : undefined;
     for await (const records of recordsOf(topic, pass)) {
       session.checkOpen();
       yield encode === undefined ? records : await encode(records);

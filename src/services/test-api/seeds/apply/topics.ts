@@ -80,9 +80,9 @@ export function checkTopicMatches(topic: ParsedTopic, found: KnownTopic): void {
     throw seedError(topic.location, `: the topic ${topic.name} exists with ${difference}`, 'TOPIC_ALREADY_EXISTS');
 }
 
-type NewTopic = Pick<ParsedTopic, 'name' | 'location' | 'partitions' | 'replicationFactor' | 'configs'>;
+type NewSeedTopic = Pick<ParsedTopic, 'name' | 'location' | 'partitions' | 'replicationFactor' | 'configs'>;
 
-function creationError({ name, location }: NewTopic, { message, errorName }: KafkaError): KafkaError {
+function creationError({ name, location }: NewSeedTopic, { message, errorName }: KafkaError): KafkaError {
   return seedError(location, `: ${name} cannot be created: ${message}`, errorName);
 }
 
@@ -92,7 +92,7 @@ function creationError({ name, location }: NewTopic, { message, errorName }: Kaf
  */
 export async function validateCreation(
   client: KafkaClient,
-  topics: readonly NewTopic[],
+  topics: readonly NewSeedTopic[],
   requestName = (name: string) => name,
 ): Promise<KnownTopic[]> {
   if (topics.length === 0) return [];
@@ -134,7 +134,7 @@ export async function validateTopicSpecs(
 ): Promise<KnownTopic[]> {
   const locations = new Map(parsed.map(({ name, location }) => [name, location]));
   const retainedReplication = new Map<string, number>();
-  const changing = specs.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewTopic[] => {
+  const changing = specs.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewSeedTopic[] => {
     const [topic, location] = [found.get(name), locations.get(name)];
     const isRetained =
       topic !== undefined && topic.partitions <= partitions && [-1, topic.replicationFactor].includes(replicas);
@@ -195,7 +195,11 @@ export async function createSeedTopics(
 }
 
 /** Adds partitions, and waits until their leaders serve them. */
-async function grow(client: KafkaClient, target: TestCluster, specs: readonly SeededTopicSpec[]): Promise<void> {
+async function increasePartitions(
+  client: KafkaClient,
+  target: TestCluster,
+  specs: readonly SeededTopicSpec[],
+): Promise<void> {
   const counts = new Map(specs.map(({ name, partitions }) => [name, partitions]));
   await checkOwnedTopics(client, target, [...counts.keys()]);
   await addPartitionsAndWait(client, counts);
@@ -223,7 +227,7 @@ async function restoreCounts(
     });
     await deleteOwnedTopics(client, target, tooLarge);
     for (const name of tooLarge) found.delete(name);
-    await grow(
+    await increasePartitions(
       client,
       target,
       specs.filter(({ name, partitions }) => (found.get(name)?.partitions ?? partitions) < partitions),

@@ -21,9 +21,9 @@ import type { SchemaRegistry } from '../../../../schema-registry/index.ts';
 import { deleteEmptyGroups, topicIdsOf } from '../../changes.ts';
 import { checkOwnedTopics, deleteOwnedTopics } from '../../external-cluster/ownership.ts';
 import { advanceLogStartOffsets } from '../../records/removal.ts';
-import type { Session } from '../../session.ts';
-import type { ParsedSchema } from '../parse/parse.ts';
-import type { GroupCommit, OffsetRange } from './groups.ts';
+import type { TestApiSession } from '../../session.ts';
+import type { ParsedSeedSchema } from '../parse/parse.ts';
+import type { GroupCommit, SeedOffsetRange } from './groups.ts';
 import { readOffsetRanges, type SeedPlan } from './plan.ts';
 import { withRegistry } from './schemas.ts';
 
@@ -65,7 +65,7 @@ export class SeedUndoLog {
 
   async trackSubjects<T>(
     registry: SchemaRegistry | undefined,
-    schemas: readonly ParsedSchema[],
+    schemas: readonly ParsedSeedSchema[],
     register: () => Promise<T>,
   ): Promise<T> {
     if (registry === undefined || schemas.length === 0) return register();
@@ -87,7 +87,7 @@ export class SeedUndoLog {
   }
 
   /** Returns a message that lists what could not be rolled back; undefined when everything was. */
-  async rollBack(session: Session, client: KafkaClient, plan: SeedPlan): Promise<string | undefined> {
+  async rollBack(session: TestApiSession, client: KafkaClient, plan: SeedPlan): Promise<string | undefined> {
     const orElse = (step: Promise<string[]>, remaining: string): Promise<string[]> => step.catch(() => [remaining]);
     const { topics, commits } = this;
     const written = plan.writes.flatMap(({ topic }) => (topics.includes(topic.name) ? [] : topic.name));
@@ -139,17 +139,21 @@ export class SeedUndoLog {
    * Kafka deletes records only from the start of a partition, so the seed's records are deleted only when it has no
    * others.
    */
-  async #removeRecords(session: Session, client: KafkaClient, { writes, currentRanges }: SeedPlan): Promise<string[]> {
+  async #removeRecords(
+    session: TestApiSession,
+    client: KafkaClient,
+    { writes, currentRanges }: SeedPlan,
+  ): Promise<string[]> {
     const topics = writes.flatMap(({ topic }) => (this.topics.includes(topic.name) ? [] : topic));
     if (topics.length === 0) return [];
-    const grown = async () => {
+    const findGrownPartitions = async () => {
       const ranges = await readOffsetRanges(client, topics);
       return topics.flatMap(({ name: topic, partitions }) =>
         Array.from({ length: partitions }, (_, partition) => {
           const name = partitionName(topic, partition);
           const [before, now] = [currentRanges, ranges].map(
-            (all): OffsetRange => all.get(name) ?? { first: 0, end: 0 },
-          ) as [OffsetRange, OffsetRange];
+            (all): SeedOffsetRange => all.get(name) ?? { first: 0, end: 0 },
+          ) as [SeedOffsetRange, SeedOffsetRange];
           const count = now.end - Math.max(before.end, now.first);
           const isOnlySeeded = now.end - before.end === this.records.get(name);
           return {
@@ -157,15 +161,15 @@ export class SeedUndoLog {
             partition,
             name,
             count,
-            isOnlyOwn: isOnlySeeded,
-            isFirst: now.first >= before.end,
+            isOnlySeeded,
+            startsAtLogStart: now.first >= before.end,
             offset: now.end,
           };
         }).filter(({ count }) => count > 0),
       );
     };
     const removable = async () =>
-      (await grown()).filter(({ isOnlyOwn: isOnlySeeded, isFirst }) => isOnlySeeded && isFirst);
+      (await findGrownPartitions()).filter(({ isOnlySeeded, startsAtLogStart }) => isOnlySeeded && startsAtLogStart);
     const names = topics.map(({ name }) => name);
     const ids = (await checkOwnedTopics(client, session.target, names)) ?? (await topicIdsOf(client, names));
     // This also works for compacted topics.
@@ -185,13 +189,13 @@ export class SeedUndoLog {
       endOffset: offset,
     }));
     await purgePartitions({ client }, rest);
-    return (await grown()).map(({ topic, partition, count, isOnlyOwn: isOnlySeeded, offset }) => {
+    return (await findGrownPartitions()).map(({ topic, partition, count, isOnlySeeded, offset }) => {
       const records = `${pluralize(count, 'record')} in partition ${partition} of ${topic} from offset ${offset - count}`;
       return isOnlySeeded ? records : `${records} (some may be from other clients)`;
     });
   }
 
-  async #resetSubjects(session: Session): Promise<string[]> {
+  async #resetSubjects(session: TestApiSession): Promise<string[]> {
     const before = this.#registry?.before;
     if (before === undefined || this.#changedKeys?.length === 0) return [];
     await withRegistry(session, false, async (registry) => {

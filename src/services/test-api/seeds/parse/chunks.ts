@@ -7,12 +7,12 @@ export const TOO_MANY_BYTES =
   'the files of records of a seed can have at most 1 GiB together; send more with ottla produce --input json';
 
 /** A file on the disk, or the text of one that came through a pipe or in a request. */
-export type FileContent = { readonly path: string } | { readonly text: string };
+export type RecordsFileContent = { readonly path: string } | { readonly text: string };
 
 /**
  * Each chunk is a new buffer. Yields to the event loop between chunks, so that an in-process broker stays responsive.
  */
-export async function* chunksOf(content: FileContent, chunkBytes: number): AsyncGenerator<Buffer, void> {
+export async function* chunksOf(content: RecordsFileContent, chunkBytes: number): AsyncGenerator<Buffer, void> {
   const bytes = 'text' in content ? Buffer.from(content.text) : undefined;
   const file = 'path' in content ? nodeFileSystem.open(content.path, 'read') : undefined;
   try {

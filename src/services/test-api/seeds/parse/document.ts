@@ -6,9 +6,9 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { TextError } from '../../../../common/base/text/decode.ts';
 import { characterName, safeLine } from '../../../../common/base/text/escape.ts';
 import { isJson, JsonError } from '../../../../common/base/text/json-reader.ts';
-import { jsonTree, TooDeepError, type Tree } from '../../../../common/base/text/tree.ts';
+import { type DocumentTree, jsonTree, TooDeepError } from '../../../../common/base/text/tree.ts';
 import { describeJsonError } from './json-error.ts';
-import { INVISIBLE, messageAt, seedError, truncateText, type Warnings } from './source-location.ts';
+import { INVISIBLE, messageAt, type SeedWarnings, seedError, truncateText } from './source-location.ts';
 
 const MAX_YAML_LENGTH = 4 * 1024 * 1024;
 export const RECORDS_FILE_HINT =
@@ -29,10 +29,14 @@ const NON_STRING_PATTERNS = [
   /^[\u2018-\u201f]/,
 ];
 
-async function yamlTree(text: string, file: string | undefined, onTree: (tree: Tree) => void): Promise<Tree> {
+async function yamlTree(
+  text: string,
+  file: string | undefined,
+  onTree: (tree: DocumentTree) => void,
+): Promise<DocumentTree> {
   const name = file ?? 'the seed';
   if (text.length > MAX_YAML_LENGTH) throw new TextError(name, 'too large', 'has more than 4 MiB of YAML');
-  const error = ({ line }: Tree, problem: string): KafkaError => seedError({ file, line, field: '' }, problem);
+  const error = ({ line }: DocumentTree, problem: string): KafkaError => seedError({ file, line, field: '' }, problem);
   const { yamlTrees } = await import('../../../../common/base/text/yaml-reader.ts');
   const steps = yamlTrees(text, name, (tree) => {
     const allowed = tree.kind === 'map' ? ['!!map'] : tree.kind === 'list' ? ['!!seq'] : ['!!str', '!!binary'];
@@ -52,7 +56,7 @@ async function yamlTree(text: string, file: string | undefined, onTree: (tree: T
 }
 
 /** Parses invalid JSON as YAML when that is unambiguous, because only quotes are missing. */
-async function withMissingQuotes(text: string, file: string): Promise<Tree | undefined> {
+async function withMissingQuotes(text: string, file: string): Promise<DocumentTree | undefined> {
   let maps = 0;
   let hasEmptyValue = false;
   const tree = await yamlTree(text, file, (node) => {
@@ -62,9 +66,9 @@ async function withMissingQuotes(text: string, file: string): Promise<Tree | und
   }).catch(() => undefined);
   if (tree === undefined || hasEmptyValue) return undefined;
   const { TOKENS_PER_STEP, yamlTokens } = await import('../../../../common/base/text/yaml-syntax.ts');
-  const pace = new StepBudget(TOKENS_PER_STEP);
+  const budget = new StepBudget(TOKENS_PER_STEP);
   for (const { type, source } of yamlTokens(text)) {
-    if (pace.shouldYield()) await sleep(systemClock, 0);
+    if (budget.shouldYield()) await sleep(systemClock, 0);
     if (type === 'flow-map-start') maps--;
     if (type === 'text' && NON_STRING_PATTERNS.some((pattern) => pattern.test(source.trim()))) return undefined;
     if (type === 'double-quoted-scalar' && !isJson(source.replaceAll('\t', ' '))) return undefined;
@@ -73,8 +77,8 @@ async function withMissingQuotes(text: string, file: string): Promise<Tree | und
   return maps === 0 ? tree : undefined;
 }
 
-async function treeOf(text: string, file: string | undefined, warnings: Warnings): Promise<Tree> {
-  const warnOfSpace = (tree: Tree): void => {
+async function treeOf(text: string, file: string | undefined, warnings: SeedWarnings): Promise<DocumentTree> {
+  const warnOfSpace = (tree: DocumentTree): void => {
     const [, character] = (tree.kind === 'plain' && INVISIBLE_AS_SPACE.exec(tree.text)) || [];
     if (character === undefined) return;
     const problem = `: ${characterName(character)} is not whitespace in YAML, so it is part of a string; replace it, or add quotes`;
@@ -107,7 +111,11 @@ export function withInvisibleCharacterHint(error: unknown, text: string): unknow
 }
 
 /** Throws KafkaError INVALID_REQUEST. */
-export async function readDocument(text: string, file: string | undefined, warnings: Warnings): Promise<Tree> {
+export async function readDocument(
+  text: string,
+  file: string | undefined,
+  warnings: SeedWarnings,
+): Promise<DocumentTree> {
   try {
     return await treeOf(text, file, warnings);
   } catch (error) {

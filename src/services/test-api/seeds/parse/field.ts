@@ -1,17 +1,17 @@
 import * as v from 'valibot';
 import type { KafkaError } from '../../../../common/base/kafka-error.ts';
-import { isNull, type Tree } from '../../../../common/base/text/tree.ts';
+import { type DocumentTree, isNull } from '../../../../common/base/text/tree.ts';
 import { formatInput, suggestName } from '../../options.ts';
-import { bytes } from '../../records/fields.ts';
+import { base64Field } from '../../records/fields.ts';
 import { type SourceLocation, seedError, truncateText } from './source-location.ts';
 
 const JSON_LITERAL = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
-const BYTES = bytes('The text of !!binary.');
+const BYTES = base64Field('The text of !!binary.');
 /** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_BYTES = 32_767;
 
 /** "did you mean", or else all names. */
-export function hintFor(input: string, known: readonly string[]): string {
+export function unknownNameHint(input: string, known: readonly string[]): string {
   const similar = suggestName(input, known);
   if (similar !== undefined) return `; did you mean ${similar}?`;
   return known.length === 0 || known.length > 12 ? '' : `; there are ${known.join(', ')}`;
@@ -22,10 +22,10 @@ export function hintFor(input: string, known: readonly string[]): string {
  * INVALID_REQUEST.
  */
 export class SeedField {
-  readonly #tree: Tree;
+  readonly #tree: DocumentTree;
   readonly location: SourceLocation;
 
-  constructor(tree: Tree, location: SourceLocation) {
+  constructor(tree: DocumentTree, location: SourceLocation) {
     this.#tree = tree;
     this.location = location;
   }
@@ -35,7 +35,7 @@ export class SeedField {
     return new SeedField(this.#tree, { ...this.location, topic });
   }
 
-  get kind(): Tree['kind'] {
+  get kind(): DocumentTree['kind'] {
     return this.#tree.kind;
   }
 
@@ -97,7 +97,7 @@ export class SeedField {
       if (!known.includes(name))
         throw seedError(
           { ...this.location, line: member.location.line },
-          `has no field ${formatInput(name)}${hintFor(name, known)}`,
+          `has no field ${formatInput(name)}${unknownNameHint(name, known)}`,
         );
       if (!member.isNull) fields[name] = member;
     }

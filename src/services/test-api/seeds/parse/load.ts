@@ -7,7 +7,7 @@ import { isRegularFile, readTextFile, TextError } from '../../../../common/base/
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import { seedJson } from '../plain.ts';
 import { contentDigest, type DiskFile, type SeedSource } from '../source.ts';
-import { type FileContent, MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from './chunks.ts';
+import { MAX_RECORD_FILES_BYTES, type RecordsFileContent, TOO_MANY_BYTES } from './chunks.ts';
 import { RECORDS_FILE_HINT } from './document.ts';
 import { type ParsedSeed, parseSeed, type SeedFileResolver, withFiles } from './parse.ts';
 import { recordsOf } from './records-file.ts';
@@ -56,7 +56,7 @@ export async function parseSource(source: SeedSource): Promise<ParsedSeed> {
     if (Object.hasOwn(files, name)) return files[name] ?? '';
     throw new Error(`the broker reads no files; send ${name} in source.files, or use ottla seed FILE`);
   };
-  const records = (name: string): FileContent =>
+  const records = (name: string): RecordsFileContent =>
     (Object.hasOwn(recordFiles, name) && recordFiles[name]) || { text: text(name) };
   const key = keyOf(source);
   const resolver = withSizeLimits({ text, records });
@@ -64,12 +64,12 @@ export async function parseSource(source: SeedSource): Promise<ParsedSeed> {
   return cached === undefined ? cacheSeed(key, await parseSeed(source, resolver)) : withFiles(cached, resolver);
 }
 
-export const withLineFeeds = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
+export const normalizeLineEndings = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
 
 function readSeedFile(name: string, cwd: string): SeedSource {
   try {
     if (name === '') throw new KafkaError('INVALID_REQUEST', 'the path of the seed is empty');
-    return { name, path: resolve(cwd, name), text: withLineFeeds(readTextFile(name, { cwd })) };
+    return { name, path: resolve(cwd, name), text: normalizeLineEndings(readTextFile(name, { cwd })) };
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     throw new KafkaError(
@@ -108,11 +108,11 @@ export async function loadSeed(
   const recordFiles = new Map<string, DiskFile>();
   const text = (fileName: string, displayName: string): string => {
     const options = { cwd: directory, name: displayName, maxBytes: MAX_CHARACTERS };
-    const content = files.get(fileName) ?? withLineFeeds(readTextFile(fileName, options));
+    const content = files.get(fileName) ?? normalizeLineEndings(readTextFile(fileName, options));
     files.set(fileName, content);
     return content;
   };
-  const records = (fileName: string, displayName: string): FileContent => {
+  const records = (fileName: string, displayName: string): RecordsFileContent => {
     // A pipe gives its content only once.
     if (!isRegularFile(fileName, { cwd: directory, name: displayName })) return { text: text(fileName, displayName) };
     const file = { path: resolve(directory, fileName) };

@@ -18,13 +18,13 @@ import { formatInput } from '../../options.ts';
 import { heapLimit } from '../../records/list-limit.ts';
 import { GROUP, REFERENCE, SCHEMA, SCHEMA_TYPES, SEED, TOPIC } from '../fields.ts';
 import type { SeedSource } from '../source.ts';
-import type { FileContent } from './chunks.ts';
+import type { RecordsFileContent } from './chunks.ts';
 import { RECORDS_FILE_HINT, readDocument, withInvisibleCharacterHint } from './document.ts';
-import { hintFor, SeedField } from './field.ts';
-import { type ParsedRecord, readRecord } from './records.ts';
+import { SeedField, unknownNameHint } from './field.ts';
+import { type ParsedSeedRecord, readRecord } from './records.ts';
 import type { RecordsFile } from './records-file.ts';
 import { isBareName, legacyTypeOf, schemaTypeOf } from './schema-type.ts';
-import { messageAt, type SourceLocation, seedError, Warnings } from './source-location.ts';
+import { messageAt, SeedWarnings, type SourceLocation, seedError } from './source-location.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** The minimum heap that an inline record needs during parsing. */
@@ -49,10 +49,10 @@ export interface ParsedTopic {
   /** `field` holds the file name as written in the seed. */
   readonly file: (RecordsFile & { readonly field: SeedField }) | undefined;
   /** The inline records. They follow those of the file. */
-  readonly records: readonly ParsedRecord[];
+  readonly records: readonly ParsedSeedRecord[];
 }
 
-export interface ParsedSchema {
+export interface ParsedSeedSchema {
   readonly location: SourceLocation;
   readonly subject: string;
   readonly type: string;
@@ -82,7 +82,7 @@ export interface ParsedGroup {
 
 export interface ParsedSeed {
   readonly topics: readonly ParsedTopic[];
-  readonly schemas: readonly ParsedSchema[];
+  readonly schemas: readonly ParsedSeedSchema[];
   readonly groups: readonly ParsedGroup[];
   readonly warnings: readonly string[];
 }
@@ -91,7 +91,7 @@ export interface ParsedSeed {
 export interface SeedFileResolver {
   /** The text of a schema, with `\n` as line ends. */
   text(name: string, displayName: string): string;
-  records(name: string, displayName: string): FileContent;
+  records(name: string, displayName: string): RecordsFileContent;
 }
 
 function fileOf<T>(field: SeedField, open: (name: string, displayName: string) => T): { name: string; content: T } {
@@ -121,9 +121,10 @@ function topicName(field: SeedField): string {
   return name;
 }
 
-function configOf(name: string, field: SeedField, warnings: Warnings): [string, string] {
+function configOf(name: string, field: SeedField, warnings: SeedWarnings): [string, string] {
   const definition = TOPIC_TABLE.get(name);
-  if (definition === undefined) throw field.error(`is not a topic config${hintFor(name, [...TOPIC_TABLE.keys()])}`);
+  if (definition === undefined)
+    throw field.error(`is not a topic config${unknownNameHint(name, [...TOPIC_TABLE.keys()])}`);
   const isList = definition.type === 'LIST' && field.kind === 'list';
   const text = isList ? field.items().map((item) => item.text()) : field.text('a string, a number, true or false');
   try {
@@ -160,8 +161,8 @@ async function checkHeapLimit(topics: readonly SeedField[]): Promise<void> {
 function* readTopic(
   topic: SeedField,
   files: SeedFileResolver,
-  warnings: Warnings,
-  pace: StepBudget,
+  warnings: SeedWarnings,
+  budget: StepBudget,
 ): Steps<ParsedTopic> {
   const name = topicName(topic.kind === 'map' ? topic.require('name', topic.fields(TOPIC).name) : topic);
   const fields = topic.kind === 'map' ? topic.inTopic(name).fields(TOPIC) : {};
@@ -169,12 +170,12 @@ function* readTopic(
   const partitions = countOf(fields.partitions);
   const field = fields.recordsFile;
   const file = field && { ...fileOf(field, files.records), field, needsSchema };
-  const records: ParsedRecord[] = [];
+  const records: ParsedSeedRecord[] = [];
   for (const item of fields.records?.eachItem('a list (recordsFile names a file)') ?? []) {
     const record = readRecord(item, needsSchema);
     if (partitions !== undefined) checkPartition(name, record, partitions);
     records.push(record);
-    if (pace.shouldYield(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_PER_ITEM)) yield;
+    if (budget.shouldYield(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_PER_ITEM)) yield;
   }
   return {
     ...{ location: topic.location, name, partitions, file, records },
@@ -189,7 +190,7 @@ function* readTopic(
 /** Throws for a record or an offset in a partition that its topic does not have. */
 export function checkPartition(
   topic: string,
-  { location, partition = 0 }: Pick<ParsedRecord, 'location' | 'partition'>,
+  { location, partition = 0 }: Pick<ParsedSeedRecord, 'location' | 'partition'>,
   partitions: number,
 ): void {
   if (partition < partitions) return;
@@ -197,7 +198,7 @@ export function checkPartition(
   throw seedError({ ...location, topic: undefined }, `: ${topic} has ${available}, received partition ${partition}`);
 }
 
-function guessedType(entry: SeedField, fileName: string, text: string, warnings: Warnings): string {
+function guessedType(entry: SeedField, fileName: string, text: string, warnings: SeedWarnings): string {
   const type = schemaTypeOf(fileName, text);
   const subject = fileName || 'the schema';
   // Release 0.3.0 accepted these, such as `properties` next to Avro's `doc`.
@@ -213,7 +214,7 @@ function guessedType(entry: SeedField, fileName: string, text: string, warnings:
   return 'AVRO';
 }
 
-function readSchema(entry: SeedField, files: SeedFileResolver, warnings: Warnings): ParsedSchema {
+function readSchema(entry: SeedField, files: SeedFileResolver, warnings: SeedWarnings): ParsedSeedSchema {
   const { subject, file, schema, type, references, compatibility } = entry.fields(SCHEMA);
   if ((file === undefined) === (schema === undefined)) throw entry.error('needs either the field file or schema');
   const isInline = schema?.kind === 'map' || schema?.kind === 'list';
@@ -296,23 +297,23 @@ function* readSections(
   topicFields: readonly SeedField[],
   fields: { readonly schemas?: SeedField; readonly groups?: SeedField },
   files: SeedFileResolver,
-  warnings: Warnings,
+  warnings: SeedWarnings,
 ): Steps<ParsedSeed> {
-  const pace = new StepBudget(ITEMS_PER_STEP);
-  const [topics, schemas, groups]: [ParsedTopic[], ParsedSchema[], ParsedGroup[]] = [[], [], []];
+  const budget = new StepBudget(ITEMS_PER_STEP);
+  const [topics, schemas, groups]: [ParsedTopic[], ParsedSeedSchema[], ParsedGroup[]] = [[], [], []];
   for (const topic of topicFields) {
-    topics.push(yield* readTopic(topic, files, warnings, pace));
-    if (pace.shouldYield()) yield;
+    topics.push(yield* readTopic(topic, files, warnings, budget));
+    if (budget.shouldYield()) yield;
   }
   for (const field of fields.schemas?.eachItem() ?? []) {
     const schema = readSchema(field, files, warnings);
     schemas.push(schema);
-    if (pace.shouldYield(1 + schema.text.length / BYTES_PER_ITEM)) yield;
+    if (budget.shouldYield(1 + schema.text.length / BYTES_PER_ITEM)) yield;
   }
   for (const field of fields.groups?.eachItem() ?? []) {
     const group = readGroup(field);
     groups.push(group);
-    if (pace.shouldYield(group.offsets.length)) yield;
+    if (budget.shouldYield(group.offsets.length)) yield;
   }
   checkUnique(topics, ({ name }) => name);
   checkUnique(groups, ({ id }) => id);
@@ -322,7 +323,7 @@ function* readSections(
 
 /** Throws KafkaError with the file, line and field. Yields to the event loop while parsing a large seed. */
 export async function parseSeed({ text, name: file }: SeedSource, files: SeedFileResolver): Promise<ParsedSeed> {
-  const warnings = new Warnings();
+  const warnings = new SeedWarnings();
   const lines = text.replaceAll(/\r\n?/g, '\n');
   try {
     const tree = await readDocument(lines, file, warnings);

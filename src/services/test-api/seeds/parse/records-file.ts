@@ -17,14 +17,14 @@ import { JsonError, JsonReader } from '../../../../common/base/text/json-reader.
 import { readJson } from '../../../../common/base/text/json-values.ts';
 import { RecordInput } from '../../../../common/base/text/lines/input.ts';
 import { LineError } from '../../../../common/base/text/lines/line-scanner.ts';
-import { isImplausibleTimestamp, unitHint } from '../../../../common/base/text/time-units.ts';
+import { isImplausibleTimestamp, timestampUnitHint } from '../../../../common/base/text/time-units.ts';
 import { withoutStaleSchemaHeaders } from '../../../../schema-registry/serde/wire-format.ts';
 import { formatInput } from '../../options.ts';
-import { chunksOf, type FileContent } from './chunks.ts';
+import { chunksOf, type RecordsFileContent } from './chunks.ts';
 import { SeedField } from './field.ts';
 import { describeJsonError } from './json-error.ts';
-import { type ParsedRecord, VALUE_FIELD_HINT } from './records.ts';
-import { messageAt, type SourceLocation, seedError, type Warnings } from './source-location.ts';
+import { type ParsedSeedRecord, VALUE_FIELD_HINT } from './records.ts';
+import { messageAt, type SeedWarnings, type SourceLocation, seedError } from './source-location.ts';
 import { type SeedTimestamp, timeOf } from './times.ts';
 
 const CHUNK_BYTES = 64 * 1024;
@@ -34,13 +34,13 @@ export const RECORDS_PER_CHUNK = 2000;
 export interface RecordsFile {
   /** The name for errors. */
   readonly name: string;
-  readonly content: FileContent;
+  readonly content: RecordsFileContent;
   readonly needsSchema: boolean;
 }
 
 /** The options of one pass over the records: validation or writing. */
 export interface PassOptions {
-  readonly warnings?: Warnings;
+  readonly warnings?: SeedWarnings;
   /** True when an earlier pass has already validated the JSON syntax. */
   readonly isChecked?: boolean;
 }
@@ -48,7 +48,7 @@ export interface PassOptions {
 interface TopicRecords {
   readonly name: string;
   readonly file: RecordsFile | undefined;
-  readonly records: readonly ParsedRecord[];
+  readonly records: readonly ParsedSeedRecord[];
 }
 
 const NOT_ENCODED = 'the record had a schema, and is written as plain JSON; give its topic schema: true to encode it';
@@ -71,7 +71,10 @@ function errorOf(error: unknown, text: string, location: SourceLocation): KafkaE
     return seedError({ ...location, line }, `: it is not valid JSON: ${describeJsonError(text, syntaxError)}`);
   }
   const time = jsonAt(text, ['timestamp']) ?? '';
-  return seedError(location, `: ${messageOf(error)}${Number.isSafeInteger(Number(time)) ? '' : unitHint(time)}`);
+  return seedError(
+    location,
+    `: ${messageOf(error)}${Number.isSafeInteger(Number(time)) ? '' : timestampUnitHint(time)}`,
+  );
 }
 
 /** Returns a function that turns an entry into a record, or into undefined when it is blank. The topic in an entry does not count. */
@@ -93,17 +96,17 @@ function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { 
     time = undefined;
     return taken;
   };
-  return (entry: Buffer, line: number): ParsedRecord | undefined => {
+  return (entry: Buffer, line: number): ParsedSeedRecord | undefined => {
     location = { file, line, field: '', topic };
     const text = entry.toString().trim();
     if (text === '') return undefined;
     if (text.includes('\ufffd') && !isUtf8(entry))
       throw seedError(location, ': it is not UTF-8; save the file as UTF-8');
     try {
-      const read = parse(text, onUnknownField, readTime);
+      const jsonRecord = parse(text, onUnknownField, readTime);
       const { key, value, headers, partition, timestampMs, keyEncodingInfo, valueEncodingInfo } = needsSchema
-        ? read
-        : withoutStaleSchemaHeaders(read);
+        ? jsonRecord
+        : withoutStaleSchemaHeaders(jsonRecord);
       if (
         !needsSchema &&
         (isDecoded(keyEncodingInfo) || isDecoded(valueEncodingInfo)) &&
@@ -138,7 +141,7 @@ async function* recordsOfFile(
   file: RecordsFile,
   topic: string,
   pass: PassOptions,
-): AsyncGenerator<ParsedRecord[], void> {
+): AsyncGenerator<ParsedSeedRecord[], void> {
   const read = entryReader(file, topic, pass);
   let entries: Buffer[] = [];
   let lines: number[] = [];
@@ -153,13 +156,13 @@ async function* recordsOfFile(
     entries.push(entry);
     lines.push(line);
   });
-  function* drain(split: () => void): Generator<ParsedRecord[]> {
+  function* drain(split: () => void): Generator<ParsedSeedRecord[]> {
     try {
       split();
     } finally {
       // Parse earlier entries first: an error in one of them often causes the splitter's error.
       for (let start = 0; start < entries.length; start += RECORDS_PER_CHUNK) {
-        const records: ParsedRecord[] = [];
+        const records: ParsedSeedRecord[] = [];
         for (let i = start; i < Math.min(entries.length, start + RECORDS_PER_CHUNK); i++) {
           const record = read(entries[i] as Buffer, lines[i] as number);
           if (record !== undefined) records.push(record);
@@ -185,7 +188,7 @@ async function* recordsOfFile(
 export async function* recordsOf(
   { name, file, records }: TopicRecords,
   pass: PassOptions = {},
-): AsyncGenerator<readonly ParsedRecord[], void> {
+): AsyncGenerator<readonly ParsedSeedRecord[], void> {
   if (file !== undefined) yield* recordsOfFile(file, name, pass);
   for (let start = 0; start < records.length; start += RECORDS_PER_CHUNK) {
     // Yield to the event loop, so that an in-process broker stays responsive.

@@ -15,7 +15,7 @@ export const VALUE_FIELD_HINT = 'put the content of a record under "value", as i
 const RECORD_FIELDS = Object.keys(RECORD.entries);
 const FIELD_WITHOUT_SPACE = new RegExp(`^(?:${RECORD_FIELDS.join('|')}):(${INVISIBLE.source})`);
 
-export interface ParsedRecord extends Omit<RecordFromJson, 'topic'>, SeedTimestamp {
+export interface ParsedSeedRecord extends Omit<RecordFromJson, 'topic'>, SeedTimestamp {
   readonly location: SourceLocation;
   readonly needsSchema: boolean;
   readonly isFromFile: boolean;
@@ -38,7 +38,7 @@ function checkIsRecord(record: SeedField): void {
 }
 
 /** @param needsSchema the topic's default for `schema` */
-export function readRecord(record: SeedField, needsSchema: boolean): ParsedRecord {
+export function readRecord(record: SeedField, needsSchema: boolean): ParsedSeedRecord {
   if (record.kind === 'list' || record.isNull) throw record.mustBe('a string or an object with key, value and more');
   const [, invisible] = (record.kind === 'plain' && FIELD_WITHOUT_SPACE.exec(record.text())) || [];
   if (invisible !== undefined)

@@ -4,7 +4,7 @@ import { runStepsSync } from '../../../../common/base/async/steps.ts';
 import { isObject, parseObject } from '../../../../common/base/json-object.ts';
 import { TextError } from '../../../../common/base/text/decode.ts';
 import { JsonError } from '../../../../common/base/text/json-reader.ts';
-import { jsonTree, type Tree } from '../../../../common/base/text/tree.ts';
+import { type DocumentTree, jsonTree } from '../../../../common/base/text/tree.ts';
 
 /** `either` is valid as both Avro and JSON Schema. `unclear` has no distinguishing keyword, and is not valid Avro. */
 type InferredType = 'AVRO' | 'JSON' | 'PROTOBUF' | 'either' | 'unclear';
@@ -24,12 +24,12 @@ const JSON_KEYWORDS =
 /** The start of JSON, after the comments that Avro allows. */
 const START_OF_JSON = /^(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*[[{"]/;
 
-function anyOf(parts: readonly Tree[]): InferredType {
+function anyOf(parts: readonly DocumentTree[]): InferredType {
   const types = parts.map(inferType);
   return (['JSON', 'AVRO'] as const).find((type) => types.includes(type)) ?? 'either';
 }
 
-function inferType(tree: Tree): InferredType {
+function inferType(tree: DocumentTree): InferredType {
   if (tree.kind === 'list') return anyOf(tree.items);
   if (tree.kind !== 'map') return tree.kind === 'plain' ? 'JSON' : 'AVRO';
   const names = [...tree.members.keys()];

@@ -42,7 +42,7 @@ export function seedError(location: SourceLocation, rest: string, errorName = 'I
 }
 
 /** Collects warnings about ambiguous input in a seed, at most one per kind. */
-export class Warnings {
+export class SeedWarnings {
   readonly #byKind = new Map<string, string>();
 
   get all(): string[] {

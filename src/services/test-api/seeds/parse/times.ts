@@ -1,6 +1,6 @@
 /** Parses the timestamps of seed records. */
 
-import { isImplausibleTimestamp, unitHint } from '../../../../common/base/text/time-units.ts';
+import { isImplausibleTimestamp, timestampUnitHint } from '../../../../common/base/text/time-units.ts';
 import { parseTimestampInput, timestampHint } from '../../../../common/base/text/timestamps.ts';
 import type { SeedField } from './field.ts';
 
@@ -21,7 +21,8 @@ export function timeOf(field: SeedField | undefined): SeedTimestamp {
   const text = field.text(TIME_FORMS).trim();
   if (/^\d+(?:\.\d+)?$/.test(text)) {
     const { literal } = field;
-    if (typeof literal !== 'number' || !Number.isSafeInteger(literal)) throw field.mustBe(TIME_FORMS, unitHint(text));
+    if (typeof literal !== 'number' || !Number.isSafeInteger(literal))
+      throw field.mustBe(TIME_FORMS, timestampUnitHint(text));
     return { timestampMs: literal, hasSuspectUnit: isImplausibleTimestamp(literal) };
   }
   const { timeMs = -1, relativeMs, warning: timeWarning } = parseTimestampInput(text, 0) ?? {};

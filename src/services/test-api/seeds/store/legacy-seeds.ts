@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import { readTextFile, TextError } from '../../../../common/base/text/decode.ts';
 import type { TestCluster } from '../../test-cluster.ts';
-import { MAX_CHARACTERS, withLineFeeds } from '../parse/load.ts';
+import { MAX_CHARACTERS, normalizeLineEndings } from '../parse/load.ts';
 import { digestOf, type SeedSource, type StoredSeedSource } from '../source.ts';
 import { copyPathOf } from './copies.ts';
 import { readSeedStore, type StoredSeed, writeSeedStore } from './seed-store.ts';
@@ -18,7 +18,7 @@ function isUnchanged({ origin, source }: StoredSeed, text: string, textOf: (name
 
 function textOfFile(path: string, cwd?: string): string | undefined {
   try {
-    return withLineFeeds(readTextFile(path, { ...(cwd !== undefined && { cwd }), maxBytes: MAX_CHARACTERS }));
+    return normalizeLineEndings(readTextFile(path, { ...(cwd !== undefined && { cwd }), maxBytes: MAX_CHARACTERS }));
   } catch (error) {
     if (error instanceof TextError) return undefined;
     throw error;
@@ -37,12 +37,12 @@ export function migrateLegacySeed(
     const copy = Object.hasOwn(storedSource.copies, name) ? storedSource.copies[name] : undefined;
     return copy === undefined ? files[name] : textOfFile(copyPathOf(target, copy, 'records'));
   };
-  const { seeds, shapes } = readSeedStore(target);
+  const { seeds, shapes: topicSpecs } = readSeedStore(target);
   const old = seeds.find((seed) => isUnchanged(seed, text, textOf) && digestOf(seed.source) !== storedSource.digest);
   if (old !== undefined)
     writeSeedStore(target, {
       seeds: seeds.map((seed) => (seed === old ? { ...seed, source: storedSource } : seed)),
-      shapes,
+      shapes: topicSpecs,
     });
 }
 

@@ -12,11 +12,11 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY, SNAPSHOT_FILE_PREFIX } from '../../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
-import type { Session } from '../../session.ts';
+import type { TestApiSession } from '../../session.ts';
 import type { TestCluster } from '../../test-cluster.ts';
 
 const FILE_NAME = `${SNAPSHOT_FILE_PREFIX}pending.json`;
-const TOUCH_MS = 100;
+const HEARTBEAT_INTERVAL_MS = 100;
 const AHEAD_MS = 500;
 /** Reserves space for {@link PendingMarker.left}, because the file may be unable to grow on a full disk. */
 const PADDING = ' '.repeat(40);
@@ -65,16 +65,20 @@ export function readPendingMarker(target: TestCluster): PendingMarker | undefine
   const path = pathOf(target);
   const stats = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
   if (path === undefined || stats === undefined) return undefined;
-  const { work, pid = 0, left }: Partial<PendingMarker> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
-  return { work, pid, left, untilMs: stats.mtimeMs };
+  const {
+    work: operation,
+    pid = 0,
+    left: contentDigest,
+  }: Partial<PendingMarker> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
+  return { work: operation, pid, left: contentDigest, untilMs: stats.mtimeMs };
 }
 
 /** The message for an interrupted operation that is not resumed. */
-export function interruptedMessage({ work }: PendingMarker, cause?: string): string {
+export function interruptedMessage({ work: operation }: PendingMarker, cause?: string): string {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
   const hint = 'To replace all records with the seeds, run ottla clear --reseed, which needs --allow-control';
   return safeLine(
-    `the last ${work?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
+    `the last ${operation?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
   );
 }
 
@@ -118,7 +122,7 @@ export async function markOperationFailed(target: TestCluster): Promise<void> {
  *   disk
  */
 export async function withPendingMarker<T>(
-  { target, clock }: Session,
+  { target, clock }: TestApiSession,
   operation: PendingOperation,
   steps: () => Promise<T>,
   needsMarker = true,
@@ -144,7 +148,7 @@ export async function withPendingMarker<T>(
   };
   const keepTouching = (): void => {
     touch(AHEAD_MS);
-    timer = clock.schedule(TOUCH_MS, keepTouching, true);
+    timer = clock.schedule(HEARTBEAT_INTERVAL_MS, keepTouching, true);
   };
   let timer: Timer | undefined;
   keepTouching();

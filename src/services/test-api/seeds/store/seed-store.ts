@@ -95,13 +95,16 @@ export function withWritten({ origin, source, written }: StoredSeed, resources: 
   return { origin, source, written: { topics: union('topics'), groups: union('groups') } };
 }
 
-function applyChange(store: SeedStore, { like, by, shapes = [] }: SeedChange): SeedStore {
-  const isVersion = isVersionOf(like);
+function applyChange(
+  store: SeedStore,
+  { like: seedKey, by: replacement, shapes: topicSpecs = [] }: SeedChange,
+): SeedStore {
+  const isVersion = isVersionOf(seedKey);
   const first = store.seeds.findIndex(isVersion);
   const seeds = first < 0 ? [...store.seeds] : store.seeds.filter((other) => !isVersion(other));
-  if (by !== undefined) seeds.splice(first < 0 ? seeds.length : first, 0, by);
-  const names = new Set(shapes.map(({ name }) => name));
-  return { seeds, shapes: [...store.shapes.filter(({ name }) => !names.has(name)), ...shapes] };
+  if (replacement !== undefined) seeds.splice(first < 0 ? seeds.length : first, 0, replacement);
+  const names = new Set(topicSpecs.map(({ name }) => name));
+  return { seeds, shapes: [...store.shapes.filter(({ name }) => !names.has(name)), ...topicSpecs] };
 }
 
 function stampOf(path: string): string | undefined {
@@ -111,13 +114,13 @@ function stampOf(path: string): string | undefined {
 
 function readFile(path: string, stamp: string): CachedFile {
   const [snapshot, ...changes] = nodeFileSystem.readFile(path).toString().trimEnd().split('\n').map(parseObject);
-  const { seeds, shapes } = snapshot ?? {};
+  const { seeds, shapes: topicSpecs } = snapshot ?? {};
   // A kill may have left the last line truncated.
   const isTruncated = changes.length > 0 && changes.at(-1) === undefined;
   if (isTruncated) changes.pop();
-  if (!Array.isArray(seeds) || !Array.isArray(shapes) || changes.some((change) => change?.['like'] === undefined))
+  if (!Array.isArray(seeds) || !Array.isArray(topicSpecs) || changes.some((change) => change?.['like'] === undefined))
     throw new KafkaError('KAFKA_STORAGE_ERROR', `${path} is damaged; remove it, and the next seed is written anew`);
-  const store = (changes as Partial<SeedChange>[] as SeedChange[]).reduce(applyChange, { seeds, shapes });
+  const store = (changes as Partial<SeedChange>[] as SeedChange[]).reduce(applyChange, { seeds, shapes: topicSpecs });
   return { stamp, store, appendsLeft: isTruncated ? 0 : seeds.length - 1 - changes.length };
 }
 

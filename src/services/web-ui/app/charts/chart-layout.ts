@@ -1,5 +1,5 @@
 /** Keeps charts readable: a spike must not flatten them, and markers must not cover them. */
-import type { Marker } from '../../charts/api.ts';
+import type { ChartMarker } from '../../charts/api.ts';
 
 type Series = ArrayLike<number | null | undefined>;
 
@@ -30,14 +30,14 @@ export function timeAxisMinutes(historyMs: number): number {
 
 /** Markers of one kind that are close in time. */
 export interface MarkerGroup {
-  readonly kind: Marker['kind'];
+  readonly kind: ChartMarker['kind'];
   readonly fromMs: number;
   toMs: number;
   count: number;
 }
 
 /** Merges markers that are at most `gapMs` apart. Failovers come first, because they are rarer and matter more. */
-export function groupMarkers(markers: readonly Marker[], gapMs: number): MarkerGroup[] {
+export function groupMarkers(markers: readonly ChartMarker[], gapMs: number): MarkerGroup[] {
   const groups: MarkerGroup[] = [];
   for (const kind of ['failover', 'rebalance'] as const) {
     for (const { timeMs } of markers.filter((marker) => marker.kind === kind)) {

@@ -5,7 +5,7 @@ import './valid-language.ts';
 import uPlot from 'uplot';
 import { formatCount, pluralize } from '../../../../common/base/text/counts.ts';
 import { sizeText } from '../../../../common/base/text/sizes.ts';
-import type { ChartData, Marker, SeriesName } from '../../charts/api.ts';
+import type { ChartData, ChartMarker, SeriesName } from '../../charts/api.ts';
 import { fillChartGaps } from '../../charts/fill-gaps.ts';
 import { request, useFetch } from '../server.ts';
 import { formatTime } from '../times.ts';
@@ -273,7 +273,7 @@ function createLabelPlacer({ ctx }: uPlot, y: number): (text: string, ...lefts: 
 }
 
 /** A single marker is drawn as a line, and a group of them as a light band with their count. */
-function drawMarkers(chart: uPlot, markers: readonly Marker[]): void {
+function drawMarkers(chart: uPlot, markers: readonly ChartMarker[]): void {
   const { ctx, bbox } = chart;
   const xOf = (timeMs: number): number =>
     Math.round(Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width));

@@ -87,19 +87,19 @@ export function Search(props: {
 
 /** The current time, updated while any `TimeAgo` is mounted. */
 const now = signal(Date.now());
-let ageCount = 0;
+let mountedCount = 0;
 let timer = 0;
 
 /** The time since something happened, always up to date: `12 s ago`. */
 export function TimeAgo({ ms }: { readonly ms: number }): JSX.Element {
   useEffect(() => {
-    if (ageCount++ === 0) {
+    if (mountedCount++ === 0) {
       timer = window.setInterval(() => {
         now.value = Date.now();
       }, 1000);
     }
     return () => {
-      if (--ageCount === 0) clearInterval(timer);
+      if (--mountedCount === 0) clearInterval(timer);
     };
   }, []);
   return <>{formatAgo(ms, now.value)}</>;

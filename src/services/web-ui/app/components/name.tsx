@@ -29,7 +29,7 @@ const observer = new ResizeObserver((entries) => {
  * A name on one line. If it does not fit, it is truncated in the middle, so that names which differ at their start or
  * end look different. The full text stays in the DOM for screen readers, copying and search.
  */
-export function Name({ text }: { readonly text: string }): JSX.Element {
+export function TruncatedName({ text }: { readonly text: string }): JSX.Element {
   const ref = useRef<HTMLSpanElement>(null);
   useLayoutEffect(() => {
     const name = ref.current;

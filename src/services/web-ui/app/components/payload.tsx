@@ -18,7 +18,7 @@ export function FormatBadge({ format }: { readonly format: ContentFormat }): JSX
   return label === undefined ? null : <span class={`badge format ${format}`}>{label}</span>;
 }
 
-export function Json({ text }: { readonly text: string }): JSX.Element {
+export function HighlightedJson({ text }: { readonly text: string }): JSX.Element {
   // A live list renders its rows again with each new record. Preact skips elements that it has seen.
   return useMemo(
     () => (
@@ -49,7 +49,7 @@ export function Payload({
   return (
     <>
       <FormatBadge format={format} />
-      {text !== null && <code>{format === 'text' || format === 'binary' ? text : <Json text={text} />}</code>}
+      {text !== null && <code>{format === 'text' || format === 'binary' ? text : <HighlightedJson text={text} />}</code>}
     </>
   );
 }

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseFormat } from '../../../../../src/cli/ottla/consume/format.ts';
-import { fetchLogRanges, type OffsetRange } from '../../../../../src/cli/records/offset-ranges.ts';
+import { fetchLogRanges, type PartitionOffsetRange } from '../../../../../src/cli/records/offset-ranges.ts';
 import { type Random, seededRandom } from '../../../../../src/common/base/random.ts';
 import { type Broker, startBroker } from '../../../../../src/index.ts';
 import { ottla } from '../../../../support/ottla.ts';
@@ -74,9 +74,9 @@ function placeOf(random: Random, ends: readonly number[], times: readonly number
 
 interface Filled {
   readonly topic: string;
-  readonly logs: readonly OffsetRange[];
+  readonly logs: readonly PartitionOffsetRange[];
   /** The logs up to the first open transaction. */
-  readonly committed: readonly OffsetRange[];
+  readonly committed: readonly PartitionOffsetRange[];
   readonly times: readonly number[];
 }
 

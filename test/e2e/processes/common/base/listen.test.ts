@@ -4,7 +4,7 @@ import { connect, createServer, Server } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type BoundPort, bindServer, bindUnused, listenOn } from '../../../../../src/common/base/system/listen.ts';
 import { startBroker, startCluster } from '../../../../../src/index.ts';
-import { claimPorts, isFree } from '../../../../../src/local/cluster/spec/ports.ts';
+import { claimPorts, isPortFree } from '../../../../../src/local/cluster/spec/ports.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { BackgroundProcess } from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
@@ -71,7 +71,7 @@ describe.each([
       await once(connect(address).resume(), 'close');
       bound.close();
     }
-    expect(await isFree(address.port)).toBe(true);
+    expect(await isPortFree(address.port)).toBe(true);
   });
 
   testWithIpv6('an outgoing connection from the port on ::1 is no answer', async () => {

@@ -7,7 +7,7 @@ import type { StartedCluster } from '../../../../support/clusters.ts';
 import {
   BackgroundProcess,
   createTempDir,
-  HAS_TERMINALS,
+  HAS_PTY,
   ottla,
   removeTempDir,
   repository,
@@ -229,7 +229,7 @@ describe('in the foreground', () => {
   });
 
   // `exec` replaces the shell that `script` starts: dash would handle Ctrl-C itself and exit with 130.
-  test.skipIf(!HAS_TERMINALS)('a terminal shows the nodes live; Ctrl-C stops them', async () => {
+  test.skipIf(!HAS_PTY)('a terminal shows the nodes live; Ctrl-C stops them', async () => {
     const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/Out of sync[\s\S]*active controller[\s\S]*Ctrl-C stops the cluster/);
@@ -240,7 +240,7 @@ describe('in the foreground', () => {
     expect([terminal.exit?.code, isAlive(pid)]).toEqual([0, false]);
   });
 
-  test.skipIf(!HAS_TERMINALS)('closing the terminal stops the nodes', async () => {
+  test.skipIf(!HAS_PTY)('closing the terminal stops the nodes', async () => {
     const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/Ctrl-C stops the cluster/);

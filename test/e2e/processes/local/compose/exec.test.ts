@@ -7,7 +7,7 @@ import {
   BackgroundProcess,
   createTempDir,
   freePort,
-  HAS_TERMINALS,
+  HAS_PTY,
   ottla,
   removeTempDir,
   repository,
@@ -63,7 +63,7 @@ async function typeInShell(args: string, lines: readonly string[], variables = '
   return { ...(await until('the shell ends', () => terminal.exit)), screen: terminal.stdout, root };
 }
 
-test.skipIf(!HAS_TERMINALS)("the steps of a tutorial work in the shell, which keeps the user's files", async () => {
+test.skipIf(!HAS_PTY)("the steps of a tutorial work in the shell, which keeps the user's files", async () => {
   const { code, screen, root } = await typeInShell('-it broker /bin/sh', [
     'cd opt/kafka/bin',
     './kafka-topics.sh --create --zookeeper zookeeper:2181 --topic second',
@@ -81,7 +81,7 @@ test.skipIf(!HAS_TERMINALS)("the steps of a tutorial work in the shell, which ke
   removeTempDir(root);
 });
 
-test.skipIf(!HAS_TERMINALS)('without bash it is sh, which starts in --workdir and leaves nothing', async () => {
+test.skipIf(!HAS_PTY)('without bash it is sh, which starts in --workdir and leaves nothing', async () => {
   symlinkSync('/bin/sh', join(base, 'sh'));
   const list = './kafka-topics.sh --bootstrap-server :9092 --list';
   const { code, screen, root } = await typeInShell('--workdir /opt/kafka/bin/ broker bash', [list], `PATH=${base}`);

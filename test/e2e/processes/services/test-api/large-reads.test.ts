@@ -7,10 +7,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 import { command as waitTool } from '../../../../../src/cli/ottla/wait/command.ts';
 import { RecordCursor } from '../../../../../src/common/records/record-cursor.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../../../../src/index.ts';
-import { RecordCounter } from '../../../../../src/services/test-api/records/counter.ts';
+import { TopicRecordCounter } from '../../../../../src/services/test-api/records/counter.ts';
 import { PartitionMerger } from '../../../../../src/services/test-api/records/merge.ts';
 import { PartitionBuffer } from '../../../../../src/services/test-api/records/partition-buffer.ts';
-import { ReadRecord } from '../../../../../src/services/test-api/records/records.ts';
+import { ConsumedTestRecord } from '../../../../../src/services/test-api/records/records.ts';
 import { TopicReader } from '../../../../../src/services/test-api/records/topic-reader.ts';
 import { call } from '../../../../services/test-api/harness.ts';
 import { type FillOptions, fillTopic } from '../../../../support/filled-topic.ts';
@@ -107,7 +107,7 @@ describe('the order', () => {
     expect(places(await broker.records(topic, { limit: 7 }))).toEqual(places(written.slice(0, 7)));
 
     // The message of a wait that fails has the starts of the last values.
-    const looked = vi.spyOn(RecordCounter.prototype, 'waitForMore');
+    const looked = vi.spyOn(TopicRecordCounter.prototype, 'waitForMore');
     let timeoutMs = 25;
     const message = await until('a wait has had the time for a look', async () => {
       timeoutMs *= 2;
@@ -207,7 +207,7 @@ describe('HTTP', () => {
     const count = (): void => void (isCounting && setImmediate(count) && turn++);
     count();
     const recordsInTurn = new Map<number, number>();
-    vi.spyOn(ReadRecord.prototype, 'mayHaveSchema', 'get').mockImplementation(
+    vi.spyOn(ConsumedTestRecord.prototype, 'mayHaveSchema', 'get').mockImplementation(
       () => recordsInTurn.set(turn, (recordsInTurn.get(turn) ?? 0) + 1) && false,
     );
     const response = await open('long');
@@ -272,7 +272,7 @@ describe('ottla wait', () => {
   });
 
   test('counts to the end after the wait, and says how far it came when the time ends before', async () => {
-    const counts = vi.spyOn(RecordCounter.prototype, 'catchUp');
+    const counts = vi.spyOn(TopicRecordCounter.prototype, 'catchUp');
     expect((await wait(['--topic', 'large', '--count', '2'])).stdout).toMatch(/^large has 4,?000 records\n$/);
     expect(counts.mock.calls).toEqual([[2], [Number.POSITIVE_INFINITY]]);
 

@@ -17,7 +17,7 @@ test('a wait of a user outlasts the time limit of logins', async () => {
     properties: new Map([['listeners', 'PLAINTEXT://localhost:0']]),
     dataDirectory: { isEphemeral: true },
     security: {
-      choice: { ...NO_SECURITY, users: [{ name: 'anna', password: 'secret' }] },
+      flags: { ...NO_SECURITY, users: [{ name: 'anna', password: 'secret' }] },
       downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: false, optionStyle: 'library' },
     },
     http: { allowsRemote: true, allowedHosts: [], command: () => 'ottla' },

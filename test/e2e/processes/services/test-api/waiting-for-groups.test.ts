@@ -145,8 +145,8 @@ test('the lag is unknown, and not 0, when the client is closed before a leader h
   onTestFinished(() => client.close());
   await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'orders', partition: 0, offset: 0 }]);
   expect(await readGroupStatus(client, 'idle', { lag: 0 })).toMatchObject({ lag: 1 });
-  const assign = client.assign.bind(client);
-  vi.spyOn(client, 'assign').mockImplementation((choice, deadlineMs, callName, ...rest) => {
+  const assign = client.assignNode.bind(client);
+  vi.spyOn(client, 'assignNode').mockImplementation((choice, deadlineMs, callName, ...rest) => {
     if (callName.startsWith('listOffsets')) client.close();
     return assign(choice, deadlineMs, callName, ...rest);
   });

@@ -5,7 +5,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { command as tool } from '../../../../../src/cli/ottla/doctor/command.ts';
 import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
-import type { ClusterView, Diagnosis } from '../../../../../src/services/web-ui/api.ts';
+import type { ClusterOverview, Diagnosis } from '../../../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../../../services/web-ui/event-reader.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
@@ -25,9 +25,9 @@ async function diagnosisOf(address: string): Promise<Diagnosis> {
   return (await (await fetch(`http://${address}/_/doctor`)).json()) as Diagnosis;
 }
 
-async function viewOf(address: string): Promise<ClusterView> {
+async function viewOf(address: string): Promise<ClusterOverview> {
   const stream = await EventReader.open(`http://${address}/_/cluster/live`);
-  const view = await stream.next<ClusterView>('cluster');
+  const view = await stream.next<ClusterOverview>('cluster');
   await stream.close();
   return view;
 }

@@ -2,7 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../../../src/common/base/kafka-error.ts';
 import { silentLogger } from '../../../../../src/common/base/logger.ts';
-import { type FetchPosition, FetchSession, type FetchTarget } from '../../../../../src/common/network/fetch-session.ts';
+import {
+  FetchSession,
+  type FetchTarget,
+  type SessionFetchPosition,
+} from '../../../../../src/common/network/fetch-session.ts';
 import type { AlterPartitionRequest } from '../../../../../src/common/protocol/messages/56-alter-partition.ts';
 import type { AssignReplicasToDirsRequest } from '../../../../../src/common/protocol/messages/73-assign-replicas-to-dirs.ts';
 import {
@@ -25,13 +29,13 @@ import { uuid } from '../../../metadata/harness.ts';
 describe('the fetcher’s side of a fetch session', () => {
   const a: FetchTarget = { topic: 'a', topicId: uuid(1), partition: 0 };
   const b: FetchTarget = { topic: 'b', topicId: uuid(2), partition: 7 };
-  const at = (fetchOffset: number): FetchPosition => ({
+  const at = (fetchOffset: number): SessionFetchPosition => ({
     fetchOffset,
     logStartOffset: 0,
     currentLeaderEpoch: 3,
     lastFetchedEpoch: 2,
   });
-  const nextFor = (session: FetchSession<FetchTarget>, targets: Map<FetchTarget, FetchPosition>) =>
+  const nextFor = (session: FetchSession<FetchTarget>, targets: Map<FetchTarget, SessionFetchPosition>) =>
     session.nextFor(targets, 100);
   const offsets = (request: ReturnType<FetchSession<FetchTarget>['next']>) =>
     request?.topics.map(({ topicId, partitions }) => [topicId, partitions?.map(({ fetchOffset }) => fetchOffset)]);
@@ -43,9 +47,9 @@ describe('the fetcher’s side of a fetch session', () => {
     expect(first?.topics).toEqual([
       { topic: 'a', topicId: uuid(1), partitions: [{ partition: 0, ...at(5), partitionMaxBytes: 100 }] },
     ]);
-    session.succeeded(77);
+    session.handleResponse(77);
     expect(nextFor(session, new Map([[a, at(5)]]))).toMatchObject({ sessionId: 77, sessionEpoch: 1, topics: [] });
-    session.succeeded(77);
+    session.handleResponse(77);
     const third = nextFor(
       session,
       new Map([
@@ -60,7 +64,7 @@ describe('the fetcher’s side of a fetch session', () => {
         [uuid(2), [0]],
       ],
     ]);
-    session.succeeded(77);
+    session.handleResponse(77);
     const fourth = nextFor(session, new Map([[b, at(0)]]));
     expect(fourth).toMatchObject({
       topics: [],
@@ -72,7 +76,7 @@ describe('the fetcher’s side of a fetch session', () => {
   test('a partition that was removed and added again is not sent as forgotten', () => {
     const session = new FetchSession<FetchTarget>();
     nextFor(session, new Map([[a, at(5)]]));
-    session.succeeded(77);
+    session.handleResponse(77);
     const again = nextFor(session, new Map([[{ ...a }, at(0)]]));
     expect([offsets(again), again?.forgottenTopicsData]).toEqual([[[uuid(1), [0]]], []]);
   });
@@ -80,12 +84,12 @@ describe('the fetcher’s side of a fetch session', () => {
   test('after an error a new session starts, and the old one is closed unless the leader does not know it', () => {
     const session = new FetchSession<FetchTarget>();
     nextFor(session, new Map([[a, at(5)]]));
-    session.succeeded(77);
+    session.handleResponse(77);
     nextFor(session, new Map([[a, at(6)]]));
-    session.failed(false);
+    session.handleError(false);
     const again = nextFor(session, new Map([[a, at(6)]]));
     expect([again?.sessionId, again?.sessionEpoch, offsets(again)]).toEqual([77, 0, [[uuid(1), [6]]]]);
-    session.failed(true);
+    session.handleError(true);
     expect(nextFor(session, new Map([[a, at(6)]]))).toMatchObject({ sessionId: 0, sessionEpoch: 0 });
   });
 
@@ -93,7 +97,7 @@ describe('the fetcher’s side of a fetch session', () => {
     const session = new FetchSession<FetchTarget>();
     for (let i = 0; i < 3; i++) {
       expect(offsets(nextFor(session, new Map([[a, at(5)]])))).toEqual([[uuid(1), [5]]]);
-      session.succeeded(0);
+      session.handleResponse(0);
     }
   });
 

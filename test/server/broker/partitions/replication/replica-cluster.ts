@@ -4,7 +4,7 @@ import type { Logger } from '../../../../../src/common/base/logger.ts';
 import { type Random, seededRandom } from '../../../../../src/common/base/random.ts';
 import { lenienciesOf } from '../../../../../src/common/configs/leniencies.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../../../src/common/configs/topic-configs.ts';
-import type { NodeAddress } from '../../../../../src/common/network/node-network.ts';
+import type { NodeListenerAddress } from '../../../../../src/common/network/node-network.ts';
 import type { PeerResult } from '../../../../../src/common/network/peer-connection.ts';
 import { errorCodeOf } from '../../../../../src/common/protocol/error-codes.ts';
 import type { fetchRequest, fetchResponse } from '../../../../../src/common/protocol/messages/01-fetch.ts';
@@ -147,7 +147,7 @@ export class SimulatedBroker {
     return valuesOf(this.partition(index), end);
   }
 
-  #link(destination: () => NodeAddress | undefined) {
+  #link(destination: () => NodeListenerAddress | undefined) {
     return {
       send: <Q extends Fields, P extends Fields>(
         request: MessageSchema<Q>,

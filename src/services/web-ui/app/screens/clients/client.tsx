@@ -4,7 +4,7 @@ import { formatCount, pluralize } from '../../../../../common/base/text/counts.t
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
 import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
 import { ConnectionLostBanner, CopyButton, Links, NotFound } from '../../components/basics.tsx';
-import { Json } from '../../components/payload.tsx';
+import { HighlightedJson } from '../../components/payload.tsx';
 import { Filter, filterText } from '../../components/query-controls.tsx';
 import { Stat, Stats } from '../../components/stats.tsx';
 import { pathTo, query } from '../../route.ts';
@@ -193,7 +193,7 @@ function Message({
       <p class="faint">
         {title} <CopyButton text={text} />
       </p>
-      <pre>{typeof content === 'string' ? text : <Json text={text} />}</pre>
+      <pre>{typeof content === 'string' ? text : <HighlightedJson text={text} />}</pre>
     </div>
   );
 }

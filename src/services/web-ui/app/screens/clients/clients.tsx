@@ -5,7 +5,7 @@ import { formatCount, plural, pluralize } from '../../../../../common/base/text/
 import type { ClientSummary, ClientsEvent, ServerInfo } from '../../../api.ts';
 import type { ApplicationSummary } from '../../../clients/api.ts';
 import { ConnectionLostBanner, CopyableCommand, Links, Loading, TimeAgo } from '../../components/basics.tsx';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { Filter, filterText, Switch } from '../../components/query-controls.tsx';
 import { moveFocus, useKeys } from '../../keys.ts';
 import { pathSegments, pathTo, query, setQuery } from '../../route.ts';
@@ -111,7 +111,7 @@ function Application(props: {
     <details open={isOpen} onToggle={toggle}>
       <summary class="list-row">
         <span class="with-name" title={name}>
-          <Name text={name} />
+          <TruncatedName text={name} />
           <span class="faint rest">
             {' '}
             {users.length > 0 && `as ${users.join(', ')}, `}
@@ -166,7 +166,7 @@ function Connection({
     >
       <span class="with-name" title={`${clientName(client)} at ${address}`}>
         <span class="faint">broker {nodeId}: </span>
-        <Name text={clientName(client)} />
+        <TruncatedName text={clientName(client)} />
       </span>
       <Cells clients={[client]} />
     </a>
@@ -189,10 +189,10 @@ function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX
     <>
       <span class="faint wide">{namesIn(clients, libraryText).join(', ')}</span>
       <span class="client-topics" title={topics}>
-        <Name text={topics} />
+        <TruncatedName text={topics} />
       </span>
       <span class="wide">
-        <Name text={namesIn(clients, ({ groups }) => groups).join(', ')} />
+        <TruncatedName text={namesIn(clients, ({ groups }) => groups).join(', ')} />
       </span>
       <span class="number wide">{formatCount(sum('requestCount'))}</span>
       <span

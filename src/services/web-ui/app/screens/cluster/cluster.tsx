@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, ServerInfo } from '../../../api.ts';
+import type { ClusterEvent, ClusterHistory, NodeSummary, ClusterOverview, ServerInfo } from '../../../api.ts';
 import { CopyableCommand } from '../../components/basics.tsx';
 import { Stat, Stats } from '../../components/stats.tsx';
 import { REPLICA_COLUMNS, ReplicaCells, TablePanel } from '../../components/table.tsx';
@@ -15,9 +15,9 @@ const MAX_EVENTS = 500;
 
 /** The nodes, partition leaders and metadata changes: live, or as of the metadata offset in the URL. */
 export function Cluster({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
-  const current = useSignal<ClusterView | undefined>(undefined);
+  const current = useSignal<ClusterOverview | undefined>(undefined);
   const history = useSignal<ClusterHistory | undefined>(undefined);
-  const connection = useEventStream<{ cluster: ClusterView; history: ClusterHistory }>('/_/cluster/live', {
+  const connection = useEventStream<{ cluster: ClusterOverview; history: ClusterHistory }>('/_/cluster/live', {
     cluster: (view) => {
       current.value = view;
     },
@@ -28,7 +28,7 @@ export function Cluster({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   });
   const at = query.value.get('at');
   // Debounced, so that only the slider's final position is fetched.
-  const past = useFetch<ClusterView>(at === null ? null : `/_/cluster/at?offset=${encodeURIComponent(at)}`, {
+  const past = useFetch<ClusterOverview>(at === null ? null : `/_/cluster/at?offset=${encodeURIComponent(at)}`, {
     debounceMs: 80,
     keepPrevious: true,
   });
@@ -56,11 +56,11 @@ export function Cluster({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
 }
 
 /** True when a node is partitioned from (`cutOffFrom`) a majority, so that its metadata is stale. */
-function isIsolatedFromMajority(process: ClusterNode['process'], nodeCount: number): boolean {
+function isIsolatedFromMajority(process: NodeSummary['process'], nodeCount: number): boolean {
   return process !== null && process.cutOffFrom.length >= nodeCount / 2;
 }
 
-function Summary({ view, serverInfo }: { readonly view: ClusterView; readonly serverInfo: ServerInfo }): JSX.Element {
+function Summary({ view, serverInfo }: { readonly view: ClusterOverview; readonly serverInfo: ServerInfo }): JSX.Element {
   const { nodes, topicCount, partitionCount, underReplicated, offline, activeController } = view;
   const isIsolated = nodes.some(
     ({ id, process }) => id === serverInfo.nodeId && isIsolatedFromMajority(process, nodes.length),
@@ -133,7 +133,7 @@ function HistorySlider({
   );
 }
 
-function Partitions({ view }: { readonly view: ClusterView }): JSX.Element {
+function Partitions({ view }: { readonly view: ClusterOverview }): JSX.Element {
   const { partitions, partitionCount } = view;
   return (
     <TablePanel

@@ -1,4 +1,4 @@
-import type { ClusterNode, NodeCommand } from '../../../api.ts';
+import type { NodeCommand, NodeSummary } from '../../../api.ts';
 
 /**
  * The actions that make a controller unavailable, each with the button that undoes it. `cut` is a network partition.
@@ -12,7 +12,7 @@ const UNDO_BUTTONS: Partial<Record<NodeCommand['action'], string>> = {
 
 /** The reason why an action is disabled; undefined when it is not. */
 export function disabledReason(
-  nodes: readonly ClusterNode[],
+  nodes: readonly NodeSummary[],
   id: number,
   action: NodeCommand['action'],
 ): string | undefined {
@@ -30,7 +30,7 @@ export function disabledReason(
  * The warning for an action that would lose the controller quorum, with how to recover. Undefined for other actions.
  */
 export function majorityWarning(
-  nodes: readonly ClusterNode[],
+  nodes: readonly NodeSummary[],
   id: number,
   action: NodeCommand['action'],
 ): string | undefined {

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
-import type { ClusterNode, ClusterView, NodeCommand, ServerInfo } from '../../../api.ts';
+import type { NodeSummary, ClusterOverview, NodeCommand, ServerInfo } from '../../../api.ts';
 import { Action } from '../../components/action.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { useAction } from '../../components/hooks.ts';
@@ -37,7 +37,7 @@ const STOPS_WEB_UI: ReadonlySet<NodeAction> = new Set(['kill', 'stop', 'pause'])
 
 const send = (id: number, action: NodeAction) => request<void>('POST', `/_/cluster/nodes/${id}`, { action });
 
-function stateOf({ state, isBroker, process }: ClusterNode): string {
+function stateOf({ state, isBroker, process }: NodeSummary): string {
   if (process !== null && process.state !== 'running') return process.state;
   const isKnown = isBroker || process !== null;
   const text = state === 'fenced' ? 'fenced' : isKnown ? 'running' : '';
@@ -45,7 +45,7 @@ function stateOf({ state, isBroker, process }: ClusterNode): string {
   return isolatedFrom.length === 0 ? text : `${text}, isolated from ${isolatedFrom.join(', ')}`;
 }
 
-function actionsFor({ process }: ClusterNode): NodeAction[] {
+function actionsFor({ process }: NodeSummary): NodeAction[] {
   if (process === null) return [];
   if (process.state === 'stopped') return ['start'];
   if (process.state === 'paused') return ['resume', 'kill'];
@@ -54,7 +54,7 @@ function actionsFor({ process }: ClusterNode): NodeAction[] {
 
 /** The nodes with their roles, states and web UI links (`page`). Buttons control those that `ottla cluster` started. */
 export function Nodes(props: {
-  readonly view: ClusterView;
+  readonly view: ClusterOverview;
   readonly serverInfo: ServerInfo;
   readonly isHistorical: boolean;
 }): JSX.Element {
@@ -146,7 +146,7 @@ export function Nodes(props: {
   );
 }
 
-function rolesOf({ isBroker, isController, isActiveController }: ClusterNode): string {
+function rolesOf({ isBroker, isController, isActiveController }: NodeSummary): string {
   if (isActiveController) return 'active controller';
   return isBroker ? '' : isController ? 'controller' : '';
 }
@@ -164,7 +164,7 @@ interface PendingAction {
 /** Asks for confirmation before an action stops this web UI's node or loses the controller quorum. */
 function Confirmation(
   props: PendingAction & {
-    readonly nodes: readonly ClusterNode[];
+    readonly nodes: readonly NodeSummary[];
     readonly serverInfo: ServerInfo;
     readonly onClose: () => void;
   },
@@ -193,7 +193,7 @@ function WebUiLinks({
   nodes,
   serverInfo,
 }: {
-  readonly nodes: readonly ClusterNode[];
+  readonly nodes: readonly NodeSummary[];
   readonly serverInfo: ServerInfo;
 }): JSX.Element {
   const others = nodes.filter(
@@ -216,7 +216,7 @@ export function NodeUnreachableBanner({
   nodes,
   serverInfo,
 }: {
-  readonly nodes: readonly ClusterNode[];
+  readonly nodes: readonly NodeSummary[];
   readonly serverInfo: ServerInfo;
 }): JSX.Element {
   return (

@@ -2,11 +2,11 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { getOrInsert } from '../../../../../common/base/get-or-insert.ts';
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { ClusterView } from '../../../api.ts';
+import type { ClusterOverview } from '../../../api.ts';
 import { pathTo } from '../../route.ts';
 import './replicas.css';
 
-type Partition = ClusterView['partitions'][number];
+type Partition = ClusterOverview['partitions'][number];
 
 /** Unhealthy partitions come first, so they are within this limit. */
 const MAX_PARTITIONS_PER_TOPIC = 32;
@@ -22,7 +22,7 @@ function useLeaderChanges(partitions: readonly Partition[]): ReadonlySet<Partiti
 }
 
 /** The brokers side by side, with their replicas of each topic. */
-export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element {
+export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Element {
   const moved = useLeaderChanges(view.partitions);
   const topics = new Map<string, Partition[]>();
   for (const entry of view.partitions)

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { navigate, pathTo } from '../../route.ts';
 import { type FlowArrow, type FlowBox, hasProblem, type Subgraph, trimSubgraph } from './graph.ts';
 import {
@@ -95,10 +95,10 @@ function BoxView(props: {
   const lines = (
     <>
       <strong>
-        <Name text={isCollapsed(box) ? `+ ${title}` : title} />
+        <TruncatedName text={isCollapsed(box) ? `+ ${title}` : title} />
       </strong>{' '}
       <span>
-        <Name text={subtitle} />
+        <TruncatedName text={subtitle} />
       </span>
     </>
   );

@@ -6,8 +6,8 @@ import { approxPrefix, formatCount, pluralize } from '../../../../../common/base
 import { durationText } from '../../../../../common/base/text/durations.ts';
 import type {
   GroupDetail,
-  GroupEvent,
-  GroupMember,
+  GroupTimelineEntry,
+  GroupMemberSummary,
   GroupPartition,
   GroupSummary,
   Permission,
@@ -69,7 +69,7 @@ export function Group({
   readonly serverInfo: ServerInfo;
 }): JSX.Element {
   const group = useSignal<GroupDetail | null | undefined>(undefined);
-  const events = useSignal<readonly GroupEvent[]>([]);
+  const events = useSignal<readonly GroupTimelineEntry[]>([]);
   const connection = useEventStream<{ group: GroupDetail | null; timeline: TimelineEvent }>(
     `/_${pathTo('groups', groupId)}/live`,
     {
@@ -277,8 +277,8 @@ function Members({ group, isEmbedded }: { readonly group: GroupDetail; readonly 
 
 function PartitionRow(props: {
   readonly partition: GroupPartition;
-  readonly member: GroupMember | undefined;
-  readonly members: readonly GroupMember[];
+  readonly member: GroupMemberSummary | undefined;
+  readonly members: readonly GroupMemberSummary[];
   readonly hasTimes: boolean;
 }): JSX.Element {
   const { topic, partition, committedOffset, endOffset, lag, lastCommitMs, lastFetchMs } = props.partition;

@@ -4,7 +4,7 @@ import { durationText } from '../../../../../common/base/text/durations.ts';
 import type { GroupSummary, GroupsEvent, ServerInfo } from '../../../api.ts';
 import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible } from '../../components/basics.tsx';
 import { List } from '../../components/list.tsx';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { Filter, filterText, SortBy } from '../../components/query-controls.tsx';
 import { pathSegments, pathTo, query } from '../../route.ts';
 import { readOnlyReason, useLatestEvent } from '../../server.ts';
@@ -66,7 +66,7 @@ function groupCells(group: GroupSummary): JSX.Element {
   return (
     <>
       <span title={group.groupId}>
-        <Name text={group.groupId} />
+        <TruncatedName text={group.groupId} />
       </span>
       <span class={status.isProblem ? 'problem' : 'faint'} title={groupStatus?.sentence}>
         {status.text}
@@ -77,7 +77,7 @@ function groupCells(group: GroupSummary): JSX.Element {
       <span class="number wide">{lagMs < 1000 ? '' : durationText(lagMs, 'short')}</span>
       <span class="number wide">{group.recordsPerSecond > 0 && `${formatCount(group.recordsPerSecond)}/s`}</span>
       <span class="faint wide" title={group.topics.join(', ')}>
-        <Name text={group.topics.join(', ')} />
+        <TruncatedName text={group.topics.join(', ')} />
       </span>
     </>
   );

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { approxPrefix, formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
+import type { GroupDetail, OffsetChange, OffsetResetRequest } from '../../../api.ts';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { bindInput } from '../../components/hooks.ts';
 import { Payload } from '../../components/payload.tsx';
@@ -12,7 +12,7 @@ import { request, useFetch } from '../../server.ts';
 const PREVIEW_DEBOUNCE_MS = 250;
 const MAX_PREVIEW_ROWS = 20;
 
-type Kind = OffsetReset['to']['kind'];
+type Kind = OffsetResetRequest['to']['kind'];
 
 const KINDS: readonly (readonly [Kind, string])[] = [
   ['earliest', 'Earliest'],
@@ -23,7 +23,7 @@ const KINDS: readonly (readonly [Kind, string])[] = [
 ];
 
 /** The reset target from the form fields; undefined while a value is missing. */
-function resetTargetOf(kind: Kind, value: string): OffsetReset['to'] | undefined {
+function resetTargetOf(kind: Kind, value: string): OffsetResetRequest['to'] | undefined {
   if (kind === 'earliest' || kind === 'latest') return { kind };
   const number = kind === 'time' ? new Date(value).getTime() : Number(value);
   if (value === '' || !Number.isSafeInteger(number)) return undefined;

@@ -3,8 +3,8 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { memberName } from '../../../../../admin/doctor/member-name.ts';
 import { pluralize } from '../../../../../common/base/text/counts.ts';
-import type { GroupEvent } from '../../../api.ts';
-import { Name } from '../../components/name.tsx';
+import type { GroupTimelineEntry } from '../../../api.ts';
+import { TruncatedName } from '../../components/name.tsx';
 import { useShowAll } from '../../components/table.tsx';
 import { formatExactTime, formatTime } from '../../times.ts';
 
@@ -16,7 +16,7 @@ const INITIAL_EVENTS = 30;
 
 interface EventBurst {
   readonly timeMs: number;
-  readonly events: GroupEvent[];
+  readonly events: GroupTimelineEntry[];
 }
 
 /** The row of one member, from its first to its last event. */
@@ -27,7 +27,7 @@ interface Lane {
   lastNumber: number;
 }
 
-function groupIntoBursts(events: readonly GroupEvent[]): EventBurst[] {
+function groupIntoBursts(events: readonly GroupTimelineEntry[]): EventBurst[] {
   const bursts: EventBurst[] = [];
   let lastMs = Number.NEGATIVE_INFINITY;
   for (const event of events) {
@@ -39,7 +39,7 @@ function groupIntoBursts(events: readonly GroupEvent[]): EventBurst[] {
   return bursts.slice(-MAX_BURSTS);
 }
 
-function lanesOf(events: readonly GroupEvent[]): Lane[] {
+function lanesOf(events: readonly GroupTimelineEntry[]): Lane[] {
   const lanes = new Map<string, Lane>();
   for (const { memberId, clientId, kind, number } of events) {
     if (memberId === null) continue;
@@ -56,7 +56,7 @@ function lanesOf(events: readonly GroupEvent[]): Lane[] {
 }
 
 /** A short label for a table cell. */
-function shortText({ kind, partitions }: GroupEvent): string {
+function shortText({ kind, partitions }: GroupTimelineEntry): string {
   switch (kind) {
     case 'joined':
       return 'joined';
@@ -79,7 +79,7 @@ function shortText({ kind, partitions }: GroupEvent): string {
 }
 
 /** The events of a group, as a table with a lane for each member and as a list. */
-export function Timeline({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
+export function Timeline({ events }: { readonly events: readonly GroupTimelineEntry[] }): JSX.Element {
   const container = useRef<HTMLElement>(null);
   const selectedTimeMs = useSignal<number | undefined>(undefined);
   const newest = events.at(-1)?.number;
@@ -127,7 +127,7 @@ export function Timeline({ events }: { readonly events: readonly GroupEvent[] })
             {lanes.map((lane) => (
               <tr key={lane.memberId}>
                 <th title={lane.memberId}>
-                  <Name text={memberName(lane, lanes)} />
+                  <TruncatedName text={memberName(lane, lanes)} />
                 </th>
                 {bursts.map((each) => (
                   <LaneCell key={each.timeMs} lane={lane} burst={each} />
@@ -146,7 +146,7 @@ function EventList({
   events,
   lanes,
 }: {
-  readonly events: readonly GroupEvent[];
+  readonly events: readonly GroupTimelineEntry[];
   readonly lanes: readonly Lane[];
 }): JSX.Element {
   const newestFirst = [...events].reverse();
@@ -177,7 +177,7 @@ function LaneCell({ lane, burst }: { readonly lane: Lane; readonly burst: EventB
   );
 }
 
-function EventBadges({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
+function EventBadges({ events }: { readonly events: readonly GroupTimelineEntry[] }): JSX.Element {
   const badges = new Map(events.map((event) => [shortText(event), event]));
   badges.delete('');
   return (
@@ -195,7 +195,7 @@ function EventBadges({ events }: { readonly events: readonly GroupEvent[] }): JS
   );
 }
 
-function describeEvent(event: GroupEvent, lanes: readonly Lane[]): string {
+function describeEvent(event: GroupTimelineEntry, lanes: readonly Lane[]): string {
   const { memberId, text, partitions } = event;
   const subject = memberId === null ? 'The group' : memberName({ memberId, clientId: event.clientId }, lanes);
   const assignment = partitions.map((each) => `${each.topic} ${each.partitions.join(', ')}`).join('; ');

@@ -4,8 +4,8 @@ import { formatCount } from '../../../../../common/base/text/counts.ts';
 import { type JsonMember, jsonMembers } from '../../../../../common/base/text/json-members.ts';
 import { unquoted } from '../../../../../common/base/text/json-reader.ts';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { Content } from '../../../api.ts';
-import { FormatBadge, Json, Payload } from '../../components/payload.tsx';
+import type { RecordContent } from '../../../api.ts';
+import { FormatBadge, HighlightedJson, Payload } from '../../components/payload.tsx';
 import { pathTo, query, setQuery } from '../../route.ts';
 
 /** Members that are shown at first, and with each click on "more". */
@@ -106,13 +106,13 @@ function hexLines(base64: string): string {
 }
 
 /** The available views, the default first. */
-function viewsOf({ text, format }: Content): readonly string[] {
+function viewsOf({ text, format }: RecordContent): readonly string[] {
   if (text === null) return ['bytes'];
   return format === 'text' ? ['text', 'bytes'] : ['tree', 'text', 'bytes'];
 }
 
 /** The value of a record as a tree, as text, or as bytes. */
-export function ContentView({ content }: { readonly content: Content }): JSX.Element {
+export function ContentView({ content }: { readonly content: RecordContent }): JSX.Element {
   const { text, base64, format, sizeBytes, isCut: isTruncated, schema, problem, message } = content;
   const views = viewsOf(content);
   const requestedView = query.value.get('view') ?? '';
@@ -149,7 +149,7 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
       {problem !== null && <p class="problem">{problem}</p>}
       <div class="content">
         {view === 'tree' && <Tree key={base64} text={text ?? ''} levels={MAX_LEVELS} />}
-        {view === 'text' && <pre>{format === 'text' ? text : <Json text={text ?? ''} />}</pre>}
+        {view === 'text' && <pre>{format === 'text' ? text : <HighlightedJson text={text ?? ''} />}</pre>}
         {view === 'bytes' && <pre class="bytes">{hexLines(base64)}</pre>}
       </div>
       {isTruncated && <p class="faint">Truncated. Export has the whole record.</p>}
@@ -158,7 +158,7 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
 }
 
 /** A key or a header value in one line. */
-export function InlineContent({ content }: { readonly content: Content | null }): JSX.Element {
+export function InlineContent({ content }: { readonly content: RecordContent | null }): JSX.Element {
   if (content === null) return <span class="faint">null</span>;
   const { text, base64, format } = content;
   return <Payload text={text ?? hexOf(atob(base64))} format={format} />;

@@ -2,7 +2,7 @@ import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { Content, NewContent, NewRecord, RecordDetail, RecordLocation } from '../../../api.ts';
+import type { RecordContent, NewContent, NewRecord, RecordDetail, RecordLocation } from '../../../api.ts';
 import { Dialog } from '../../components/basics.tsx';
 import { bindInput, useAction } from '../../components/hooks.ts';
 import { navigate, pathTo } from '../../route.ts';
@@ -21,7 +21,7 @@ interface Draft {
   readonly message?: string | undefined;
 }
 
-type Schema = NonNullable<Content['schema']> & { readonly schemaType?: string };
+type Schema = NonNullable<RecordContent['schema']> & { readonly schemaType?: string };
 
 /** The latest schemas of a topic, by TopicNameStrategy. */
 interface TopicSchemas {
@@ -57,12 +57,12 @@ interface HeaderDraft {
 const EMPTY: Draft = { text: '', isNull: false, isUnchanged: false, isPlain: false };
 const NONE: Draft = { ...EMPTY, isNull: true };
 
-function draftOf(content: Content | null): Draft {
+function draftOf(content: RecordContent | null): Draft {
   return content === null ? NONE : { ...EMPTY, text: content.text ?? '', isUnchanged: true };
 }
 
 /** The schema for a new text: that of the original, unless it could not decode it, or else the newest one of the topic. */
-function schemaFor(original: Content | null | undefined, newest: Schema | undefined): Schema | undefined {
+function schemaFor(original: RecordContent | null | undefined, newest: Schema | undefined): Schema | undefined {
   return original?.schema != null && original.problem === null ? original.schema : newest;
 }
 
@@ -86,7 +86,7 @@ function isFilled({ name, value, originalIndex }: HeaderDraft): boolean {
 }
 
 /** False for content that is binary, undecodable or truncated (`isCut`). */
-function isEditable(content: Content | null | undefined): boolean {
+function isEditable(content: RecordContent | null | undefined): boolean {
   return content == null || (content.text !== null && content.problem === null && !content.isCut);
 }
 
@@ -231,7 +231,7 @@ function TopicPartitionFields({ fields }: { readonly fields: Fields }): JSX.Elem
 interface ContentFieldProps {
   readonly label: string;
   readonly draft: Signal<Draft>;
-  readonly original: Content | null | undefined;
+  readonly original: RecordContent | null | undefined;
   /** The schema that the server encodes a new text with. */
   readonly schema: Schema | undefined;
   readonly rows: number;

@@ -5,7 +5,7 @@ import { formatCount } from '../../../../../common/base/text/counts.ts';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
 import type { RecordSummary } from '../../../api.ts';
 import { List } from '../../components/list.tsx';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { Payload } from '../../components/payload.tsx';
 import { pathTo } from '../../route.ts';
 import { formatTime } from '../../times.ts';
@@ -87,7 +87,7 @@ function Row(props: {
       <span class={props.isNew ? 'record-time faint arrived' : 'record-time faint'}>{formatTime(timestampMs)}</span>
       {props.hasTopic ? (
         <span class="with-name" title={topic}>
-          <Name text={topic} />
+          <TruncatedName text={topic} />
           <span class="faint">:{partition}</span>
         </span>
       ) : (

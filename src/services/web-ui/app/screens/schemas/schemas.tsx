@@ -4,7 +4,7 @@ import { fetchAllPages } from '../../../../../schema-registry/pagination.ts';
 import type { ServerInfo } from '../../../api.ts';
 import { CopyableCommand, LoadError, Loading } from '../../components/basics.tsx';
 import { List } from '../../components/list.tsx';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { FormatBadge } from '../../components/payload.tsx';
 import { Filter } from '../../components/query-controls.tsx';
 import { pathSegments, pathTo, query } from '../../route.ts';
@@ -61,14 +61,14 @@ function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
         row={({ subject, schemaType, version }) => (
           <>
             <span title={subject}>
-              <Name text={subject} />
+              <TruncatedName text={subject} />
             </span>
             <span>
               <FormatBadge format={formatOf(schemaType)} />
             </span>
             <span class="number wide">{version}</span>
             <span class="faint wide">
-              <Name text={topicOf(subject, topics) ?? ''} />
+              <TruncatedName text={topicOf(subject, topics) ?? ''} />
             </span>
           </>
         )}

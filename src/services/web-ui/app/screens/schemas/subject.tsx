@@ -6,7 +6,7 @@ import { Action } from '../../components/action.tsx';
 import { Dialog, LoadError, Loading } from '../../components/basics.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { useAction, useDialog } from '../../components/hooks.ts';
-import { FormatBadge, Json } from '../../components/payload.tsx';
+import { FormatBadge, HighlightedJson } from '../../components/payload.tsx';
 import { navigate, pathTo, query } from '../../route.ts';
 import { readOnlyReason, request, useFetch } from '../../server.ts';
 import { diffLines, incompatibilityReasons, indentJson } from './schema-text.ts';
@@ -141,7 +141,7 @@ function SchemaText(props: {
       <pre class={isChanged ? 'schema diff' : 'schema'}>
         {lines.map(({ kind, text: line }, i) => (
           <span key={`${i} ${kind}`} class={kind}>
-            {isChanged || selected.schemaType === 'PROTOBUF' ? line : <Json text={line} />}
+            {isChanged || selected.schemaType === 'PROTOBUF' ? line : <HighlightedJson text={line} />}
             {'\n'}
           </span>
         ))}

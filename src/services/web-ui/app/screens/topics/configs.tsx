@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { TopicConfig, TopicDetail } from '../../../api.ts';
+import type { TopicConfigDetail, TopicDetail } from '../../../api.ts';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { bindInput, useAction, useDialog } from '../../components/hooks.ts';
 import { TablePanel } from '../../components/table.tsx';
@@ -53,7 +53,7 @@ export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element
 }
 
 function ConfigDialog(props: {
-  readonly config: TopicConfig;
+  readonly config: TopicConfigDetail;
   readonly topic: string;
   readonly onClose: () => void;
 }): JSX.Element {

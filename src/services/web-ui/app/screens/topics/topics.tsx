@@ -2,14 +2,14 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { approxPrefix, formatCount } from '../../../../../common/base/text/counts.ts';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { NewTopic, ServerInfo, TopicSummary, TopicsEvent } from '../../../api.ts';
+import type { NewTopicRequest, ServerInfo, TopicSummary, TopicsEvent } from '../../../api.ts';
 import type { TopicRetentions } from '../../../topics/api.ts';
 import { Action } from '../../components/action.tsx';
 import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible } from '../../components/basics.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { bindInput, useDialog } from '../../components/hooks.ts';
 import { List } from '../../components/list.tsx';
-import { Name } from '../../components/name.tsx';
+import { TruncatedName } from '../../components/name.tsx';
 import { Filter, filterText, SortBy, Switch } from '../../components/query-controls.tsx';
 import { useKeys } from '../../keys.ts';
 import { navigate, pathSegments, pathTo, query } from '../../route.ts';
@@ -120,7 +120,7 @@ function topicCells(topic: TopicSummary, retention: string | undefined): JSX.Ele
   return (
     <>
       <span class="with-name" title={`${topic.name} ${problems}`}>
-        <Name text={topic.name} />
+        <TruncatedName text={topic.name} />
         {problems !== '' && <span class="problem rest"> {problems}</span>}
       </span>
       <span class="number wide">{formatCount(topic.partitionCount)}</span>
@@ -132,7 +132,7 @@ function topicCells(topic: TopicSummary, retention: string | undefined): JSX.Ele
         {retention}
       </span>
       <span class="faint wide" title={topic.groups.join(', ')}>
-        <Name text={topic.groups.join(', ')} />
+        <TruncatedName text={topic.groups.join(', ')} />
       </span>
     </>
   );
@@ -178,7 +178,7 @@ function parseConfigLines(text: string): Record<string, string> {
 function NewTopicDialog({ onClose }: { readonly onClose: () => void }): JSX.Element {
   const typed = useSignal('');
   const submit = async (fields: FormData): Promise<void> => {
-    const topic: NewTopic = {
+    const topic: NewTopicRequest = {
       name: String(fields.get('name')).trim(),
       partitionCount: numberField(fields, 'partitions'),
       replicationFactor: numberField(fields, 'replicas'),

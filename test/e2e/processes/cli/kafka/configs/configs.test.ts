@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { tool } from '../../../../../../src/cli/kafka/configs/command.ts';
 import { startCluster } from '../../../../../../src/index.ts';
-import { ToolBench } from '../../../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../../../support/tool-bench.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders' }, { name: 'listed' }]);
+  bench = await ToolFixture.start([{ name: 'orders' }, { name: 'listed' }]);
 });
 afterAll(() => bench.close());
 

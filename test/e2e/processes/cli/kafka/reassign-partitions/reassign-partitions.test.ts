@@ -12,12 +12,12 @@ import type { LogDirDescription } from '../../../../../../src/client/admin/clust
 import { Producer } from '../../../../../../src/client/producer/producer.ts';
 import { KafkaError } from '../../../../../../src/common/base/kafka-error.ts';
 import { startCluster } from '../../../../../../src/index.ts';
-import { ToolBench } from '../../../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../../../support/tool-bench.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 
-let bench: ToolBench;
+let bench: ToolFixture;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders', partitions: 2 }]);
+  bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
 });
 afterAll(() => bench.close());
 

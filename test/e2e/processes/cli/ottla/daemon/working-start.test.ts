@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { CAN_PAUSE } from '../../../../../../src/common/base/system/processes/signals.ts';
-import { isFree } from '../../../../../../src/local/cluster/spec/ports.ts';
+import { isPortFree } from '../../../../../../src/local/cluster/spec/ports.ts';
 import { freePort } from '../../../../../support/processes.ts';
 import { until } from '../../../../../support/wait.ts';
 import { User } from './harness.ts';
@@ -43,7 +43,7 @@ describe.skipIf(process.platform === 'win32')('after rm -rf of the data', () => 
     remove();
     // The exit code depends on whether the node has noticed the loss, and ended by itself.
     await user.spawn(stop.split(' '));
-    expect(await isFree(port)).toBe(true);
+    expect(await isPortFree(port)).toBe(true);
     expect((await succeed(start)).stderr).toMatch(/is gone, so it starts empty/);
     await succeed(create);
   });

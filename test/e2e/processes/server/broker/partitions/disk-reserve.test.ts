@@ -18,7 +18,7 @@ import {
 import { UNSECURED_LISTENER } from '../../../../../../src/common/security/setup/client-settings.ts';
 import { BrokerServer } from '../../../../../../src/server/broker/broker-server.ts';
 import { produce } from '../../../../../../src/services/test-api/records/produce.ts';
-import { Session } from '../../../../../../src/services/test-api/session.ts';
+import { TestApiSession } from '../../../../../../src/services/test-api/session.ts';
 import { ottla } from '../../../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../../../support/raw-client.ts';
@@ -133,7 +133,7 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
   otherBytes = usableBytes();
   await until('the reserve is used', () => lines.find((line) => line.includes('is full: new records are rejected')));
   const { bootstrapServers } = broker;
-  const session = new Session({
+  const session = new TestApiSession({
     kind: 'broker',
     connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => Object.entries({ 'bootstrap.servers': bootstrapServers, 'default.api.timeout.ms': '1500' }),

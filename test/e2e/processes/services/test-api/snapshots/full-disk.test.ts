@@ -10,7 +10,7 @@ import {
 import { UNSECURED_LISTENER } from '../../../../../../src/common/security/setup/client-settings.ts';
 import { clear } from '../../../../../../src/services/test-api/clear.ts';
 import { localOperations } from '../../../../../../src/services/test-api/remote.ts';
-import { Session } from '../../../../../../src/services/test-api/session.ts';
+import { TestApiSession } from '../../../../../../src/services/test-api/session.ts';
 import { restore } from '../../../../../../src/services/test-api/snapshots/restore.ts';
 import { takeSnapshot } from '../../../../../../src/services/test-api/snapshots/take-snapshot.ts';
 import { clusters } from '../../../../../server/broker/cluster-harness.ts';
@@ -40,7 +40,7 @@ async function stuckBroker() {
   const broker = await (await plan([{ ...node, environment: { fileSystem, diskSpace } }])).start(1);
   onTestFinished(() => broker.close().then(() => removeTempDir(folder)));
   const { bootstrapServers } = broker;
-  const session = new Session({
+  const session = new TestApiSession({
     kind: 'broker',
     connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => [['bootstrap.servers', bootstrapServers]],
