@@ -11,10 +11,10 @@ import { PlainText, type RegistryRequest, RestCall, type RouteMatch } from './re
 import { findRoute, type ReadRoute, type WriteRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
 import { TopicSource } from './sources/topic-source.ts';
-import { recordsToRestore, snapshotRegistry } from './store/content.ts';
 import { ParsedSchemaCache } from './store/parsed-schemas.ts';
 import { compactionSafeBatch, type SchemasBatch } from './store/safe-batch.ts';
 import { DryRunSchemasTopic, SchemasTopic } from './store/schemas-topic.ts';
+import { recordsToRestore, snapshotRegistry } from './store/snapshot.ts';
 import { SubjectsClient } from './subjects/subjects-client.ts';
 import { SteppedTaskScheduler } from './time-slicer.ts';
 import { InvalidSchemaError } from './types.ts';

@@ -152,7 +152,7 @@ export async function readOptions(entryPoint: StartFunction, object: unknown): P
       `replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`,
     );
   if (seed === undefined) return values;
-  const { loadStartupSeed } = await import('../services/test-api/seeds/parse/start-seed.ts');
+  const { loadStartupSeed } = await import('../services/test-api/seeds/parse/startup-seed.ts');
   const { seed: _, ...others }: StartOptions = values;
   const dataDir = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
   const source = await loadStartupSeed(seed, { cwd: workingDirectory(), dataDir, warn: warnProcess }).catch(

@@ -6,7 +6,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ottlaWith } from '../support/ottla.ts';
 import { answerPrompts } from '../support/prompts.ts';
-import { ToolFixture } from '../support/tool-bench.ts';
+import { ToolFixture } from '../support/tool-fixture.ts';
 
 type State = Record<string, unknown>;
 type Case = [line: string, changes: State];

@@ -1,7 +1,7 @@
 /** Goal: with a read-only profile, every command that would change something ends with one sentence, and all others work. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../support/ottla.ts';
-import { ToolFixture } from '../support/tool-bench.ts';
+import { ToolFixture } from '../support/tool-fixture.ts';
 import { TestIo, type ToolResult, TypingIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 

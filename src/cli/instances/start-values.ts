@@ -25,7 +25,7 @@ export async function readStartValues(
     .map((spec) => ({ ...spec, configs: normalizeConfigs(spec.configs, (warning) => warnIfAmbiguous(io, warning)) }));
   const parsed = { ...others, topics: specs, faults: parseFaultRules(faults) };
   const users = await usersOf(flags, io);
-  const seeds = seed === undefined ? undefined : await import('../../services/test-api/seeds/parse/start-seed.ts');
+  const seeds = seed === undefined ? undefined : await import('../../services/test-api/seeds/parse/startup-seed.ts');
   const source = await seeds?.loadStartupSeed(seed, {
     cwd: io.cwd,
     dataDir: directory,

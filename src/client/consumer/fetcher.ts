@@ -9,7 +9,6 @@ import { FetchSession, type FetchTarget, type SessionFetchPosition } from '../..
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
-import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
 import {
   AssignedPartition,
   type Assignment,
@@ -17,7 +16,9 @@ import {
   FetchChunk,
   type RecordVisitor,
   type StartOffset,
-} from './fetch-partition.ts';
+} from './assigned-partition.ts';
+import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
+import { FetchErrorHandler } from './fetch-error-handler.ts';
 import {
   type FetcherConfig,
   type FetcherOptions,
@@ -27,7 +28,6 @@ import {
   type ServedPartition,
 } from './fetcher-config.ts';
 import { MetadataRefresh } from './metadata-refresh.ts';
-import { FetchErrorHandler } from './partition-errors.ts';
 import { PendingError } from './pending-error.ts';
 import { PositionLookup } from './position-lookup.ts';
 

@@ -1,4 +1,4 @@
-import type { AssignedPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './assigned-partition.ts';
 
 /** The first error of a fetcher, which waits until the fetched records are delivered. */
 export class PendingError {

@@ -3,7 +3,7 @@ import { ClientError, isRetriable } from '../../common/network/errors.ts';
 import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../diagnostics/authorization-errors.ts';
-import type { AssignedPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './assigned-partition.ts';
 import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 
 interface Query {

@@ -1,4 +1,4 @@
-import type { RecordVisitor } from './fetch-partition.ts';
+import type { RecordVisitor } from './assigned-partition.ts';
 import type { Fetcher } from './fetcher.ts';
 import { type SubscriptionRequest, TopicSubscription } from './group/subscription.ts';
 

@@ -8,7 +8,7 @@ import type { KafkaPrincipal } from '../../common/security/principal.ts';
 import type { Quota, QuotaWithStats } from '../../common/security/quotas/quota-table.ts';
 import type { GroupCoordinatorEvent } from '../group-coordinator/group-events.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { MetadataDelta } from '../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../metadata/metadata-delta.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../metadata/partition-registration.ts';
 import type { QuorumStatus } from '../raft/raft-node.ts';

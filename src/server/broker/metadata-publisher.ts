@@ -1,7 +1,7 @@
 import type { Lazy } from '../../common/base/lazy.ts';
 import type { Logger } from '../../common/base/logger.ts';
 import type { LogManager } from '../log/log-manager.ts';
-import type { MetadataDelta } from '../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../metadata/metadata-delta.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
 import type { Groups } from './groups/groups.ts';
 import type { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';

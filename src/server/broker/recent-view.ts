@@ -1,5 +1,5 @@
 /** Time series of a broker's last 15 minutes, for the charts of the web UI. A step is a fixed-length time bucket. */
-import { type SampleSeries, stepOf } from '../../common/base/recent-values.ts';
+import { type SampleSeries, stepOf } from '../../common/base/metric-history.ts';
 import type { OffsetSlot } from '../group-coordinator/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { NodeComponents } from './node-components.ts';

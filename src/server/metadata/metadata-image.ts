@@ -2,7 +2,7 @@ import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { METADATA_VERSION, MIN_METADATA_VERSION } from '../../common/configs/features.ts';
-import { MetadataDelta } from './metadata-changes.ts';
+import { MetadataDelta } from './metadata-delta.ts';
 import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from './metadata-record.ts';
 import {
   changedPartition,

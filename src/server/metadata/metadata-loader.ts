@@ -1,5 +1,5 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { changesBetween, MetadataDelta } from './metadata-changes.ts';
+import { changesBetween, MetadataDelta } from './metadata-delta.ts';
 import { MetadataImage } from './metadata-image.ts';
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from './metadata-record.ts';
 

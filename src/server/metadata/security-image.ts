@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { AclIndex } from '../../common/security/acls/acl-index.ts';
-import type { ChangedPart } from './metadata-changes.ts';
+import type { ChangedPart } from './metadata-delta.ts';
 import {
   type MetadataRecord,
   type MetadataRecordBody,

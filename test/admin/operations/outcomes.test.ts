@@ -6,7 +6,7 @@ import { isSameTopicConfig } from '../../../src/common/configs/topic-configs.ts'
 import { parseErrorResponse } from '../../../src/services/test-api/remote.ts';
 import { ottla } from '../../support/ottla.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
 let bench: ToolFixture;

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vit
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 const local = vi.hoisted(() => ({ address: 'localhost:9092', isThere: false }));

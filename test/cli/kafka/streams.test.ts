@@ -10,7 +10,7 @@ import { startBroker } from '../../../src/index.ts';
 import { sendRawRequest } from '../../support/side-by-side.ts';
 import { DESCRIPTION, StreamThread, taskNames, topologyOf } from '../../support/streams.ts';
 import { RemoteGroup, startStreamsFixtures } from '../../support/streams-fixtures.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { until } from '../../support/wait.ts';
 
 let bench: ToolFixture;

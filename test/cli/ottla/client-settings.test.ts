@@ -4,7 +4,7 @@ import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../src/cli/ottla/produce/command.ts';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { withClient } from '../../support/sasl-clients.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
 

@@ -9,7 +9,7 @@ import { normalizeConfigs } from '../../../src/common/configs/topic-spec.ts';
 import { parseSeed } from '../../../src/services/test-api/seeds/parse/parse.ts';
 import { loadTool, ottlaCommandParsers } from '../../support/commands.ts';
 import { seedOf } from '../../support/seeds.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runTool, TestIo } from '../../support/tool-io.ts';
 
 const NOW_MS = Date.UTC(2026, 11, 18, 12);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../src/cli/ottla/produce/command.ts';
 import { ottlaCommandParsers } from '../../support/commands.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 const MEANINGS: Record<string, RegExp> = {

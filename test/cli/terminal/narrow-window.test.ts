@@ -12,7 +12,7 @@ import { tool as quorum } from '../../../src/cli/kafka/metadata-quorum/command.t
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { tool as transactions } from '../../../src/cli/kafka/transactions/command.ts';
 import { command as overview } from '../../../src/cli/ottla/topics/command.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { type Runnable, runCaptured } from '../../support/tool-io.ts';
 
 const CHANGELOG = 'word-count-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog';

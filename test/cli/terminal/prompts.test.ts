@@ -10,7 +10,7 @@ import { tool as getOffsets } from '../../../src/cli/kafka/get-offsets/command.t
 import { tool as leaderElection } from '../../../src/cli/kafka/leader-election/command.ts';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../support/tool-io.ts';
 
 interface Asked {

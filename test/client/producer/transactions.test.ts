@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { tool as features } from '../../../src/cli/kafka/features/command.ts';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 import { until } from '../../support/wait.ts';
 
 describe.each([0, 2])('transaction.version %d', (level) => {

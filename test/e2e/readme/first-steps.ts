@@ -1,6 +1,6 @@
 /** Plays the first steps of the README, one line after the other, in a terminal. */
 import { delimiter, join } from 'node:path';
-import { codeBlocks } from '../../support/pages.ts';
+import { codeBlocks } from '../../support/doc-pages.ts';
 import { createTempDir, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 
 export const COLUMNS = 124;

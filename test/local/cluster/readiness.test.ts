@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
 import { Cluster } from '../../../src/local/cluster/cluster.ts';
 import type { NodeSpec } from '../../../src/local/cluster/layout.ts';
 import { unreadyNodes } from '../../../src/local/cluster/readiness.ts';
-import { ToolFixture } from '../../support/tool-bench.ts';
+import { ToolFixture } from '../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
 beforeAll(async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MetadataDelta } from '../../../src/server/metadata/metadata-changes.ts';
+import { MetadataDelta } from '../../../src/server/metadata/metadata-delta.ts';
 import { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import { MetadataLoader } from '../../../src/server/metadata/metadata-loader.ts';
 import {

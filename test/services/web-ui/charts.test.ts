@@ -1,7 +1,7 @@
 /** Goal: charts and positions show what happened before anybody looked, and a gap for the time before the broker started. */
 import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/common/base/clock.ts';
-import { STEP_COUNT, STEP_MS } from '../../../src/common/base/recent-values.ts';
+import { STEP_COUNT, STEP_MS } from '../../../src/common/base/metric-history.ts';
 import type { ChartData } from '../../../src/services/web-ui/charts/api.ts';
 import { fillChartGaps } from '../../../src/services/web-ui/charts/fill-gaps.ts';
 import type { TopicPositions } from '../../../src/services/web-ui/topics/api.ts';

@@ -7,7 +7,7 @@ import { topicOverviews } from '../../../src/admin/inspect/topic-overview.ts';
 import { command as topics } from '../../../src/cli/ottla/topics/command.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
-import { STEP_MS } from '../../../src/common/base/recent-values.ts';
+import { STEP_MS } from '../../../src/common/base/metric-history.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type {
   GroupDetail,

@@ -13,8 +13,8 @@ import { javaFailure, terseError, uncaughtException } from '../output/failures.t
 import { JoptError } from '../parsers/jopt-error.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
+import { DeliveryReport, LineProducer, type LineSerializer } from './line-producer.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
-import { DeliveryReport, LineProducer, type LineSerializer } from './producing.ts';
 import { checkArgs, hasBatchSize, type ProducerCommandLine, producerProperties, readerProperties } from './settings.ts';
 import { singlePartitionHint } from './warnings.ts';
 

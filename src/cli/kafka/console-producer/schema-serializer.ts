@@ -9,7 +9,7 @@ import { CommandError, usageError } from '../../framework/error.ts';
 import type { ConsoleSchemaFormat } from '../console/schema-formats.ts';
 import { booleanProperty, registryError, registryOpener } from '../console/schema-registry.ts';
 import { LineFormatError } from './line-message-reader.ts';
-import type { LineSerializer } from './producing.ts';
+import type { LineSerializer } from './line-producer.ts';
 import { autoRegisters, type WriterSchema, writerSchema } from './writer-schema.ts';
 
 const KEY_SERIALIZER = /^org\.apache\.kafka\.common\.serialization\.(String|Short|Integer|Long)Serializer$/;

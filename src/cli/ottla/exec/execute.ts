@@ -3,7 +3,7 @@ import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { readStartValues } from '../../instances/start-values.ts';
-import { startTemporaryCluster, type TemporaryCluster } from './private-cluster.ts';
+import { startTemporaryCluster, type TemporaryCluster } from './temporary-cluster.ts';
 
 const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;

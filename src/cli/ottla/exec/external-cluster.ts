@@ -9,7 +9,7 @@ import { externalClusterSettings, startExternalRun } from '../../../services/tes
 import { needsOttlaBrokerError } from '../../../services/test-api/external-cluster/unsupported.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import type { TemporaryCluster } from './private-cluster.ts';
+import type { TemporaryCluster } from './temporary-cluster.ts';
 import { openTestApiPort, report } from './test-api-port.ts';
 import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
 

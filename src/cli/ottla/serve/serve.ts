@@ -22,7 +22,7 @@ import { messageWithHint } from '../../framework/render.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { BrokerLog } from './broker-log.ts';
 import { brokerError, causeText } from './failure.ts';
-import { watchNetworkPartitionFile } from './fault-file.ts';
+import { watchNetworkPartitionFile } from './network-partition-file.ts';
 import { nodeOptions, type StartLogger } from './node-options.ts';
 import { checkInCluster, startInCluster } from './placement/placement.ts';
 import { LocalNodeRegistration } from './registration.ts';

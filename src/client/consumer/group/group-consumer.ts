@@ -9,7 +9,7 @@ import { ConfigValues } from '../../config-parser.ts';
 import { isAuthorizationError } from '../../diagnostics/authorization-errors.ts';
 import { throwIfReadOnly } from '../../read-only.ts';
 import { InterruptibleSleep } from '../../timers.ts';
-import type { RecordVisitor } from '../fetch-partition.ts';
+import type { RecordVisitor } from '../assigned-partition.ts';
 import { Fetcher } from '../fetcher.ts';
 import type { FetcherOptions } from '../fetcher-config.ts';
 import { ClassicMember } from './classic-member.ts';

@@ -15,7 +15,7 @@ import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member
 import { Coordinator } from '../group/coordinator.ts';
 import { CLOSE_TIMEOUT_MS, type MembershipListener, subtractPartitions } from '../group/membership.ts';
 import { TopicSubscription } from '../group/subscription.ts';
-import type { AcknowledgeType, AssignedSharePartition, ShareCompletedFetch } from './acquired-records.ts';
+import type { AcknowledgeType, AssignedSharePartition, ShareCompletedFetch } from './share-completed-fetch.ts';
 import { type ShareConfig, shareConfig } from './share-config.ts';
 import { type AcknowledgeCommitResult, type SessionOwner, ShareSessionHandler } from './share-session.ts';
 

@@ -18,7 +18,7 @@ import {
   AcknowledgeType,
   type AssignedSharePartition,
   ShareCompletedFetch,
-} from './acquired-records.ts';
+} from './share-completed-fetch.ts';
 import type { ShareConfig } from './share-config.ts';
 
 const OPEN_EPOCH = 0;

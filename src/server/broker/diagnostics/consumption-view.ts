@@ -3,7 +3,7 @@
  * The tools merge the reports of all brokers and evaluate them.
  */
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { STEP_MS, stepOf } from '../../../common/base/recent-values.ts';
+import { STEP_MS, stepOf } from '../../../common/base/metric-history.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { toleranceOf, UNLIMITED_TOLERANCE } from '../../../common/protocol/expected-errors.ts';
 import type { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';

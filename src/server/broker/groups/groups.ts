@@ -1,7 +1,7 @@
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
 import type { EndOffsetsFetcher, GroupMetadataView } from '../../group-coordinator/types.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../../metadata/metadata-image.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { Persister } from '../../share/persister.ts';

@@ -4,7 +4,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { INTERNAL_REPLICATION, MAX_INTERNAL_REPLICAS } from '../../../common/configs/internal-replication.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import { usableBrokers } from '../../metadata/controller/topics/replica-placement.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import { RESOURCE_TOPIC, type TopicImage } from '../../metadata/metadata-image.ts';
 import { isActive } from '../../metadata/registrations.ts';
 import type { FromNode } from '../config/node-context.ts';

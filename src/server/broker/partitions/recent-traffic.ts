@@ -1,8 +1,8 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { MetricHistory, type Sampled, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
+import { MetricHistory, type Sampled, STEP_COUNT, STEP_MS } from '../../../common/base/metric-history.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
 
 const MAX_LEADER_CHANGES = 20_000;

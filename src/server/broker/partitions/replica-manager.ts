@@ -7,7 +7,7 @@ import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';
 import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
 import { topicPartitionOfDirectory } from '../../log/segments/log-files.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import type { FromNode } from '../config/node-context.ts';

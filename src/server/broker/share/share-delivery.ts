@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { SHARE_VERSION } from '../../../common/configs/features.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';

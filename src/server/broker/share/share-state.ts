@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { SHARE_STATE_TOPIC } from '../../../common/base/internal-topics.ts';
-import type { MetadataDelta } from '../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { Persister, SharePartitionKey } from '../../share/persister.ts';
 import { RoutingPersister } from '../../share/state/routing-persister.ts';
 import { ShareCoordinator } from '../../share/state/share-coordinator.ts';

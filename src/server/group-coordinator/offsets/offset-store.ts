@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import type { Sampled } from '../../../common/base/recent-values.ts';
+import type { Sampled } from '../../../common/base/metric-history.ts';
 import type { OffsetCommitFields } from '../group-records.ts';
 import type { RecentCommits } from './recent-commits.ts';
 

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/base/clock.ts';
-import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
+import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../common/base/metric-history.ts';
 import type { OffsetSlot } from './offset-store.ts';
 
 /** The number of offset changes retained per partition. Changes in quick succession are coalesced. */

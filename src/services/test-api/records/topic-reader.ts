@@ -1,6 +1,6 @@
+import { checkBatch, completeBatches } from '../../../client/consumer/assigned-partition.ts';
 import { BatchFilter } from '../../../client/consumer/batch-filter.ts';
 import { type FetchOnceResult, fetchOnce, type PartitionData } from '../../../client/consumer/fetch-once.ts';
-import { checkBatch, completeBatches } from '../../../client/consumer/fetch-partition.ts';
 import { topicAuthorizationError } from '../../../client/diagnostics/authorization-errors.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { pollUntil } from '../../../common/base/async/deadline.ts';

@@ -1,6 +1,6 @@
 /** Builds the charts from the brokers' metrics histories. A step is one sampling interval of STEP_MS. */
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
-import { STEP_COUNT, STEP_MS, stepOf } from '../../../common/base/recent-values.ts';
+import { STEP_COUNT, STEP_MS, stepOf } from '../../../common/base/metric-history.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { HttpError } from '../../../http/route.ts';
 import type { BrokerView, StepRange, TimeSeries } from '../../../server/broker/broker-view.ts';

@@ -3,7 +3,7 @@
 import { consumptionTotalsOf } from '../../../admin/inspect/consumption/totals.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
-import { STEP_COUNT, STEP_MS } from '../../../common/base/recent-values.ts';
+import { STEP_COUNT, STEP_MS } from '../../../common/base/metric-history.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import type { WebUiContext } from '../context.ts';
 import { partitionsWithLag } from '../group-status.ts';

@@ -15,11 +15,11 @@ import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { NewestFirstScan } from './newest-first.ts';
+import { produceRecord, readNewRecord } from './produce-record.ts';
 import { producerOf } from './producer.ts';
 import { rangesToScan } from './ranges.ts';
 import { LazyDecoder } from './schema-decoding.ts';
 import { PausedSearches, search } from './search.ts';
-import { produceRecord, readNewRecord } from './sending.ts';
 import { currentTransactionStates, transactionStates } from './transaction-states.ts';
 
 const RATE_WINDOW_MS = 5000;

@@ -7,7 +7,7 @@ import {
   type MessageLoopOptions,
 } from '../../../../src/cli/kafka/console/message-loop.ts';
 import { DefaultMessageFormatter } from '../../../../src/cli/kafka/formatters/formatter.ts';
-import type { RecordVisitor } from '../../../../src/client/consumer/fetch-partition.ts';
+import type { RecordVisitor } from '../../../../src/client/consumer/assigned-partition.ts';
 import type { RecordCursor } from '../../../../src/client/consumer/fetcher.ts';
 import { namedError } from '../../../../src/common/network/errors.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';

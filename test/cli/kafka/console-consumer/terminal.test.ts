@@ -5,7 +5,7 @@ import { tool as producer } from '../../../../src/cli/kafka/console-producer/com
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { freePort } from '../../../support/processes.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { GroupConsumer } from '../../../../src/client/consumer/group/group-consumer.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runTool } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;

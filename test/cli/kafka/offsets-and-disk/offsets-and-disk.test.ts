@@ -5,7 +5,7 @@ import { tool as deleteRecords } from '../../../../src/cli/kafka/delete-records/
 import { tool as getOffsets } from '../../../../src/cli/kafka/get-offsets/command.ts';
 import { tool as groups } from '../../../../src/cli/kafka/groups/command.ts';
 import { tool as logDirs } from '../../../../src/cli/kafka/log-dirs/command.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
 beforeAll(async () => {

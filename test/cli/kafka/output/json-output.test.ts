@@ -11,7 +11,7 @@ import { joptTool } from '../../../../src/cli/kafka/parsers/jopt-tool.ts';
 import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as storage } from '../../../../src/cli/kafka/storage/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 async function answerOf(tool: Tool, argv: readonly string[]) {

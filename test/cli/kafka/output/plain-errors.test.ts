@@ -12,7 +12,7 @@ import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 const terminal = { terminal: true } as const;

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const asked: string[] = [];
 answerPrompts(({ message, choices }: { message: string; choices?: string[] }) => {

@@ -6,7 +6,7 @@ import { Comparison } from '../../../../src/cli/kafka/replica-verification/compa
 import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import { setBaseOffset } from '../../../../src/common/records/record-batch.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

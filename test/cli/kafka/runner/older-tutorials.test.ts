@@ -4,7 +4,7 @@ import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/com
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runTool, TestIo } from '../../../support/tool-io.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

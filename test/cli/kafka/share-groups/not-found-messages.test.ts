@@ -6,7 +6,7 @@ import { tool as streamsGroups } from '../../../../src/cli/kafka/streams-groups/
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { busyQueue, type ShareQueue } from '../../../support/share-queue.ts';
 import { startStreamsFixtures } from '../../../support/streams-fixtures.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 
 const REWIND = '--reset-offsets --to-earliest --execute';

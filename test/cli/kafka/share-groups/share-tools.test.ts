@@ -13,7 +13,7 @@ import { tool as verifiable } from '../../../../src/cli/kafka/verifiable-share-c
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { type Runnable, runTool, TestIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;

@@ -6,7 +6,7 @@ import { tool } from '../../../../src/cli/kafka/topics/command.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from '../../../../src/cli/kafka/topics/values.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const AT = ['--bootstrap-server', 'localhost:1'];

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/transactions/command.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const answer = vi.fn<() => boolean>();

@@ -11,7 +11,7 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { inHashOrder, topicPartitionHash } from '../../../../src/common/base/java/hash.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';

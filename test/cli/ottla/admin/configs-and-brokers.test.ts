@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

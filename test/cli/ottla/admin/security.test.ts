@@ -5,7 +5,7 @@ import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 

@@ -8,7 +8,7 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runTool, TestIo, type ToolResult } from '../../../support/tool-io.ts';
 import { NEVER_MS, until } from '../../../support/wait.ts';
 

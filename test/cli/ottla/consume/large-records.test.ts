@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const END = 'THE-END';

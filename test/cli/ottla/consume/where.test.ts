@@ -4,7 +4,7 @@ import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const random = seededRandom(seedOf(48));
 const pick = <T>(choices: readonly T[]): T => choices[random.int(choices.length)] as T;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import type { groupOverviewJson } from '../../../../src/admin/inspect/group-overview.ts';
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

@@ -4,7 +4,7 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as fault } from '../../../../src/cli/ottla/fault/command.ts';
 import { command as force } from '../../../../src/cli/ottla/force/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { type Runnable, runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;

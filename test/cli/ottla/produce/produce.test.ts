@@ -7,7 +7,7 @@ import { command as consumeTool } from '../../../../src/cli/ottla/consume/comman
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { batchesIn, batchSizeBytes } from '../../../../src/common/records/record-batch.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

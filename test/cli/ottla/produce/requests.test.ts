@@ -6,7 +6,7 @@ import { command as produce } from '../../../../src/cli/ottla/produce/command.ts
 import { startBroker } from '../../../../src/index.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const LINE_COUNT = 4000;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 

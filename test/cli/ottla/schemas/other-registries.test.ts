@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { NEVER_MS } from '../../../support/wait.ts';
 
 let bench: ToolFixture;

@@ -10,7 +10,7 @@ import { command as ui } from '../../../../src/cli/ottla/ui/command.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { AUTHORITY, certificateOf } from '../../../support/secured-http.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 

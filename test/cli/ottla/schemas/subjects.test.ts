@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 type Response = readonly [status: number, body: unknown];

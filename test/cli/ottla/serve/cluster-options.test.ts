@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseVoters } from '../../../../src/cli/instances/start-options.ts';
-import { watchNetworkPartitionFile } from '../../../../src/cli/ottla/serve/fault-file.ts';
+import { watchNetworkPartitionFile } from '../../../../src/cli/ottla/serve/network-partition-file.ts';
 import { nodeOptions } from '../../../../src/cli/ottla/serve/node-options.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { assignReplicas } from '../../../../src/admin/operations/replicas.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;

@@ -7,7 +7,7 @@ import { tool as producer } from '../../../../src/cli/kafka/console-producer/com
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { durationText } from '../../../../src/common/base/text/durations.ts';
 import { sizeText } from '../../../../src/common/base/text/sizes.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
 beforeAll(async () => {

@@ -1,11 +1,11 @@
 /** Goal: the share consumer delivers exactly the records that it has locked, and every acknowledgement gets a true result. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { tool as shareGroups } from '../../../../src/cli/kafka/share-groups/command.ts';
-import { ShareCompletedFetch } from '../../../../src/client/consumer/share/acquired-records.ts';
+import { ShareCompletedFetch } from '../../../../src/client/consumer/share/share-completed-fetch.ts';
 import { type AcknowledgeType, ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
 import { ZERO_UUID } from '../../../../src/common/base/uuid.ts';
 import { batchOf, withByte } from '../../../support/batches.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 describe('acquired records', () => {
   function acceptAll(batches: Buffer[], ...locked: [number, number][]): string[] {

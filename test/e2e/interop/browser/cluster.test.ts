@@ -1,7 +1,7 @@
 /** Goal: a person kills a broker of a real cluster by a button, sees the leader move, and looks back at the time before. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { STEP_MS, stepOf } from '../../../../src/common/base/recent-values.ts';
+import { STEP_MS, stepOf } from '../../../../src/common/base/metric-history.ts';
 import type { ChartData } from '../../../../src/services/web-ui/charts/api.ts';
 import { findChromium, openPage, startBrowser, untilSummary } from '../../../support/browser.ts';
 import { TestCluster } from '../../../support/clusters.ts';

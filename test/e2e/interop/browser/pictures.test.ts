@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { READ_ONLY_SETTING } from '../../../../src/client/read-only.ts';
-import { STEP_MS } from '../../../../src/common/base/recent-values.ts';
+import { STEP_MS } from '../../../../src/common/base/metric-history.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import type { ClientsEvent } from '../../../../src/services/web-ui/api.ts';
 import type { ChartData, SeriesName } from '../../../../src/services/web-ui/charts/api.ts';

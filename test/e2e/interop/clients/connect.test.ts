@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { codeBlocks } from '../../../support/pages.ts';
+import { codeBlocks } from '../../../support/doc-pages.ts';
 import {
   apacheKafka,
   BackgroundProcess,

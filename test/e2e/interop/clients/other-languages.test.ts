@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { codeBlocks } from '../../../support/pages.ts';
+import { codeBlocks } from '../../../support/doc-pages.ts';
 import { createTempDir, isMissing, ottla, removeTempDir } from '../../../support/processes.ts';
 
 const TIMEOUT_MS = 600_000;

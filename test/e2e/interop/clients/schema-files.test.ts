@@ -9,7 +9,7 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
 import { isMissing, repository, run } from '../../../support/processes.ts';
 import { seedsOf } from '../../../support/seeds.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');

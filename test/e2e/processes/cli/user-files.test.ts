@@ -10,7 +10,7 @@ import { joinAlone } from '../../../support/joined-group.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { isInstalled, repository, run } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
-import { ToolFixture } from '../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;

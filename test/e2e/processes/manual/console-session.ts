@@ -6,7 +6,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
-import { codeBlocks } from '../../../support/pages.ts';
+import { codeBlocks } from '../../../support/doc-pages.ts';
 import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
 import { untilSettled } from '../../../support/settled.ts';
 

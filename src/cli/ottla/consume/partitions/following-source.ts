@@ -1,4 +1,4 @@
-import type { Assignment } from '../../../../client/consumer/fetch-partition.ts';
+import type { Assignment } from '../../../../client/consumer/assigned-partition.ts';
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';

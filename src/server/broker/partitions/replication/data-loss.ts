@@ -4,7 +4,7 @@ import type { Uuid } from '../../../../common/base/uuid.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
 import { parseCheckpointRows, replaceFile } from '../../../log/directories/text-file.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
-import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';

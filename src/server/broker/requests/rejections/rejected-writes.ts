@@ -7,7 +7,7 @@ import type { ErrorName } from '../../../../common/protocol/error-codes.ts';
 import { crc32c } from '../../../../common/records/crc32c.ts';
 import { BATCH_HEADER_SIZE, hasProducerId } from '../../../../common/records/record-batch.ts';
 import { forEachRecord, type RecordCursor } from '../../../../common/records/record-cursor.ts';
-import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { quoteName } from '../../listeners/client-problems.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';

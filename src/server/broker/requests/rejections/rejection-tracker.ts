@@ -24,7 +24,7 @@ import type { MessageSchema } from '../../../../common/protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
 import { THIS_NODE } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
-import type { MetadataDelta } from '../../../metadata/metadata-changes.ts';
+import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
 import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';

@@ -5,7 +5,7 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
 import { isRegularFile, readTextFile, TextError } from '../../../../common/base/text/decode.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
-import { seedJson } from '../plain.ts';
+import { seedJson } from '../serialize.ts';
 import { contentDigest, type DiskFile, type SeedSource } from '../source.ts';
 import { MAX_RECORD_FILES_BYTES, type RecordsFileContent, TOO_MANY_BYTES } from './chunks.ts';
 import { RECORDS_FILE_HINT } from './document.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { tool } from '../../../../../../src/cli/kafka/configs/command.ts';
 import { startCluster } from '../../../../../../src/index.ts';
-import { ToolFixture } from '../../../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 
 let bench: ToolFixture;

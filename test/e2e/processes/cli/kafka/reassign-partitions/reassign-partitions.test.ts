@@ -12,7 +12,7 @@ import type { LogDirDescription } from '../../../../../../src/client/admin/clust
 import { Producer } from '../../../../../../src/client/producer/producer.ts';
 import { KafkaError } from '../../../../../../src/common/base/kafka-error.ts';
 import { startCluster } from '../../../../../../src/index.ts';
-import { ToolFixture } from '../../../../../support/tool-bench.ts';
+import { ToolFixture } from '../../../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 
 let bench: ToolFixture;

@@ -1,6 +1,6 @@
 /** Goal: the memory of the last 15 minutes gives back what happened, takes nothing for objects at rest, and has a limit. */
 import { expect, test } from 'vitest';
-import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../src/common/base/recent-values.ts';
+import { MetricHistory, STEP_COUNT, STEP_MS } from '../../../src/common/base/metric-history.ts';
 
 interface Counter {
   sampledStep: number;

@@ -2,7 +2,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { ClientError } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
 import { topicAuthorizationError } from '../diagnostics/authorization-errors.ts';
-import type { AssignedPartition } from './fetch-partition.ts';
+import type { AssignedPartition } from './assigned-partition.ts';
 import type { FetcherOptions } from './fetcher-config.ts';
 
 const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';

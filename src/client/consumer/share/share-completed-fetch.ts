@@ -2,7 +2,7 @@ import { partitionName, type TopicPartition } from '../../../common/base/topic-p
 import type { Uuid } from '../../../common/base/uuid.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
-import { checkBatch } from '../fetch-partition.ts';
+import { checkBatch } from '../assigned-partition.ts';
 
 /** The outcomes of a delivery, with their numbers on the wire. GAP says that there is no record at an offset. */
 export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const;
