@@ -1,5 +1,5 @@
 /** Goal: the path of each test file tells the truth about what it needs. test/runner/one-process.ts also watches the in-process tests. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { filesOfTier } from '../runner/tiers.ts';
@@ -33,4 +33,9 @@ test('only test/e2e/interop runs Apache Kafka or a browser', () => {
 
 test("no test uses vitest's waits that give up after a second; `until` and `expect.poll` wait for a minute", () => {
   expect(having(/\bvi\.wait(?:For|Until)\(/)).toEqual([]);
+});
+
+test('the directories of test mirror those of src', () => {
+  const mirrored = FILES.map((path) => /^test\/(?!e2e\/|runner\/|tidy\/)((?:[^/]+\/){1,2})/.exec(path)?.[1] ?? '');
+  expect([...new Set(mirrored)].filter((directory) => !existsSync(join(repository, 'src', directory)))).toEqual([]);
 });

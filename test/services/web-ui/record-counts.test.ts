@@ -8,6 +8,8 @@ import { command as topics } from '../../../src/cli/ottla/topics/command.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { STEP_MS } from '../../../src/common/base/metric-history.ts';
+import { Connection } from '../../../src/common/network/connection.ts';
+import { ApiKey } from '../../../src/common/protocol/api-keys.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type {
   GroupDetail,
@@ -124,12 +126,12 @@ test("ottla's own reading is no traffic, and that of a reader without a group is
 test('a counter reads only what is new, and starts again for a new topic of the same name', async () => {
   await withTopic('growing');
   const counter = new RecordCounter();
-  const requests = vi.spyOn(client, 'request');
+  const requests = vi.spyOn(Connection.prototype, 'request');
   onTestFinished(() => requests.mockRestore());
   const look = async () => {
     requests.mockClear();
     const [{ records } = {}] = await topicOverviews(client, ['growing'], false, observerWith(counter));
-    const bodies = requests.mock.calls.flatMap(([call]) => (call.name === 'fetch' ? [call.body(12, 0)] : []));
+    const bodies = requests.mock.calls.flatMap(([{ apiKey }, , , body]) => (apiKey === ApiKey.Fetch ? [body] : []));
     return [records, ...JSON.stringify(bodies).matchAll(/(?<="fetchOffset":)\d+/g)].map(Number);
   };
   await transact('growing', 'ab');
