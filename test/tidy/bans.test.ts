@@ -41,7 +41,7 @@ describe('bans', () => {
     'local/cluster/layout.ts',
     'local/cluster/processes/node-process.ts',
     'cli/load-bundle.ts',
-    'cli/ottla/serve/fault-file.ts',
+    'cli/ottla/serve/network-partition-file.ts',
     'cli/ottla/compose/project.ts',
   ];
   /** Files that classify a third-party error message, because it has no code. */
