@@ -5,19 +5,19 @@ const mutation = (name: string, file: string, from: string, to: string): Mutatio
   test: { file: 'test/admin/operations/oracle.test.ts', name: 'on a healthy cluster' },
 });
 
-/** Mistakes in the operations. Most leave every outcome true, so only the model's prediction finds them. */
+/** Mutations in the operations. Most leave every outcome true, so only the model's prediction finds them. */
 export const OPERATION_MUTATIONS: readonly Mutation[] = [
   mutation(
     'create rejects every topic',
     'create-topics.ts',
-    'refusal: refusal && tellsExistence(topic.name, refusal) ? undefined : refusal',
-    "refusal: refusal ?? new KafkaError('POLICY_VIOLATION', 'rejected')",
+    'validationError: error && meansTopicExists(topic.name, error) ? undefined : error',
+    "validationError: error ?? new KafkaError('POLICY_VIOLATION', 'rejected')",
   ),
   mutation(
     'create does not validate a batch',
     'create-topics.ts',
-    'const isValidated = !isEachAlone &&',
-    'const isValidated = false &&',
+    'const shouldValidate = !skipValidation &&',
+    'const shouldValidate = false &&',
   ),
   mutation(
     'alter does not delete a config',
@@ -47,10 +47,15 @@ export const OPERATION_MUTATIONS: readonly Mutation[] = [
   mutation(
     'delete rejects every topic',
     'delete-topics.ts',
-    ": !allowed.onTopic('DELETE', name);",
-    ": allowed.onTopic('DELETE', name);",
+    ": !permissions.onTopic('DELETE', name);",
+    ": permissions.onTopic('DELETE', name);",
   ),
-  mutation('reset rejects the log end offset', 'reset-plan.ts', 'wantedOffset > offset);', 'wantedOffset >= offset);'),
+  mutation(
+    'reset rejects the log end offset',
+    'reset-plan.ts',
+    'requestedOffset > offset);',
+    'requestedOffset >= offset);',
+  ),
   mutation(
     'the deletion of groups does not check for members',
     'delete-groups.ts',
@@ -66,13 +71,13 @@ export const OPERATION_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a certain rejection is reported as unknown',
     'step.ts',
-    "outcome: isInDoubt(key, error) ? 'unknown' : 'refused'",
+    "outcome: isUncertain(key, error) ? 'unknown' : 'refused'",
     "outcome: 'unknown'",
   ),
   mutation(
     'a change returns before every broker knows it',
     'step.ts',
-    'if (findDelay === undefined || keys.length === 0) return undefined;',
-    'if (findDelay === undefined || keys.length >= 0) return undefined;',
+    'if (checkPropagation === undefined || keys.length === 0) return undefined;',
+    'if (checkPropagation === undefined || keys.length >= 0) return undefined;',
   ),
 ];

@@ -2,7 +2,7 @@ import type { Mutation } from './mutations.ts';
 
 const REPLICATION = 'src/server/broker/partitions/replication';
 
-/** Mistakes by which a broker passes over a partition that has work. */
+/** Mutations by which a broker skips a partition that has work. */
 export const IDLE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'idle: only a partition with a committed log is checked for lagging followers',
@@ -23,7 +23,7 @@ export const IDLE_MUTATIONS: readonly Mutation[] = [
     to: '',
   },
   {
-    name: 'idle: a follower that has not got the new high watermark rests',
+    name: 'idle: a follower that has not received the new high watermark counts as idle',
     file: 'src/server/broker/handlers/fetch-call.ts',
     from: 'partition?.log.highWatermark !== highWatermark ||',
     to: 'partition === undefined ||',
@@ -35,7 +35,7 @@ export const IDLE_MUTATIONS: readonly Mutation[] = [
     to: '    this.#pending = undefined;\n',
   },
   {
-    name: 'idle: a follower outside the ISR rests',
+    name: 'idle: a follower outside the ISR counts as idle',
     file: `${REPLICATION}/leadership.ts`,
     from: 'if (follower === undefined || !this.#isr.includes(replicaId)) return undefined;',
     to: 'if (follower === undefined) return undefined;',
@@ -43,19 +43,19 @@ export const IDLE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'idle: a new log start wakes no fetch',
     file: 'src/server/log/log-trimmer.ts',
-    from: '    this.#core.onStartMoved?.();\n',
+    from: '    this.#core.onLogStartAdvanced?.();\n',
     to: '',
   },
   {
     name: 'idle: a partition that has woken stays out of the fetches of its session',
     file: 'src/server/broker/requests/fetch-partitions.ts',
-    from: '    this.#awake.add(partition);\n    this.onWake',
+    from: '    this.#active.add(partition);\n    this.onWake',
     to: '    this.onWake',
   },
   {
     name: 'idle: a follower does not report the records that move no high watermark',
     file: `${REPLICATION}/replica-fetcher.ts`,
-    from: '    const { errorCode } = answer;\n    this.#unsettled.add(partition);\n',
-    to: '    const { errorCode } = answer;\n',
+    from: '    const { errorCode } = data;\n    this.#dirty.add(partition);\n',
+    to: '    const { errorCode } = data;\n',
   },
 ];

@@ -1,7 +1,7 @@
 /**
  * `npm run mutate -- [--only TEXT] [--load NAME] [--seeds N] [--stop-after N] [--workers N]`: checks that the simulation
- * finds bugs. It builds a bundle of ottla with one deliberate mistake at a time, and prints after how many seeds the
- * simulation fails. A mistake that names a test is bundled with that test instead. Ends with exit code 1 when a mistake
+ * finds bugs. It builds a bundle of ottla with one mutation at a time, and prints after how many seeds the
+ * simulation fails. A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation
  * is missed.
  */
 import { spawnSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { getOrInsert } from '../../../src/common/base/get-or-insert.ts';
 import { MUTATIONS, type Mutation } from './mutations.ts';
 
-const FOLDER = 'node_modules/.cache/ottla';
+const CACHE_DIRECTORY = 'node_modules/.cache/ottla';
 const DEFAULT_SEEDS = 3000;
 const BUNDLE: BuildOptions = {
   bundle: true,
@@ -47,8 +47,8 @@ function report({ name }: Mutation, isFound: boolean, summary: string, failure: 
 }
 
 async function simulationFinds(mutation: Mutation): Promise<boolean> {
-  mkdirSync(FOLDER, { recursive: true });
-  const outfile = `${FOLDER}/mutant-${process.pid}.mjs`;
+  mkdirSync(CACHE_DIRECTORY, { recursive: true });
+  const outfile = `${CACHE_DIRECTORY}/mutant-${process.pid}.mjs`;
   await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins: [mutated(mutation)] });
   const seeds = option('seeds') ?? String(DEFAULT_SEEDS);
   const options = [
@@ -68,7 +68,7 @@ async function simulationFinds(mutation: Mutation): Promise<boolean> {
   const failure = lines.find((line) => line.startsWith('FAILED: ')) ?? '';
   const summary = lines.find((line) => / seeds from /.test(line)) ?? '';
   const failed = / seeds from \d+: (\d+) failed/.exec(summary)?.[1];
-  // When the bundle does not run at all, the simulation has not found the mistake.
+  // When the bundle does not run at all, the simulation has not found the mutation.
   if (failed === undefined) throw new Error(`"${mutation.name}" does not run: ${stderr}`);
   return report(mutation, failed !== '0', summary, failure);
 }
@@ -79,9 +79,9 @@ interface VitestReport {
   readonly testResults: readonly { readonly assertionResults: readonly { title: string; status: string }[] }[];
 }
 
-/** Runs tests from a bundle, so that no mistake gets into the compiled sources that other runs share. Returns those that fail. */
+/** Runs tests from a bundle, so that no mutation gets into the compiled sources that other runs share. Returns those that fail. */
 async function failingTests({ file, name }: Tests, plugins: Plugin[]): Promise<string[]> {
-  const root = resolve(FOLDER, `mutant-${process.pid}`);
+  const root = resolve(CACHE_DIRECTORY, `mutant-${process.pid}`);
   const stdin = { contents: `import './test/runner/setup.ts'; import './${file}';`, resolveDir: '.' };
   const test = {
     exclude: [],
@@ -98,7 +98,7 @@ async function failingTests({ file, name }: Tests, plugins: Plugin[]): Promise<s
     });
     const json: VitestReport = JSON.parse(readFileSync(join(root, 'report.json'), 'utf8'));
     const results = json.testResults.flatMap(({ assertionResults }) => assertionResults);
-    // When the bundle does not run at all, the tests have not found the mistake.
+    // When the bundle does not run at all, the tests have not found the mutation.
     if (!results.some(({ status }) => status === 'passed'))
       throw new Error(`no test of ${file} passes: ${JSON.stringify(json).slice(0, 2000)}${stderr}`);
     return results.flatMap(({ title, status }) => (status === 'failed' ? title : []));
@@ -109,11 +109,11 @@ async function failingTests({ file, name }: Tests, plugins: Plugin[]): Promise<s
 
 const baselines = new Map<string, Promise<string[]>>();
 
-/** Only the failure of a test that passes without the mistake counts. */
+/** Only the failure of a test that passes without the mutation counts. */
 async function testsFind(mutation: Mutation, tests: Tests): Promise<boolean> {
   const baseline = await getOrInsert(baselines, JSON.stringify(tests), async () => {
     const titles = await failingTests(tests, []);
-    for (const title of titles) process.stdout.write(`fails without a mistake: ${title}\n`);
+    for (const title of titles) process.stdout.write(`fails without a mutation: ${title}\n`);
     return titles;
   });
   const failed = (await failingTests(tests, [mutated(mutation)])).filter((title) => !baseline.includes(title));

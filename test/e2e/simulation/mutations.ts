@@ -5,20 +5,20 @@ import type { Load } from './scenario.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts';
 
-/** A deliberate mistake in ottla. The simulation must find it, unless it names a test. */
+/** A deliberate bug in ottla. The simulation must find it, unless it names a test. */
 export interface Mutation {
   readonly name: string;
   readonly file: string;
   /** The source text to replace; the file must have it exactly once. */
   readonly from: string;
   readonly to: string;
-  /** Only seeds with these clients can find the mistake. */
+  /** Only seeds with these clients can find the mutation. */
   readonly load?: Load | 'registry';
-  /** The tests that must find the mistake: those of a first-tier file whose names match. */
+  /** The tests that must find the mutation: those of a first-tier file whose names match. */
   readonly test?: { readonly file: string; readonly name: string };
 }
 
-/** Those for the simulation break a promise of the cluster, but only under faults. */
+/** Those for the simulation break a guarantee of the cluster, but only under faults. */
 export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a leader does not tell followers where their logs diverge',
@@ -89,8 +89,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a vote goes to a candidate that misses records',
     file: 'src/server/raft/election/elections.ts',
-    from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) >= 0;',
-    to: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) > -9;',
+    from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;',
+    to: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) > -9;',
   },
   {
     name: 'a voter acknowledges metadata that it has not synced',
@@ -101,8 +101,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: "the quorum's leader counts itself before it has synced",
     file: 'src/server/raft/raft-core.ts',
-    from: 'state.progress.updateLocal(this.syncer.syncedOffset, this.control.voters)',
-    to: 'state.progress.updateLocal(this.log.endOffset, this.control.voters)',
+    from: 'state.progress.updateLocal(this.syncer.syncedOffset, this.controlState.voters)',
+    to: 'state.progress.updateLocal(this.log.endOffset, this.controlState.voters)',
   },
   {
     name: 'removed voters still count',
@@ -119,13 +119,13 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a fetch session forgets partitions that are added to it',
     file: 'src/server/broker/requests/fetch-partitions.ts',
-    from: '    this.#awake.add(partition);\n    this.#size++;',
-    to: '    if (this.#size < 2) this.#awake.add(partition);\n    this.#size++;',
+    from: '    this.#active.add(partition);\n    this.#size++;',
+    to: '    if (this.#size < 2) this.#active.add(partition);\n    this.#size++;',
   },
   {
     name: 'a fetch session does not send a new high watermark without records',
     file: 'src/server/broker/requests/fetch-session.ts',
-    from: 'answer.highWatermark !== request.sentHighWatermark ||',
+    from: 'result.highWatermark !== request.sentHighWatermark ||',
     to: '',
   },
   {
@@ -137,8 +137,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'recovery does not check the CRC',
     file: 'src/server/log/segments/segment-scanner.ts',
-    from: 'if (head.firstOffset < this.#nextOffset || !batch.hasValidCrc(this.buffer, this.at)) return false;',
-    to: 'if (head.firstOffset < this.#nextOffset) return false;',
+    from: 'if (header.firstOffset < this.#nextOffset || !batch.hasValidCrc(this.buffer, this.at)) return false;',
+    to: 'if (header.firstOffset < this.#nextOffset) return false;',
   },
   {
     name: 'records are deleted above the high watermark',
@@ -173,13 +173,13 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a follower keeps records that its leader does not have',
     file: 'src/server/broker/partitions/replication/follower-log.ts',
-    from: 'return Math.min(own.endOffset, endOffset, logEndOffset);',
-    to: 'return Math.min(Math.max(own.endOffset, endOffset), logEndOffset);',
+    from: 'return Math.min(local.endOffset, endOffset, logEndOffset);',
+    to: 'return Math.min(Math.max(local.endOffset, endOffset), logEndOffset);',
   },
   {
     name: 'the state of producers is not rebuilt after a truncation',
     file: 'src/server/log/log-trimmer.ts',
-    from: '      this.#afterTruncation();\n      this.#rebuildProducers(hadNone);',
+    from: '      this.#afterTruncation();\n      this.#rebuildProducers(hadNoProducers);',
     to: '      this.#afterTruncation();',
   },
   {
@@ -197,8 +197,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a vote goes to a candidate whose last record is older',
     file: 'src/server/raft/election/elections.ts',
-    from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) >= 0;',
-    to: 'const isUpToDate = lastOffset >= ownEnd.offset || lastOffsetEpoch >= ownEnd.epoch;',
+    from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;',
+    to: 'const isUpToDate = lastOffset >= localEnd.offset || lastOffsetEpoch >= localEnd.epoch;',
   },
   {
     name: 'the leader adds a follower to the ISR that is below the high watermark',
@@ -219,9 +219,9 @@ export const MUTATIONS: readonly Mutation[] = [
     to: 'if (endOffset <= range.firstDirtyOffset) return undefined;',
   },
   {
-    name: 'a hole that compaction left is treated as lost data',
+    name: 'a gap that compaction left is treated as lost data',
     file: 'src/server/log/recovery/log-loader.ts',
-    from: 'const isCompacted = next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#cut.has(segment);',
+    from: 'const isCompacted =\n      next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#truncatedSegments.has(segment);',
     to: 'const isCompacted = false;',
   },
   {
@@ -239,7 +239,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a compacted segment replaces others before it is on the disk',
     file: 'src/server/log/cleaning/compaction.ts',
-    from: '    if (waitsForDisk) yield* background((done) => cleaned.syncInBackground(true, done));\n    else cleaned.sync(true);\n',
+    from: '    if (waitsForDisk) yield* awaitCallback((done) => cleaned.syncInBackground(true, done));\n    else cleaned.sync(true);\n',
     to: '',
   },
   {
@@ -279,19 +279,19 @@ export const MUTATIONS: readonly Mutation[] = [
     to: '!core.isClosed',
   },
   {
-    name: 'a start undoes a swap although the old segments are gone',
+    name: 'log loading undoes a swap although the old segments are gone',
     file: 'src/server/log/recovery/log-loader.ts',
     from: '(offsetOfFileName(name) ?? -1) < minCleaned;',
     to: '(offsetOfFileName(name) ?? -1) < 0;',
   },
   {
-    name: 'a start keeps old segments beside the segment that replaced them',
+    name: 'log loading keeps old segments beside the segment that replaced them',
     file: 'src/server/log/recovery/log-loader.ts',
     from: 'offset >= start && offset < end) {',
     to: 'offset === start) {',
   },
   {
-    name: 'a start drops all batches after the first damaged bytes',
+    name: 'log loading drops all batches after the first damaged bytes',
     file: 'src/server/log/segments/segment-scanner.ts',
     from: 'const found = findBatchFrom(this.#segment, position + 1, this.#nextOffset);',
     to: 'const found: number | undefined = undefined;',
@@ -299,8 +299,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'partition.metadata never reaches the disk',
     file: 'src/server/log/directories/partition-metadata.ts',
-    from: 'return new PartitionMetadata(fileSystem, directory, topicId, false);',
-    to: 'return new PartitionMetadata(fileSystem, directory, topicId, true);',
+    from: 'return new PartitionMetadataFile(fileSystem, directory, topicId, false);',
+    to: 'return new PartitionMetadataFile(fileSystem, directory, topicId, true);',
   },
   {
     name: 'a new topic takes over the log of an old topic of the same name',
@@ -317,8 +317,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a sync that began before a truncation counts after it',
     file: 'src/server/log/log-flusher.ts',
-    from: 'if (generation === this.#generation) this.#flushedUpTo',
-    to: 'this.#flushedUpTo',
+    from: 'if (generation === this.#generation) this.#markFlushed',
+    to: 'this.#markFlushed',
   },
   {
     name: 'the recovery point stays above the end of a truncated log',
@@ -327,31 +327,31 @@ export const MUTATIONS: readonly Mutation[] = [
     to: '',
   },
   {
-    name: 'a follower keeps the hole that a power failure left',
+    name: 'a follower keeps the gap that a power failure left',
     file: 'src/server/broker/partitions/partition.ts',
     from: '    if (first !== undefined) this.log.truncateTo(first.firstOffset);\n',
     to: '',
   },
   {
-    name: 'a broker continues after its disk has refused a write',
+    name: 'a broker continues after a disk write has failed',
     file: 'src/server/log/directories/disk-watch.ts',
-    from: 'this.#listener(path, refusal, isWrite && !OF_ONE_FILE.has(refusal.code));',
-    to: 'this.#listener(path, refusal, isWrite && OF_ONE_FILE.has(refusal.code));',
+    from: 'this.#listener(path, systemError, isWrite && !SINGLE_FILE_CODES.has(systemError.code));',
+    to: 'this.#listener(path, systemError, isWrite && SINGLE_FILE_CODES.has(systemError.code));',
   },
   {
-    name: 'readers stop at the holes that compaction left',
+    name: 'readers stop at the gaps that compaction left',
     file: 'src/server/log/partition-log.ts',
     from: "skipsMissing: this.#core.config.cleanupPolicy.includes('compact'),",
     to: 'skipsMissing: false,',
   },
   {
-    name: 'lost folder: a replica that has lost its records leads',
+    name: 'lost directory: a replica that has lost its records leads',
     file: 'src/server/broker/partitions/replica-manager.ts',
     from: 'if (registration.leader === nodeId && mayLead)',
     to: 'if (registration.leader === nodeId)',
   },
   {
-    name: 'lost folder: a replica leads before all others have told their ends',
+    name: 'lost directory: a replica leads before all others have reported their log end offsets',
     file: 'src/server/broker/partitions/replication/lost-replicas.ts',
     from: '    if (awaited.length > 0) {\n',
     to: '    if (false) {\n',

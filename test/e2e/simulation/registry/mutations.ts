@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutations.ts';
 
-/** Mistakes that let an id mean another schema, lose a schema, or let the nodes disagree. */
+/** Mutations that let an id mean another schema, lose a schema, or let the nodes disagree. */
 export const REGISTRY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the registry writes after records that it has not read',
@@ -27,16 +27,16 @@ export const REGISTRY_MUTATIONS: readonly Mutation[] = [
     to: '',
   },
   {
-    name: 'the registry answers with an id whose record was refused',
+    name: 'the registry responds with an id whose record was rejected',
     file: 'src/schema-registry/store/schemas-topic.ts',
     from: "return 'rejected';\n      throw error;",
     to: "return 'written';\n      throw error;",
   },
   {
-    name: 'the registry answers before the replicas have the schema',
+    name: 'the registry responds before the replicas have the schema',
     file: 'src/schema-registry/store/schemas-topic.ts',
-    from: 'const ALL_REPLICAS = -1;',
-    to: 'const ALL_REPLICAS = 1;',
+    from: 'const ACKS_ALL = -1;',
+    to: 'const ACKS_ALL = 1;',
   },
   {
     name: 'the schemas of the registry are not synced to the disk',

@@ -1,15 +1,15 @@
 import type { Mutation } from '../mutations.ts';
 
-/** Mistakes that break a promise of share groups. */
+/** Mutations that break a guarantee of share groups. */
 export const SHARE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the start offset of a share partition passes locked records',
     file: 'src/server/share/partition/window.ts',
-    from: 'this.#ranges.find(({ state }) => !isDone(state))',
+    from: 'this.#ranges.find(({ state }) => !isTerminal(state))',
     to: 'this.#ranges.find(isAvailable)',
   },
   {
-    name: 'a share record whose lock ends is not delivered again',
+    name: 'a share record whose lock expires is not delivered again',
     file: 'src/server/share/partition/share-partition.ts',
     from: 'this.#transition(range, AcknowledgeType.release)',
     to: 'this.#transition(range, AcknowledgeType.gap)',
@@ -59,19 +59,19 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a renewal does not extend its lock',
     file: 'src/server/share/partition/share-partition.ts',
-    from: 'range.lockEndMs = this.#newLockEndMs();',
+    from: 'range.lockDeadlineMs = this.#newLockDeadlineMs();',
     to: ';',
   },
   {
     name: 'a member that leaves releases the locks of the others',
     file: 'src/server/share/partition/share-partition.ts',
-    from: 'if (range.memberId === memberId) range.lockEndMs = 0;',
-    to: 'range.lockEndMs = 0;',
+    from: 'if (range.memberId === memberId) range.lockDeadlineMs = 0;',
+    to: 'range.lockDeadlineMs = 0;',
   },
   {
     name: 'the record limit does not cut a batch',
     file: 'src/server/share/partition/acquisition.ts',
-    from: 'isRecordLimit ? Math.min(size, this.#missing) : size',
+    from: 'isRecordLimit ? Math.min(size, this.#remaining) : size',
     to: 'size',
   },
   {

@@ -1,9 +1,9 @@
 import type { Mutation } from '../mutations.ts';
 
-/** Mistakes that break a promise of transactions. */
+/** Mutations that break a guarantee of transactions. */
 export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
-    name: 'a transaction is complete although a partition refused its marker',
+    name: 'a transaction is complete although a partition rejected its marker',
     file: 'src/server/transaction-coordinator/completion.ts',
     from: 'errorCode !== ErrorCode.NONE && this.#options.partitionExists(topic, partition)',
     to: 'false',
@@ -47,13 +47,13 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a late write opens a transaction that its coordinator does not know',
     file: 'src/server/broker/transactions/transaction-verifier.ts',
-    from: 'if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable) return ErrorCode.INVALID_TXN_STATE;',
+    from: 'if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !supportsAbortable) return ErrorCode.INVALID_TXN_STATE;',
     to: 'if (errorCode === ErrorCode.TRANSACTION_ABORTABLE) return ErrorCode.NONE;',
   },
   {
     name: 'a fenced producer may write to a partition that has no marker of the new epoch',
     file: 'src/server/broker/transactions/transaction-verifier.ts',
-    from: 'return fencedAs(errorCode, false);',
+    from: 'return downgradeFencedError(errorCode, false);',
     to: 'return errorCode === ErrorCode.PRODUCER_FENCED ? ErrorCode.NONE : errorCode;',
   },
   {
@@ -65,7 +65,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a recovery forgets aborted transactions',
     file: 'src/server/log/recovery/log-loader.ts',
-    from: 'rebuildAborted(this.#segments, segment, formerAborts, aborts);',
+    from: 'rebuildTransactionIndex(this.#segments, segment, oldAborts, aborts);',
     to: '',
   },
   {
@@ -95,7 +95,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'offsets count as stable before the marker of their transaction',
     file: 'src/server/group-coordinator/offsets/fetch.ts',
-    from: 'if (requireStable && ctx.offsets.hasPending(groupId, name, partitionIndex)) return unstable(partitionIndex);',
+    from: 'if (requireStable && ctx.offsets.hasPending(groupId, name, partitionIndex)) return unstableResult(partitionIndex);',
     to: '',
   },
 ];
