@@ -48,7 +48,7 @@ export async function fetchCommitted(
 
 /**
  * Reports the offset ranges without records, from `offset` on, and returns the offset after the last batch. It opens
- * no data batch, so the records that survive compaction in a batch count as its last offsets.
+ * no batch, so the records that survive compaction in a batch count as its last offsets.
  */
 export function findGaps(
   { records, abortedTransactions }: PartitionData,
@@ -56,7 +56,8 @@ export function findGaps(
   onGap: (startOffset: number, endOffset: number) => void,
 ): number {
   if (records === null) return offset;
-  const filter = new BatchFilter(abortedTransactions ?? []);
+  // Any marker ends its producer's transaction. No checksum is verified here, so opening one could throw.
+  const filter = new BatchFilter(abortedTransactions ?? [], () => true);
   let nextOffset = offset;
   for (const at of batch.batchesIn(records)) {
     if (batch.magic(records, at) !== batch.CURRENT_MAGIC) break;

@@ -14,8 +14,11 @@ export class BatchFilter {
   /** Sorted by offset; undefined when aborted records are delivered, too. */
   readonly #aborted: FetchedAbortedTransaction[] | undefined;
   readonly #abortedProducers = new Set<ExactInt64>();
+  readonly #endsAbort: typeof isAbortMarker;
 
-  constructor(aborted: readonly FetchedAbortedTransaction[] | undefined) {
+  /** @param endsAbort whether a control batch ends the aborted transaction of its producer */
+  constructor(aborted: readonly FetchedAbortedTransaction[] | undefined, endsAbort = isAbortMarker) {
+    this.#endsAbort = endsAbort;
     this.#aborted = aborted?.toSorted((a, b) => a.firstOffset - b.firstOffset);
   }
 
@@ -29,7 +32,7 @@ export class BatchFilter {
         this.#abortedProducers.add(this.#aborted.shift()?.producerId ?? -1);
       }
       if (isControl) {
-        if (isAbortMarker(records, at)) this.#abortedProducers.delete(producerId);
+        if (this.#endsAbort(records, at)) this.#abortedProducers.delete(producerId);
       } else if (batch.isTransactional(records, at) && this.#abortedProducers.has(producerId)) return false;
     }
     return !isControl;
