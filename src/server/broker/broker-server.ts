@@ -65,7 +65,7 @@ export interface BrokerServerOptions {
    * while it waits for a quorum.
    */
   readonly onOpened?: (broker: BrokerServer) => void;
-  /** Users who are stored or removed before the first client is served. */
+  /** SCRAM users to upsert or delete before the first client is served. */
   readonly userChanges?: UserChanges | undefined;
   /** Called when the properties are known to be valid, before anything is opened. It may reject the start. */
   readonly onConfigured?: ((view: Pick<BrokerView, 'node' | 'requiresAuthentication'>) => void) | undefined;
@@ -91,7 +91,7 @@ export class BrokerServer {
   readonly #components: NodeComponents;
   readonly #state: NodeLifecycleState;
   readonly #faults: FaultInjector;
-  /** The changes of users that the metadata does not have yet. */
+  /** SCRAM user changes that are not in the metadata yet. */
   #userChanges: UserChanges | undefined;
   #closing: Promise<void> | undefined;
 

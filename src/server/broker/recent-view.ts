@@ -8,7 +8,7 @@ import type { LeaderChange } from './partitions/recent-traffic.ts';
 /** The first and the last step of a query. */
 export type StepRange = readonly [first: number, last: number];
 
-/** A current value with its history, starting at the first step of the query. */
+/** A current value (`present`) with its earlier samples (`past`), starting at the first step of the query. */
 export interface TimeSeries {
   readonly past: SampleSeries;
   readonly present: number;

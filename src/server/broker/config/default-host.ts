@@ -11,7 +11,10 @@ function voterHost({ quorumVoters, nodeId }: NodeConfig): string | undefined {
   return quorumVoters.find(({ id }) => id === nodeId)?.host;
 }
 
-/** The host of a listener in the configuration. A controller on all addresses has the one in `controller.quorum.voters`. */
+/**
+ * The configured host of a listener. A controller listener on the wildcard address uses its host in
+ * `controller.quorum.voters`.
+ */
 export function configuredHost({ advertised, boundHost, type }: ListenerConfig, node: NodeConfig): string | undefined {
   return advertised?.host || boundHost || (type === 'controller' ? voterHost(node) : undefined);
 }

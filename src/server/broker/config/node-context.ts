@@ -13,6 +13,7 @@ export interface NodeContext extends BrokerEnvironment {
   readonly node: NodeConfig;
   /** The registered host of a listener that has none in the configuration. */
   readonly defaultHost: string;
+  /** Disk space held back in each data directory, to be released when the disk is full. */
   readonly reserves: DiskReserves;
   readonly nodeId: number;
   readonly clusterId: string;
@@ -23,5 +24,5 @@ export interface NodeContext extends BrokerEnvironment {
   readonly image: MetadataImage;
 }
 
-/** The context members that a component needs: `interface Options extends FromNode<'clock' | 'image'>`. */
+/** The context members that a component needs: `interface Options extends PickNodeContext<'clock' | 'image'>`. */
 export type FromNode<Name extends keyof NodeContext> = Pick<NodeContext, Name>;

@@ -25,7 +25,7 @@ import { type DeliveryView, deliveriesOf, type ReplicaDeliveriesView } from './d
 
 export type { CommitSeries, DeliveryView, MemberSession, PartitionOwner, RejectionSummary, ReplicaDeliveriesView };
 
-/** End offsets are reported for the last five minutes. */
+/** End offsets are reported for this many sampling steps: the last five minutes. */
 const END_OFFSET_STEPS = 60;
 /** A share group that has completed no record in this many sampling steps counts as idle. */
 const SHARE_STEPS = 3;
@@ -108,7 +108,7 @@ export interface BrokerDiagnostics {
    * samples.
    */
   readonly endOffsetHistories: readonly (TopicPartition & { readonly samples: readonly OffsetSample[] })[];
-  /** The partitions in which share groups have a start offset on this broker. */
+  /** The share partitions on this broker. `hasMoved` is true when the group has completed records recently. */
   readonly shares: readonly (TopicPartition & { readonly groupId: string; readonly hasMoved: boolean })[];
   /** The offset ranges that the share groups have consumed on this broker, including before their last member left. */
   readonly shareRanges: readonly (TopicPartition & ShareConsumedRange)[];

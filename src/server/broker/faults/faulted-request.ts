@@ -134,7 +134,7 @@ export class FaultedRequest {
     else this.#hold(rule, remainingMs, () => this.#delay(others, proceed));
   }
 
-  /** Waits until the time has passed or the rule is removed. Nothing follows when the connection closes first. */
+  /** Calls `proceed` when the time has passed or the rule is removed, unless the connection closes first. */
   #hold(rule: InstalledRule, timeMs: number | undefined, proceed: () => void): void {
     const { services, context, sink } = this.#options;
     if (!context.link.isConnected()) return;
@@ -205,7 +205,7 @@ export class FaultedRequest {
     const body = handler.request.decode(this.#reader(), apiVersion);
     const level = requestLevelOf(handler, apiVersion);
     const isEmpty = rules.some(({ fields }) => this.#errors.remove(body, level, rootResourceOf(body), fields));
-    // The metadata also list the brokers.
+    // A Metadata request is served even without topics, because its response also lists the brokers.
     if (isEmpty && handler.name !== 'Metadata') return undefined;
     const chunks = encodeRequest(handler.request, apiVersion, correlationId, clientId, body);
     return Buffer.concat(chunks).subarray(SIZE_BYTES);

@@ -6,7 +6,7 @@ import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 10;
 
-/** An append-only list of entries. All who share it read the same entries in the same order. */
+/** An append-only list of entries. All processes that share it read the same entries in the same order. */
 export interface Journal<Entry> {
   append(entry: Entry): void;
   /** Passes on the entries that were appended since the last call. */

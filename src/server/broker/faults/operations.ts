@@ -14,7 +14,7 @@ const POLL_INTERVAL_MS = 4;
 
 type Context = FromNode<'nodeId' | 'clock' | 'image'>;
 
-/** Throws KafkaError INVALID_REQUEST for a rule or filter that names a node that is no broker. */
+/** Throws KafkaError INVALID_REQUEST when the node in a rule or filter is not a broker. */
 function checkNode({ image }: Context, node: number | undefined): void {
   if (node === undefined || image.brokers.has(node)) return;
   const ids = [...image.brokers.keys()].sort((a, b) => a - b).join(', ');

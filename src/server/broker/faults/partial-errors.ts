@@ -27,7 +27,7 @@ export function errorCodeOfRule({ error }: FaultRule): number {
   return ErrorCode[error as ErrorName];
 }
 
-/** Changes decoded messages of one version. */
+/** Edits decoded requests and responses of one API version. */
 export class PartialErrorInjector {
   readonly #version: number;
   readonly #topicNameOf: TopicNameResolver;

@@ -25,7 +25,10 @@ export interface RequestResource {
   readonly isAllTopics: boolean;
 }
 
-/** One of the nested lists of a message. */
+/**
+ * One level of the nested arrays of a message, such as topics or partitions. The kind `outer` is a wrapper array that
+ * names no resource.
+ */
 export interface NestingLevel {
   readonly kind: keyof ResourceFields;
   readonly list: string;

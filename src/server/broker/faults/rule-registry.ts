@@ -53,7 +53,7 @@ export class RuleRegistry {
     });
   }
 
-  /** The rule that the library's `fail` has added for an API. */
+  /** The rule that the library's `fail()` has added for an API; `isOfFail` marks such rules. */
   failCallRule(api: string): InstalledRule | undefined {
     for (const rule of this.rules.values()) if (rule.definition.isOfFail && rule.fields.api === api) return rule;
     return undefined;

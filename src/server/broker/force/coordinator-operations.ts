@@ -33,15 +33,18 @@ interface PartitionId {
   readonly partition: number;
 }
 
-/** All operations but `expireLocks` and `deleteGroups` are for the coordinator; other brokers throw NOT_COORDINATOR. */
+/**
+ * All operations except `expireLocks` and `deleteGroups` must run on the coordinator; other brokers throw
+ * NOT_COORDINATOR.
+ */
 export interface CoordinatorOperations {
   groupType(groupId: string): string;
-  /** Returns the members. */
+  /** Forces a rebalance, and resolves with the group's members. */
   rebalance(groupId: string): Promise<GroupMemberIdentity[]>;
   expireMember(input: { readonly groupId: string; readonly selector: MemberSelector }): Promise<GroupMemberIdentity>;
   /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
-  /** Resolves with the partitions of the transaction when they have their markers. */
+  /** Aborts the transaction as if it had timed out. Resolves with its partitions once the markers are written. */
   expireTransaction(transactionalId: string): Promise<PartitionId[]>;
   /**
    * Expires the acquisition locks in the partitions that this broker leads. Resolves when the records' state

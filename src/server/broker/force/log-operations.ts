@@ -18,7 +18,10 @@ export interface TopicView {
   readonly activeIds: readonly number[];
   /** Empty when there is no such topic. */
   readonly partitions: readonly PartitionView[];
-  /** The number of partitions that the coordinators of an internal topic use. Earlier releases leave it out, and use all. */
+  /**
+   * For an internal topic, the partition count that coordinator keys are hashed over. Earlier releases omit it and use
+   * all partitions.
+   */
   readonly usedPartitionCount?: number | undefined;
 }
 

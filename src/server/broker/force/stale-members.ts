@@ -1,8 +1,8 @@
 /**
  * Tracks stale members: those that joined during a test and were never closed. Such a member is either a leaked
  * consumer or belongs to an application that spans many tests. The broker cannot tell which, because both send
- * heartbeats and fetch. So it may stay in its group, but is evicted when another member joins. Waits on the group treat
- * it as suspect until it is known to be polled.
+ * heartbeats and fetch. So it may stay in its group, but is evicted when another member joins. Test API calls that wait
+ * for the group treat it as suspect until its application is known to call poll().
  */
 import type { Clock } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';

@@ -155,7 +155,10 @@ class ProduceCall {
   readonly #responses: { name: string; topicId: string; partitionResponses: MutableResponse[] }[] = [];
   readonly #pending: PendingAck[] = [];
   readonly #leaders = new LeaderHints();
-  /** The partitions so far, unless there is only one. Each may have one batch: 50,000 would block other requests. */
+  /**
+   * Detects duplicate partitions; undefined when the request has only one. Duplicates are rejected, since 50,000
+   * batches for one partition would block other requests.
+   */
   readonly #seenPartitions: PartitionSet | undefined;
   #unverified: UnverifiedBatch[] | undefined;
   #firstWriteCount = 0;

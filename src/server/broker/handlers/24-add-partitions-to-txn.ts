@@ -23,7 +23,7 @@ import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
-/** More writes would block other requests. The rest gets an error after which producers try again. */
+/** The limit per request, since more writes would block other requests. Further transactions get a retriable error. */
 const MAX_TRANSACTIONS = 5000;
 
 interface TransactionResult {

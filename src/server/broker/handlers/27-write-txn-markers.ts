@@ -17,7 +17,10 @@ import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { BatchErrors } from '../transactions/batch-queue.ts';
 
-/** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */
+/**
+ * The limit per request, since more writes would block other requests. Further markers get REQUEST_TIMED_OUT, which
+ * coordinators retry.
+ */
 const MAX_WRITES = 5000;
 
 export const writeTxnMarkers = defineHandler({
@@ -39,7 +42,7 @@ export const writeTxnMarkers = defineHandler({
     }
     const errors = new BatchErrors<number>();
     let writeCount = 0;
-    // The loop counts as one, so that the response waits for its end.
+    // Starts at 1, so that the response is not sent before the loop has finished.
     let unsettled = 1;
     const settle = (): void => {
       if (--unsettled === 0) reply(responseOf(errors));

@@ -37,7 +37,10 @@ import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { configDenial, isConfigResourceType } from './alter-configs.ts';
 
-/** The configs of 10,000 topics. A request that names one broker many times could otherwise fill the memory. */
+/**
+ * The limit per response, enough for 10,000 topics. A request that names one broker many times could otherwise exhaust
+ * the memory.
+ */
 const MAX_CONFIGS = 500_000;
 
 const KIND_BY_TYPE: ReadonlyMap<number, ConfigKind> = new Map([

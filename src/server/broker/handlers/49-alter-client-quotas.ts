@@ -10,7 +10,7 @@ import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const HOST_NAME = /^[\w.-]{1,253}$/;
-/** A name counts as unknown when the lookups of its request take longer. */
+/** The DNS timeout for the whole request. Host names that are not resolved by then count as unresolvable. */
 const LOOKUP_TIMEOUT_MS = 2000;
 
 export const alterClientQuotas = defineHandler({

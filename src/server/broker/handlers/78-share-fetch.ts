@@ -32,7 +32,7 @@ export const shareFetch = defineHandler({
         ? share.delivery.openSession(member.groupId, member.memberId, context.link)
         : share.delivery.continueSession(member.groupId, member.memberId, epoch);
     if (session === undefined) {
-      // The rejection waits, because clients try again at once.
+      // The error is delayed by maxWaitMs, because clients retry at once.
       const complete = (): void => reply({ errorCode: ErrorCode.SHARE_SESSION_LIMIT_REACHED });
       replicaManager.purgatory.waitOrComplete(
         { isReady: () => false, complete },

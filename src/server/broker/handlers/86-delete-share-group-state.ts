@@ -1,6 +1,6 @@
 /**
- * DeleteShareGroupState, key 86: the group coordinator deletes the state of share partitions (KIP-932).
- * State that does not exist is no error.
+ * DeleteShareGroupState, key 86: the group coordinator deletes the state of share partitions (KIP-932). Deleting
+ * missing state is not an error.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupStateSummary, key 87: reads the start offsets and epochs of share partitions, and fences
- * nobody (KIP-932). v1: the number of completed deliveries (KIP-1226).
+ * ReadShareGroupStateSummary, key 87: reads the start offsets and epochs of share partitions, without fencing older
+ * leaders (KIP-932). v1: the number of completed deliveries (KIP-1226).
  */
 
 import {

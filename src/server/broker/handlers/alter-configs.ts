@@ -93,7 +93,7 @@ export function alterConfigs<R extends AlteredResource>(
   alter(passed, (result) => (result instanceof KafkaError ? reply(result) : finish(result)));
 }
 
-// A broker checks the form of a resource before the permission. Its own rejections have no message.
+// A broker validates the config names before it authorizes. Its errors for broker and logger resources have no message.
 function authorizeOnBroker(access: Access, resource: AlteredResource, isLegacy: boolean): void {
   const { resourceType } = resource;
   checkConfigNames(resource);

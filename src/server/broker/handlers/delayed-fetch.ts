@@ -31,7 +31,10 @@ export class DelayedFetch {
   readonly #options: DelayedFetchOptions;
   readonly #statuses = new Map<object, PartitionStatus>();
   #totalBytes = 0;
-  /** True after a throttle, whose end causes no event: every check then covers all partitions. */
+  /**
+   * True once a partition was throttled. The end of a throttle triggers no event, so every later check covers all
+   * partitions.
+   */
   #hasThrottled = false;
 
   constructor(options: DelayedFetchOptions) {
@@ -47,7 +50,7 @@ export class DelayedFetch {
     this.#statuses.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
   }
 
-  /** True when the fetch can complete. `touched` is the partition that changed; undefined checks all. */
+  /** True when the fetch can complete. `changedKey` is the partition that changed; undefined checks all. */
   canComplete(touched?: object): boolean {
     const changed = touched === undefined || this.#hasThrottled ? undefined : this.#statuses.get(touched);
     if (changed !== undefined) return this.#update(changed);

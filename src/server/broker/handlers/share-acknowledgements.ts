@@ -89,7 +89,8 @@ export function acknowledgeAll(
   if (--runningCount === 0) done(results);
 }
 
-// Kafka names partitions without acknowledgements only beside one that has some (KafkaApis.handleAcknowledgements).
+// Kafka lists partitions without acknowledgements only if another partition has some
+// (KafkaApis.handleAcknowledgements).
 function keepErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
   for (const [topicId, partitions] of results) {
     for (const [index, { errorCode }] of partitions) if (errorCode === ErrorCode.NONE) partitions.delete(index);
@@ -97,7 +98,10 @@ function keepErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
   }
 }
 
-/** The leader to name beside an error, which is also added to `hints`; undefined when the error is not about leadership. */
+/**
+ * The current leader to return with an error, which is also added to `hints`; undefined when the error is not about
+ * leadership.
+ */
 export function leaderAfterError(
   services: BrokerServices,
   context: RequestContext,

@@ -58,7 +58,7 @@ export class ShareFetchCall implements DelayedOperation {
   readonly #sources: PartitionSource[] = [];
   readonly #responses: ByPartition<PartitionResponse> = new Map();
   readonly #hints = new LeaderHints();
-  /** The sources by the keys under which the request waits. */
+  /** The partitions by their purgatory watch keys. */
   readonly #watched = new Map<object, PartitionSource>();
   #minBytes = 0;
   #availableBytes = 0;
@@ -153,8 +153,8 @@ export class ShareFetchCall implements DelayedOperation {
   }
 
   /**
-   * Counts the bytes of a source; true when the wait is over. A failed load does not end it, because clients would
-   * retry at once.
+   * Updates the available bytes of a partition; true when the fetch can complete. A failed load does not complete it,
+   * because clients would retry at once.
    */
   #check(source: PartitionSource): boolean {
     const { leader } = source;
@@ -226,7 +226,7 @@ export class ShareFetchCall implements DelayedOperation {
     this.#report(entry, errorCodeOf(error));
   }
 
-  /** Adds a partition to the response, unless the client learns nothing from it. */
+  /** Adds a partition to the response. An incremental response omits partitions with nothing new. */
   #report(entry: SessionPartition, errorCode: number, delivered?: DeliveredRecords): void {
     const { services, request, context } = this.#options;
     if (request.shareSessionEpoch !== INITIAL_EPOCH) {

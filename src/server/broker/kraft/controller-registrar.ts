@@ -25,7 +25,6 @@ export class ControllerRegistrar {
     this.#options = options;
   }
 
-  /** Called when new metadata was applied. */
   metadataAdvanced(): void {
     if (this.#isClosed || this.#isRegistering || this.#timer !== undefined) return;
     const { image, channel, clock, logger, registration } = this.#options;

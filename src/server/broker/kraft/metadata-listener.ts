@@ -110,7 +110,10 @@ export class MetadataListener implements RaftListener {
     }
   }
 
-  /** @param isClean takes a last snapshot, which replaces the end of the log if that is damaged while the node is stopped */
+  /**
+   * @param isClean true to take a last snapshot, from which the node recovers if the log's tail is corrupted while it
+   *   is stopped
+   */
   close(isClean: boolean): void {
     this.#isClosed = true;
     this.#timer?.cancel();

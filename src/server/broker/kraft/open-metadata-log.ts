@@ -55,7 +55,7 @@ function defaultControllerPort({ listeners }: NodeConfig): number {
   return port > 0 && port < 65_535 ? port + 1 : DEFAULT_CONTROLLER_PORT;
 }
 
-/** The start of the metadata log when the directory is new. */
+/** How the quorum is formatted when the directory is new. */
 export function newQuorum(
   node: NodeConfig,
   initialControllers: readonly InitialController[] | undefined,
@@ -133,7 +133,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
   return raft;
 }
 
-/** The metadata log of a protected node has SCRAM credentials, tokens and passwords, so only its owner may read it. */
+/** The metadata log of a secured node holds SCRAM credentials, tokens and passwords, so only its owner may read it. */
 function restrictMetadata({ node, fileSystem }: NodeContext, logger: Logger): void {
   const isOpen = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
   if (isOpen && node.authorizer === undefined) return;

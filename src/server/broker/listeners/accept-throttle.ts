@@ -11,7 +11,10 @@ import { recordThrottledClient } from './throttled-clients.ts';
 
 const RATE_CONFIG = 'max.connection.creation.rate';
 const NO_LIMIT = 0x7fffffff;
-/** The most sockets that wait to be accepted, and the most that wait to be closed. Further ones are closed at once. */
+/**
+ * The limit of sockets waiting to be accepted, and separately of those waiting to be closed. Further ones are closed at
+ * once.
+ */
 const MAX_PENDING_SOCKETS = 1024;
 
 export interface AcceptThrottleOptions {

@@ -20,9 +20,9 @@ import { LONG_TASK_MS, type RequestScheduler } from './request-scheduler.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 
 const PRODUCE = 0;
-/** A request that is expected to take this long may have to wait. */
+/** A request with at least this estimated processing time may be queued for a time slice. */
 const COSTLY_MS = 1;
-/** A larger request can have a thousand elements and take any time. */
+/** A larger request can have a thousand elements, so its processing time is estimated separately. */
 const SMALL_BYTES = 1024;
 /** Under memory pressure, a connection reads no more than this per event loop iteration. libuv would do 32 reads. */
 const MAX_READ_BYTES_PER_TICK = 512 * 1024;
@@ -57,7 +57,7 @@ export interface ServerConnectionOptions {
   readonly memory: NetworkMemory;
   readonly scheduler: RequestScheduler;
   readonly handleFrame: FrameHandler;
-  /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
+  /** Returns the acceptor for HTTP clients. Without one, they are disconnected. */
   readonly httpAcceptor: () => HttpAcceptorFunction | undefined;
   /** Responds to a ZooKeeper health check; undefined disconnects the client. */
   readonly fourLetterResponse?: (command: string) => string | undefined;

@@ -62,14 +62,17 @@ export class FrameReader implements ByteReader {
     return partial !== undefined && this.#isDirect ? partial.subarray(start, start + MAX_READ_BYTES) : receiveBuffer;
   }
 
-  /** Drops the incomplete frame. Nobody may write into the target afterwards. */
+  /** Drops the incomplete frame. The read buffer must not be written to afterwards. */
   close(): void {
     if (this.#partial !== undefined) this.#pool.release(this.#partial);
     this.#partial = undefined;
     this.#partialFilled = 0;
   }
 
-  /** Handles `count` new bytes in the target. Throws KafkaError INVALID_REQUEST when a frame size is negative or too large. */
+  /**
+   * Handles `count` new bytes in the read buffer. Throws KafkaError INVALID_REQUEST when a frame size is negative or
+   * too large.
+   */
   received(count: number): void {
     if (this.#isDirect) this.#advance(count);
     else this.#splitFrames(count);

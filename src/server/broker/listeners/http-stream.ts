@@ -14,7 +14,7 @@ export class HttpStream extends Duplex implements ByteReader {
   readonly #socket: AcceptedStream;
   readonly #onBytes: (change: number) => void;
 
-  /** @param onBytes gets the size of the bytes that wait to be sent, and the same number negative when they are sent */
+  /** @param onUnsentBytesChange called with +n when n bytes are queued for sending, and with -n when they are sent */
   constructor(socket: AcceptedStream, onBytes: (change: number) => void) {
     super();
     this.#socket = socket;
@@ -30,7 +30,7 @@ export class HttpStream extends Duplex implements ByteReader {
     this.receive(Buffer.from(receiveBuffer.subarray(0, count)));
   }
 
-  /** Passes on received bytes. The stream keeps them. */
+  /** Pushes received bytes to the stream, which takes ownership of the buffer. */
   receive(bytes: Buffer): void {
     this.#onBytes(0);
     let canPushMore = true;

@@ -79,7 +79,7 @@ export function controllerProtocol(
   return protocolOf(listenerName, new Map([[listenerName, 'PLAINTEXT'], ...parseProtocolMap(securityProtocolMap)]));
 }
 
-/** The texts of Kafka's options that define a node's listeners. */
+/** The unparsed configs that define a node's listeners. */
 export interface RawListenerConfig {
   /** `process.roles`. */
   readonly roles: ReadonlySet<'broker' | 'controller'>;

@@ -132,7 +132,7 @@ export interface ListenerOptions {
   readonly logger: Logger;
 }
 
-/** The shortest time between two searches for idle connections, unless their limit is short. */
+/** The minimum interval between scans for idle connections, unless `connections.max.idle.ms` is short. */
 const SWEEP_PAUSE_MS = 30_000;
 /** Any HTTP server's response to a Kafka request. Tools recognise it, and do not retry. */
 const BAD_REQUEST = Buffer.from('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');

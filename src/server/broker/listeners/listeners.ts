@@ -71,7 +71,7 @@ export interface ListenersOptions {
   readonly listen: ListenFunction;
   /** True to respond to ZooKeeper's four-letter health checks. */
   readonly servesFourLetterCommands?: boolean | undefined;
-  /** The handshakes of the listeners that speak TLS, by their names. */
+  /** The acceptors of the TLS listeners, by listener name. */
   readonly tlsAcceptors?: ReadonlyMap<string, TlsAcceptor> | undefined;
   readonly config: BrokerConfig;
   readonly clock: Clock;

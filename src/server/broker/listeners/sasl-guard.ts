@@ -134,7 +134,7 @@ export class SaslGuard {
     });
   }
 
-  // Clients retry, so only the first of equal rejections is a warning.
+  // Clients retry, so only the first of identical failures is logged as a warning.
   #report({ info }: ServerConnection): void {
     const problem = this.#session.problem;
     if (problem === undefined) return;

@@ -9,7 +9,7 @@ import { receiveBuffer } from './frame-reader.ts';
 export interface ByteReader {
   /** The buffer for the next bytes, never empty. Called once before each read. */
   target(): Buffer;
-  /** Handles `count` new bytes at the start of the last target. Must not throw. */
+  /** Handles `count` new bytes at the start of the last read buffer. Must not throw. */
   received(count: number): void;
 }
 

@@ -168,7 +168,10 @@ function rejectPlaintext(socket: AcceptedStream, bytes: Buffer, handshake: Hands
 const NO_CERTIFICATE =
   'presents no certificate, but this listener requires one; give the client a key store with a certificate that the broker trusts';
 
-/** Matches the texts of OpenSSL, because Node gives no code to the failures of a handshake that it notices during a write. */
+/**
+ * Matches OpenSSL's error messages, because Node sets no error code on handshake failures that it detects during a
+ * write.
+ */
 function explain(error: Error): string {
   const reason = tlsReason(error);
   if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;

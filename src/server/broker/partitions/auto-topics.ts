@@ -15,11 +15,14 @@ import type { Purgatory } from './purgatory.ts';
 
 /** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then retries. */
 const MAX_WAIT_MS = 500;
-/** Clients choose the topics, and a reason can contain their configs. */
+/** Memory limits: clients choose the topic names, and a failure reason can contain their configs. */
 const MAX_TRACKED_TOPICS = 1000;
 const MAX_REASON_LENGTH = 1000;
 
-/** The topic configs with the same value in every cluster, and those whose value comes from a config of the broker. */
+/**
+ * The configs of an internal topic. `fixed` has constant values; `fromBroker` names the broker config that supplies
+ * each value.
+ */
 interface InternalTopic {
   /** The prefix of the broker configs for the number of partitions and the replication factor. */
   readonly prefix: string;

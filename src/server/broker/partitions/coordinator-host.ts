@@ -19,7 +19,10 @@ import type { ReplicaManager } from './replica-manager.ts';
 const READ_BYTES = 1024 * 1024;
 const BYTES_PER_TICK = 4 * READ_BYTES;
 const RELOAD_MS = 1000;
-/** A coordinator waits this long for the repair of damaged records. Then it skips them, so that the others are available. */
+/**
+ * A coordinator waits this long for the repair of corrupt records. Then it skips them, so that the others are
+ * available.
+ */
 const REPAIR_WAIT_MS = 120_000;
 
 /** An append that is not yet committed. */
@@ -54,9 +57,9 @@ export interface LoadOptions {
  * Runs the coordinators of the partitions that this broker leads: loads the partitions, appends records, and reports
  * when these are committed.
  *
- * Appends are confirmed in a loop, because a response lets the connection hand over its next request, which may append again. A
- * corrupt partition with other replicas stays loading for up to two minutes, because a missing record could abort half of a committed
- * transaction. After that, or with one replica, the corrupt records are skipped.
+ * Pending appends are completed in a loop, because a response starts the connection's next request, which may append
+ * again. A corrupt partition with other replicas stays loading for up to two minutes, because a missing record could
+ * abort half of a committed transaction. After that, or with one replica, the corrupt records are skipped.
  */
 export class CoordinatorHost {
   readonly #options: CoordinatorHostOptions;
@@ -140,7 +143,8 @@ export class CoordinatorHost {
 
   #confirm(partition: Partition): void {
     const waiting = this.#unconfirmed.get(partition);
-    // A response may start the next request of its connection. If that request appends records, the outer call confirms them.
+    // A response may start the next request of its connection. If that request appends records, the outer call
+    // completes them.
     if (waiting === undefined || this.#confirming.has(partition)) return;
     this.#confirming.add(partition);
     try {
@@ -222,8 +226,8 @@ export class CoordinatorHost {
     loadChunk();
   }
 
-  // Tries again after a read error, or damage that another replica may repair. If the whole disk has failed, this broker
-  // loses the partition anyway.
+  // Retries after a read error, or corruption that another replica may repair. If the whole disk has failed, this
+  // broker loses the partition anyway.
   #loadLater(partition: Partition, loader: PartitionLoader): void {
     this.#options.clock.schedule(RELOAD_MS, () => {
       if (loader.isActive) this.leadershipChanged(partition, partition.isLeader);
@@ -236,7 +240,7 @@ export class CoordinatorHost {
   }
 }
 
-/** True when the log has damage from `offset` on, and another replica may have those records. */
+/** True when the log has a corrupt range from `offset` on, and another replica may have those records. */
 function mayBeRepaired({ log, registration }: Partition, offset: number): boolean {
   return registration.replicas.length > 1 && log.damage.some(({ nextOffset }) => nextOffset > offset);
 }

@@ -50,9 +50,9 @@ export interface Delivery {
 export class Deliveries {
   /** The oldest first. */
   all: readonly Delivery[] = NONE;
-  /** The time from which on no delivery is missing. */
+  /** The history is complete from this time on. */
   completeSinceMs: number;
-  /** The offset from which on no delivery is missing, however old. */
+  /** The history is complete from this offset on, regardless of time. */
   completeFromOffset: number;
   /**
    * The log start offset at the test API's last `restore` or `clear`. The records before it belong to earlier tests.

@@ -21,12 +21,13 @@ const TIMEOUT_MS = 30_000;
 const PAUSE_MS = 200;
 
 /**
- * Gives the internal topics up to three replicas when no property sets their number. A client can come before all brokers have
- * started, so a topic is created with the brokers that are registered, and gets more replicas when others join.
+ * Raises the replication factor of the internal topics up to three, unless it is configured. A client can connect
+ * before all brokers have started, so a topic is created on the registered brokers, and gets more replicas when others
+ * join.
  */
 export class InternalReplicas {
   readonly #options: InternalReplicasOptions;
-  /** The topics to check until they have their replicas, and whether they lacked some. */
+  /** The topics to check until they are fully replicated. The value is true when replicas had to be added. */
   readonly #pending = new Map<string, boolean>();
   /** The ids of the brokers that were registered when this one started, or have been active since. */
   #knownBrokers: Set<number> | undefined;
@@ -45,7 +46,7 @@ export class InternalReplicas {
 
   metadataChanged({ brokers }: MetadataDelta): void {
     const { config, image } = this.#options;
-    // A broker that is stopped counts: it can get replicas.
+    // Stopped brokers count too, because replicas can be assigned to them.
     if (brokers.size > 0) config.updateBrokerCount(usableBrokers(image.brokers.values(), () => false).length);
     const known = this.#knownBrokers;
     if (known === undefined) return;
@@ -58,7 +59,8 @@ export class InternalReplicas {
     this.#step();
   }
 
-  // The topic of the schemas has no property, and its creator may have chosen its replicas. It grows only with the cluster.
+  // The schemas topic has no replication factor config, and its creator may have chosen its replicas. It is only
+  // expanded when the cluster grows.
   #watch(name: string): void {
     const { factor = '' } = INTERNAL_REPLICATION.get(name) ?? INTERNAL_REPLICATION.get(OFFSETS_TOPIC) ?? {};
     if (this.#options.config.hasLocalDefault(factor) && !this.#pending.has(name)) this.#pending.set(name, false);
@@ -69,7 +71,7 @@ export class InternalReplicas {
     for (const [name, hasGrown] of this.#pending) {
       const topic = image.topic(name);
       const partitions = topic === undefined ? [] : this.#missingReplicas(topic);
-      // One broker acts for all.
+      // Only the leader of partition 0 sends the requests.
       const mayAct = topic?.partitions[0]?.leader === nodeId && !this.#isBusy && !this.#isClosed;
       if (partitions.length > 0) {
         this.#pending.set(name, true);

@@ -62,7 +62,9 @@ export class Partition {
   readonly log: PartitionLog;
   /** Maintained by {@link ProducerHistory}. */
   latestProducerRange: ProducerRange | undefined;
-  /** Maintained by {@link DataLossTracker}. */
+  /**
+   * The latest writes that were acknowledged before replication (acks=0 or 1). Maintained by {@link DataLossTracker}.
+   */
   earlyAcks: EarlyAcks | undefined;
   readonly traffic: Traffic;
   /** Maintained by {@link RecentTraffic}. */
@@ -154,9 +156,9 @@ export class Partition {
     this.#registration = registration;
   }
 
-  // Removes damaged records and all that follow, so that the leader sends them again. This must happen before the first
+  // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
   // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR keeps its
-  // records, because it may have to lead at any time. Damage below the high watermark is repaired in place.
+  // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
   #truncateToDamage(): void {
     const { leader, isr } = this.#registration;
     if (leader < 0 || isr.includes(this.#environment.nodeId)) return;

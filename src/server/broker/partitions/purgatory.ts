@@ -7,8 +7,8 @@ const TICK_BUDGET_MS = 10;
 
 export interface DelayedOperation {
   /**
-   * True when the event has happened or can no longer happen. May only cache results. `touched` is the key that has
-   * changed; undefined at the first check.
+   * True when the operation can complete: its condition is met, or never will be. Must have no side effects except
+   * caching. `changedKey` is undefined at the first check.
    */
   isReady(touched?: object): boolean;
   /** True for the fetch of a client, which may be completed early at any time. */
@@ -31,10 +31,10 @@ class Entry {
 
 /**
  * Holds delayed requests, like Kafka's purgatory. A request waits under one or more keys, which can be any objects.
- * {@link touch} is called when a key has changed. Requests are completed when they are ready or expire.
+ * {@link checkAndComplete} is called when a key has changed. Requests are completed when they are ready or expire.
  *
- * `touch` only schedules a check after the current task. So a response contains all changes of that task, and a handler
- * never runs inside another one.
+ * Unlike in Kafka, the check runs after the current task. So a response contains all changes of that task, and a
+ * handler never runs inside another one.
  */
 export class Purgatory {
   readonly #clock: Clock;
@@ -83,7 +83,7 @@ export class Purgatory {
     else entries.add(entry);
   }
 
-  /** Reports a change of `key`. */
+  /** Schedules a check of the requests that watch `key`. */
   touch(key: object): void {
     if (!this.#watched.has(key)) return;
     this.#touched.add(key);

@@ -27,7 +27,7 @@ import { TopicTraffic } from './topic-traffic.ts';
  * millisecond.
  */
 const MAX_LOGS_PER_TICK = 16;
-/** A smaller topic, such as `__consumer_offsets`, does not wait for the creation of more logs than this. */
+/** When more logs than this are queued for creation, a smaller topic such as `__consumer_offsets` goes to the front. */
 const LARGE_BACKLOG = 256;
 /** The delay before a failed log creation is tried again. */
 const STORAGE_BACKOFF_MS = 5000;
@@ -109,7 +109,7 @@ export class ReplicaManager {
     };
   }
 
-  /** Increases with each change of the ACLs or the brokers, which decide who may fetch. */
+  /** Increases whenever the ACLs or the brokers change, so that fetch sessions validate their partitions again. */
   get admissionEpoch(): number {
     return this.#admissionEpoch;
   }

@@ -19,7 +19,7 @@ export interface StorageDamage extends DamageEntry {
   readonly metadataPath?: string;
 }
 
-/** Joins the recorded damage with the current state of the logs. */
+/** Joins the recorded corruption with the current state of the logs. */
 export function storageDamage(
   { image, nodeId, clock }: FromNode<'image' | 'nodeId' | 'clock'>,
   logManager: LogManager,
@@ -42,7 +42,7 @@ export function storageDamage(
     if (kind === 'unopened')
       return log.topicId === undefined ? { ...result, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : result;
     if (log.logStartOffset >= (kind === 'deleted' ? nextOffset + 1 : nextOffset)) return [];
-    // Damaged records also make their indexes wrong.
+    // Corrupt records also corrupt their indexes, so the rebuild is not reported separately.
     if (kind === 'rebuilt' && log.damage.length > 0) return [];
     if (kind === 'undecided') return { ...result, undecidedOffset: firstOffset };
     if (kind !== 'damaged' && kind !== 'missing') return result;

@@ -3,7 +3,7 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 /** Metric counters for a topic's replicas on this broker, since its start. */
 export interface Traffic {
   appends: number;
-  /** Appends that failed for a reason that the client cannot expect. */
+  /** Appends that failed with an unexpected error. */
   failedAppends: number;
   recordsIn: number;
   bytesIn: number;

@@ -8,7 +8,7 @@ export interface ProducerIdBlock {
   readonly size: number;
 }
 
-// Kafka's PREFETCH_THRESHOLD.
+// The same as in Kafka.
 const PREFETCH_AT = 0.9;
 const MAX_WAITING = 10_000;
 /** After this timeout the client gets an error and retries. */

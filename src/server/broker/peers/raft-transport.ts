@@ -64,7 +64,7 @@ interface Destination {
   readonly link: NodeLink;
 }
 
-/** Sends the quorum's requests to other nodes. Each node has one link, with the client id `raft-client-<id>`. */
+/** Sends the quorum's requests to other nodes. Each node has one channel, with the client id `raft-client-<id>`. */
 export class NetworkRaftTransport implements RaftTransport {
   readonly #nodeId: number;
   readonly #network: NodeNetwork;

@@ -32,7 +32,7 @@ export interface RequestContext {
   readonly requestSizeBytes: number;
   /** The monotonic time at which the request was read. */
   readonly receivedAtMs: number;
-  /** Tells whether the connection is still open. */
+  /** The client's channel, to detect a disconnect or to mute it. */
   readonly link: PeerLink;
   /** The decoded request, for the count of rejected requests. */
   body?: object | undefined;

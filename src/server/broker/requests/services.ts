@@ -57,7 +57,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   readonly security: FromNode<'addressOfHost'> & {
     /** Undefined when authorization is disabled. Handlers use `context.access` instead. */
     readonly authorizer: Authorizer | undefined;
-    /** Handlers use `context.meter` instead. */
+    /** Handlers use `context.quotaMeter` instead. */
     readonly quotas: ClientQuotas;
     /** Throws KafkaError when a TLS listener could not work with these configs. `names` are the altered ones. */
     checkKeyStores(changed: BrokerConfig, names: readonly string[]): void;

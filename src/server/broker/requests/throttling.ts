@@ -1,6 +1,6 @@
 /**
  * Applies quotas to requests (KIP-219): the response is sent at once with a throttle time, and the connection is muted
- * for that time. Requests have a `meter` only while a user or a client id has a quota.
+ * for that time. Requests have a `quotaMeter` only while a user or a client id has a quota.
  *
  * For a forwarded request, the client's broker mutes the connection. Authentication never counts against a quota,
  * because all clients are ANONYMOUS before it.

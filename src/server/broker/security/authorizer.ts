@@ -10,8 +10,9 @@ import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { AuthorizerConfig } from '../config/node-config.ts';
 
 /**
- * The warning for a node whose user at the controllers is no super user. A node does not check its own requests, but Apache
- * Kafka does. Undefined when all is well, or when only a certificate or a token names the user.
+ * The warning for a node whose principal on the controller listener is not a super user. ottla does not authorize a
+ * node's requests to itself, but Apache Kafka does. Undefined when there is no problem, or when the principal comes
+ * from a certificate or a token.
  */
 export function notSuperUserWarning(
   { superUsers, allowsWithoutAcl }: AuthorizerConfig,

@@ -216,7 +216,7 @@ class MechanismConfigs implements SettingsReader {
     return this.prefixed('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
   }
 
-  /** The text of a config with the prefix of the mechanism. */
+  /** The raw value of a config that is set with the mechanism's prefix. */
   prefixed(name: string): string | undefined {
     return this.#properties.get(this.prefix + name)?.trim();
   }

@@ -12,7 +12,7 @@ const AUDIENCE = 'sasl.oauthbearer.expected.audience';
 const ISSUER = 'sasl.oauthbearer.expected.issuer';
 /** Authentication waits for the provider, so this is well below the authentication timeout. */
 const TIMEOUT_MS = 10_000;
-/** Anybody can send a token with an unknown key. That makes one request to the provider in this time, at most. */
+/** Anybody can send a token with an unknown key id, so the JWKS is reloaded at most once in this interval. */
 const MIN_RELOAD_INTERVAL_MS = 10_000;
 
 /** Reads the configs for signed bearer tokens, and the keys of the provider. Rejects with KafkaError INVALID_CONFIG. */

@@ -17,7 +17,7 @@ interface ShareDrops {
 
 /** The offsets of a partition that a share group has consumed without a reset. */
 export interface ShareConsumedRange extends SharePartitionKey {
-  /** A reset raises it. */
+  /** Increases with each offset reset. */
   readonly stateEpoch: number;
   /** The start offsets of the group and of the log at the beginning. */
   readonly offset: number;

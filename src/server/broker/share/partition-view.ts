@@ -4,7 +4,7 @@ import type { ShareLeader } from './share-leader.ts';
 
 export type SharePartitionView = NonNullable<ReturnType<typeof describeSharePartition>>;
 
-/** The first ranges block the others, so they matter most. */
+/** Only the first ranges are shown, because they hold back the start offset. */
 const MAX_RANGES = 50;
 
 /** A snapshot of a share partition's state, for display; undefined while it loads. `nowMs` is monotonic. */

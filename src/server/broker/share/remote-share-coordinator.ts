@@ -91,7 +91,8 @@ function batched<Q, R>(send: Send<Q, R>): (key: SharePartitionKey, fields: Q, do
           partitions.map((result) => [`${topicId}:${result.partition}`, result] as const),
         ),
       );
-      // Waiting calls fail with a lost request. Sent much later, they could undo what another coordinator did since.
+      // When a request fails, the queued calls fail too. Sent much later, they could undo what another coordinator did
+      // since.
       const unsent = response instanceof KafkaError ? (waiting.get(groupId)?.splice(0) ?? []) : [];
       for (const { key, done } of [...calls, ...unsent]) {
         const result = results.get(`${key.topicId}:${key.partition}`);

@@ -23,9 +23,9 @@ interface DeliveryGroup extends ShareLeaderGroup {
 }
 
 /**
- * The share sessions and share partitions of this broker. A group's partitions are loaded by its first fetch, and
- * unloaded after its last session. Offsets can be reset only in a group without members, so the next fetch sees the new
- * state.
+ * Manages the share sessions and share partitions of this broker, like Kafka's SharePartitionManager. A group's
+ * partitions are loaded by its first fetch, and unloaded after its last session. Offsets can be reset only in a group
+ * without members, so the next fetch sees the new state.
  */
 export class ShareDelivery {
   readonly consumedRanges = new ShareConsumedRanges();

@@ -235,7 +235,8 @@ export class ShareLeader {
     return { records, acquiredRecords };
   }
 
-  // Clients allow 50 MB and take 500 records. So the size of a read is guessed from the last one, and grows if necessary.
+  // By default clients allow 50 MB per fetch, but take only 500 records. So the read size is estimated from the last
+  // read, and grows if necessary.
   #read(fetchOffset: number, neededEnd: number, maxBytes: number, minOneBatch: boolean) {
     const { buffers, includesPartialBatch } = this.#options;
     const { log, traffic } = this.partition;
@@ -257,7 +258,8 @@ export class ShareLeader {
     }
   }
 
-  // Kafka stores the start with the first acknowledgement. A new leader before that would skip the delivered records.
+  // Kafka persists the start offset with the first acknowledgement. A new leader before that would skip the delivered
+  // records.
   #storeStart({ startOffset, deliveryCompleteCount }: InFlightWindow): void {
     this.#mustStoreStart = false;
     this.#write({ startOffset, deliveryCompleteCount, stateBatches: [] }, (error) => {
@@ -283,7 +285,7 @@ function isTruncatedAfterOneBatch({ chunks: [bytes], nextOffset }: ReadResult): 
   return batch.lastOffset(bytes, 0) + 1 === nextOffset && batch.batchSizeBytes(bytes, 0) < bytes.length;
 }
 
-// Clients get the message only after a write.
+// The message mentions a write, because clients only see it after a failed write.
 function clientError(error: KafkaError): KafkaError {
   const message = `Error in write state RPC. ${error.detail ?? errorInfo(errorCodeOf(error)).message}`;
   return new KafkaError(CLIENT_ERRORS[error.errorName] ?? 'UNKNOWN_SERVER_ERROR', message);

@@ -47,7 +47,7 @@ export class ShareSession {
     return this.#partitions.values();
   }
 
-  /** Counts a request. Throws INVALID_SHARE_SESSION_EPOCH. */
+  /** Validates a request's epoch and increments it. Throws INVALID_SHARE_SESSION_EPOCH. */
   advance(epoch: number): void {
     if (epoch !== this.#epoch) throw new KafkaError('INVALID_SHARE_SESSION_EPOCH');
     this.#epoch = epoch === MAX_EPOCH ? 1 : epoch + 1;

@@ -146,7 +146,7 @@ export class LostMarkers {
   #endUndecided(partition: Partition, open: OngoingTransaction): void {
     const { log, registration } = partition;
     const isReplicated = registration.replicas.length > 1;
-    // Damage has its own in-doubt range, which a repair removes.
+    // A corrupt range has its own in-doubt range, which a repair removes.
     const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
     if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
     if (this.#logManager.damage.save() && !isReplicated) this.#append(partition, open, false);

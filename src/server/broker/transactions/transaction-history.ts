@@ -23,7 +23,7 @@ export interface PastTransaction {
 export interface TransactionHistory {
   readonly transactions: PastTransaction[];
   latest: Transaction;
-  /** The first record after the last gap in the log. Compaction or damage may have removed earlier ones. */
+  /** The first record after the last gap in the log. Compaction or corruption may have removed earlier ones. */
   contiguousFrom: Transaction | undefined;
 }
 

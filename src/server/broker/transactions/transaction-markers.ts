@@ -37,7 +37,7 @@ export class TransactionMarkers {
     this.#options = options;
   }
 
-  /** Has a marker written by the leader of each partition. */
+  /** Sends a marker to the leader of each partition. */
   send(marker: PendingTransactionMarker, topics: readonly NamedTopicPartitions[], report: MarkerCallback): void {
     const { nodeId, channel } = this.#options;
     const byLeader = new Map<number, PartitionSet>();

@@ -18,13 +18,13 @@ const FIRST_VERSION_WITH_ANY_REPLICA = 11;
 const CONSUMER = -1;
 const NO_SESSION = -1;
 const FETCH_BYTES = 8 * 1024 * 1024;
-/** The found batches are written when they reach this size. */
+/** The fetched batches are written when they reach this size. */
 const MAX_BUFFERED_BYTES = 32 * 1024 * 1024;
 const RETRY_MS = 30_000;
 
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
-/** The batches from another replica that replace the damaged ones. */
+/** The batches from another replica that replace the corrupt ones. */
 class ReplacementBatches {
   readonly batches: Buffer[] = [];
   readonly #firstOffset: number;
@@ -50,7 +50,7 @@ class ReplacementBatches {
       if (sizeBytes < recordBatch.BATCH_HEADER_SIZE || sizeBytes > records.length - at) return;
       const baseOffset = recordBatch.baseOffset(records, at);
       const endOffset = recordBatch.lastOffset(records, at) + 1;
-      // A batch that extends beyond the damage already exists in this log.
+      // A batch that extends beyond the corrupt range already exists in this log.
       if (baseOffset >= this.#firstOffset && endOffset <= this.#endOffset) {
         this.batches.push(records.subarray(at, at + sizeBytes));
         this.sizeBytes += sizeBytes;
@@ -62,8 +62,9 @@ class ReplacementBatches {
 }
 
 /**
- * Repairs damaged logs: reads the lost batches from another replica in the ISR, like a consumer, and writes them in place
- * of the damage. Repairs one damaged range at a time. Records above the high watermark are left to ordinary replication.
+ * Repairs corrupt logs: reads the lost batches from another replica in the ISR, like a consumer, and writes them in
+ * place of the corrupt range. Repairs one range at a time. Records above the high watermark are left to ordinary
+ * replication.
  */
 export class DamageRepair {
   readonly #options: DamageRepairOptions;
@@ -76,7 +77,10 @@ export class DamageRepair {
     this.#options = options;
   }
 
-  /** Repairs the partition's log if it is damaged. Called when the partition's role is known, and when damage is found. */
+  /**
+   * Repairs the partition's log if it is corrupt. Called when the partition's role is known, and when corruption is
+   * found.
+   */
   maybeRepair(partition: Partition): void {
     if (partition.log.damage.length === 0) return;
     this.#damaged.add(partition);
@@ -158,7 +162,10 @@ export class DamageRepair {
     });
   }
 
-  /** Fetches until the damage is covered or enough bytes are in memory. Calls `done` with the reason of a failure. */
+  /**
+   * Fetches until the corrupt range is covered or enough bytes are in memory. Calls `done` with the reason of a
+   * failure.
+   */
   #fetch(
     partition: Partition,
     link: Pick<NodeLink, 'send'>,
@@ -202,7 +209,7 @@ export class DamageRepair {
 
   /**
    * Handles lost records that the other replica has deleted while this one was offline: this log gets the same start
-   * offset. Calls `done` with true when that removes some of the damage.
+   * offset. Calls `done` with true when that removes some of the corrupt range.
    */
   #followLogStart(
     partition: Partition,

@@ -25,7 +25,8 @@ export function appendFetched(log: PartitionLog, leaderEpoch: number, fetched: F
   const before = log.highWatermark;
   let sizeBytes = 0;
   if (records !== null && records.length > 0) {
-    // Deleted records go first. On a full disk the new ones need their space, and they must not get into the same segment.
+    // Delete old records before appending: on a full disk the new ones need their space, and must not share their
+    // segment.
     if (fetched.logStartOffset > log.logStartOffset) adoptOffsets(log, fetched);
     startWithWholeBatch(log, records);
     sizeBytes = log.appendAsFollower(records, leaderEpoch).sizeBytes;

@@ -75,7 +75,7 @@ export class LostReplicas {
   onReleased: (partition: Partition) => void = () => {};
   readonly #options: LostReplicasOptions;
   readonly #recoveries = new Map<Partition, Recovery>();
-  /** Kept for the doctor. */
+  /** Completed recoveries, which `ottla doctor` reports. */
   readonly #finished = new Map<Partition, Recovery>();
   readonly #links = new Map<number, Pick<NodeLink, 'send' | 'close'>>();
   #timer: Timer | undefined;
@@ -311,7 +311,8 @@ export class LostReplicas {
     else this.#handOver(partition, best.id, logEnds.get(best.id)?.brokerEpoch ?? -1);
   }
 
-  // When the metadata has the new ISR, `advance` takes this replica out of it. After an error, the next round tries again.
+  // When the metadata has the new ISR, `advanceRecovery` takes this replica out of it. After an error, the next round
+  // tries again.
   #handOver(partition: Partition, successor: number, successorEpoch: number): void {
     const { nodeId, logger, brokerEpoch } = this.#options;
     const { leaderEpoch, partitionEpoch } = partition;

@@ -251,7 +251,7 @@ export class RejectedWrites {
     const topic = image.topic(name);
     if (topic === undefined || records.size === 0) return;
     const candidates = [...records];
-    // The number of records in the topic that have a sought key and value, but another timestamp.
+    // By fingerprint: the number of records in the topic with a rejected record's key and value, but another timestamp.
     const copies = new Map(candidates.map(([, { fingerprint }]) => [fingerprint, 0]));
     const visit = (record: RecordCursor): void => {
       const fingerprint = fingerprintOf(record);

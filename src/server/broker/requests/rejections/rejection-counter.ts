@@ -42,7 +42,7 @@ export interface RejectionSummary extends Rejection {
   readonly runSinceMs: number;
   /** The number of times that the rejection has recurred soon after a success. */
   readonly relapseCount: number;
-  /** The number of producers that were rejected, one soon after the other. */
+  /** The number of distinct producers (epochs or connections) that were rejected in quick succession. */
   readonly producerCount: number;
   /** True when the same request has succeeded since. */
   readonly hasEnded: boolean;
@@ -68,7 +68,8 @@ interface Watch {
 }
 
 /**
- * The limit applies separately to tolerated rejections and to all others, so expected errors cannot evict a finding.
+ * The limit applies separately to tolerated rejections and to all others, so expected errors cannot crowd out those
+ * that `ottla doctor` reports.
  */
 const MAX_ENTRIES = 1000;
 const MAX_NAME_LENGTH = 255;
@@ -276,7 +277,7 @@ function keyOf(rejection: Rejection, host: string): string {
   return `${api} ${error} ${circumstance} ${host} ${clientId}\0${resourceKeyOf(rejection)}`;
 }
 
-/** Clients choose their names. The result is a copy, because a slice would keep the long string in memory. */
+/** Truncates a client-supplied string. The result is a copy, because a slice would keep the long string in memory. */
 export function truncateString(text: string, maxLength = MAX_NAME_LENGTH): string {
   return text.length > maxLength ? Buffer.from(`${text.slice(0, maxLength - 1)}…`).toString() : text;
 }

@@ -58,7 +58,10 @@ const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
   ...(['INVALID_TXN_STATE', 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD_STATE'] as const),
 ]);
 
-/** Inspects the error responses of a broker: counts them, and tracks rejected writes. */
+/**
+ * Inspects the error responses of a broker: counts them, and tracks rejected writes. A rejection's `circumstance` is
+ * the context that decides whether the error is expected.
+ */
 export class RejectionTracker {
   readonly counter: RejectionCounter;
   readonly writes: RejectedWrites;
@@ -245,7 +248,10 @@ export class RejectionTracker {
     return isSplittable ? 'divisible' : null;
   }
 
-  /** librdkafka gives up such records after one rejection. Its metadata is from before the topic was recreated. */
+  /**
+   * Classifies a write to a partition beyond the topic's count: the client's metadata is from before the topic was
+   * recreated. librdkafka drops such records after one rejection.
+   */
   #withPartitionCount(rejection: Rejection): Rejection {
     const isWrite = rejection.api === 'Produce' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
     const count = this.#partitionCountOf(rejection);
