@@ -79,7 +79,7 @@ export interface JoinInfo {
   readonly memberId: string;
   /** The topics that the request names, if it does. */
   readonly topics?: readonly string[] | null;
-  /** The connection of a JoinGroup, with the member id that it got last. */
+  /** The connection that sent a JoinGroup, with the member id last assigned to it. */
   readonly classicClient?: { readonly memberId?: string };
 }
 

@@ -38,7 +38,7 @@ export interface MemberSession {
   rejoinedMs: number;
   /** The sequence number of its join; see {@link GroupHistory.rebalanceSequences}. */
   joinedSequence?: number;
-  /** The sequence number with which it last began to wait in a rebalance of a classic group. */
+  /** The sequence number at which the member last started waiting for a classic rebalance to complete. */
   awaitingSequence?: number;
   /** The time of its last assignment, or at which this coordinator first saw it. */
   assignedMs: number;
@@ -71,7 +71,7 @@ export interface GroupHistory {
   readonly groupId: string;
   /** The member sessions: the most recently ended ones, then the active ones. */
   readonly sessions: readonly MemberSession[];
-  /** The starts of the last rebalances. */
+  /** The start times of the most recent rebalances. */
   readonly rebalancesMs: readonly number[];
   /** Their sequence numbers. A group numbers its events from 1, without gaps. Brokers before release 0.7.0 report no such numbers. */
   readonly rebalanceSequences?: readonly number[] | undefined;
@@ -88,7 +88,7 @@ export interface GroupHistory {
 /** A member that has, or has had, partitions. */
 export interface PartitionOwner extends Pick<MemberSession, 'clientId' | 'connectedMs' | 'assignedMs' | 'partitions'> {
   readonly groupId: string;
-  /** The time from which it cannot have fetched. A member that has expired may still run. */
+  /** The time after which the member cannot have fetched. An expired member may still be fetching. */
   readonly endMs?: number;
 }
 

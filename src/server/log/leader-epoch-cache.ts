@@ -47,8 +47,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Sets a check for entries that were already on the disk. `correct` compares them with the records and returns new entries
-   * if they are wrong. It runs before the first result that depends on more than the newest entry.
+   * Sets a check for entries that were already on the disk. `validator` compares them with the records and returns new
+   * entries if they are wrong. It runs before the first result that depends on more than the newest entry.
    */
   validateLazily(correct: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
     this.#correct = correct;

@@ -154,7 +154,7 @@ export class LogCore {
     this.damageRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
   }
 
-  /** Removes the recorded damage that was repaired, truncated or deleted. */
+  /** Removes the recorded corruption that was repaired, truncated or deleted. */
   clearObsoleteDamage(): void {
     this.damageRegistry.remove(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
       if (kind === 'damaged' || kind === 'missing')

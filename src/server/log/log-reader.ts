@@ -31,7 +31,7 @@ interface CachedPosition {
 const MAX_CACHED_POSITIONS = 32;
 const NO_CHUNKS: readonly Buffer[] = [];
 
-/** Thrown when a read hits a known damaged range. */
+/** Thrown when a read hits a known corrupt range. */
 export class DamagedRecordError extends KafkaError {
   /** The first corrupt offset. It is above the requested one when that lies in a gap left by compaction. */
   readonly offset: number;
@@ -56,8 +56,8 @@ export class SegmentReader {
   }
 
   /**
-   * Reads from `segments[first]`, or from the next segments when that one has nothing at the offset. Throws CORRUPT_MESSAGE
-   * when the record at the offset is damaged.
+   * Reads from `segments[first]`, or from the next segments when that one has nothing at the offset. Throws
+   * CORRUPT_MESSAGE when the record at the offset is corrupt.
    */
   read(segments: readonly LogSegment[], first: number, limits: ReadLimits): ReadResult {
     for (let i = first; i < segments.length; i++) {
@@ -145,7 +145,7 @@ export class SegmentReader {
   }
 }
 
-// Returns the number of bytes from `position` to the first damage. Checks the bytes in `buffer` if needed.
+// Returns the number of bytes from `position` to the first corruption. Checks the bytes in `buffer` if needed.
 function countValidBytes(segment: LogSegment, position: number, buffer: Buffer, offset: number): number {
   const { health } = segment;
   if (!health.isChecked(position, position + buffer.length)) {
@@ -156,8 +156,8 @@ function countValidBytes(segment: LogSegment, position: number, buffer: Buffer, 
   return (health.nextDamagePosition(position) ?? segment.sizeBytes) - position;
 }
 
-// Throws if there is damage between the offset and the batch at `position`, because readers must not skip it. The offset
-// may be in a gap that compaction left before the damage.
+// Throws if there is corruption between the offset and the batch at `position`, because readers must not skip it. The
+// offset may be in a gap that compaction left before the corruption.
 function throwIfDamaged(segment: LogSegment, position: number | undefined, limits: ReadLimits): void {
   if (segment.health.damagedRanges.length === 0) return;
   const { fetchOffset, skipsMissing } = limits;

@@ -141,7 +141,7 @@ export interface OpenLogOptions {
   /** True when the data directory had a .kafka_cleanshutdown file. Then nothing is scanned. */
   readonly hadCleanShutdown: boolean;
   /**
-   * Decides whether damaged bytes after the last complete batch may be truncated; default true. After false the files
+   * Decides whether corrupt bytes after the last complete batch may be truncated; default true. After false the files
    * stay as they are, and the log must not be appended to.
    */
   readonly mayTruncateAt?: (endOffset: number) => boolean;

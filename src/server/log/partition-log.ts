@@ -128,7 +128,7 @@ export class PartitionLog {
     return this.#core.flusher.unflushedMs;
   }
 
-  /** The damaged parts of the log in ascending order. */
+  /** The corrupt or missing ranges of the log in ascending order. */
   get damage(): readonly LogDamage[] {
     return this.#repairer.damage;
   }
@@ -149,14 +149,15 @@ export class PartitionLog {
   }
 
   /**
-   * Replaces damage with the batches that another replica has in [damage.firstOffset, endOffset): whole batches, or none.
-   * Returns false when the damage does not exist any more. Throws CORRUPT_MESSAGE when the batches are invalid or do not fit.
+   * Replaces a corrupt range with the batches that another replica has in [corruption.firstOffset, endOffset): whole
+   * batches, or none. Returns false when the corrupt range does not exist any more. Throws CORRUPT_MESSAGE when the
+   * batches are invalid or do not fit.
    */
   replaceDamaged(damage: LogDamage, batches: readonly Buffer[], endOffset = damage.nextOffset): boolean {
     return this.#repairer.replace(damage, batches, endOffset);
   }
 
-  /** Sets a listener for new damage. It is called in the middle of a read, so it must not use the log. */
+  /** Sets a listener for new corruption. It is called in the middle of a read, so it must not use the log. */
   set onDamage(listener: (() => void) | undefined) {
     this.#core.onDamage = listener;
   }
@@ -248,7 +249,7 @@ export class PartitionLog {
     );
   }
 
-  /** Reads up to the log end like {@link read}, but skips damage instead of throwing. */
+  /** Reads up to the log end like {@link read}, but skips corruption instead of throwing. */
   readAcrossDamage(fetchOffset: number, maxBytes: number): ReadResult {
     try {
       return this.read(fetchOffset, maxBytes, this.logEndOffset, true);
@@ -274,7 +275,10 @@ export class PartitionLog {
     return { segmentBaseOffset: segments.active.baseOffset, position: segments.active.sizeBytes };
   }
 
-  /** The limit for a read_committed read of `maxBytes`. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
+  /**
+   * The limit for a read_committed read of `maxBytes`. Throws CORRUPT_MESSAGE within a transaction whose marker may be
+   * corrupt.
+   */
   readCommittedEndOffset(fetchOffset: number, maxBytes = 1024 * 1024): number {
     return this.#repairer.readCommittedEndOffset(fetchOffset, maxBytes);
   }

@@ -200,7 +200,7 @@ export class MetadataImage {
   }
 
   /**
-   * Applies one record and adds what it changed to `changes`. Transaction records change nothing here: MetadataLoader
+   * Applies one record and adds what it changed to `delta`. Transaction records change nothing here: MetadataLoader
    * buffers the records of a transaction until it ends. Throws KafkaError UNKNOWN_SERVER_ERROR when the record
    * contradicts the state, which never happens with a correct log.
    */

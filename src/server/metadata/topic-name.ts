@@ -3,7 +3,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 const MAX_NAME_LENGTH = 249;
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
 
-/** Throws KafkaError INVALID_TOPIC_EXCEPTION with Kafka's text when the topic name is not valid. */
+/** Throws KafkaError INVALID_TOPIC_EXCEPTION with Kafka's message when the topic name is not valid. */
 export function checkTopicName(name: string): void {
   const problem = topicNameProblem(name);
   if (problem !== undefined) throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic name is invalid: ${problem}`);

@@ -15,7 +15,7 @@ export class TopicHashes {
   readonly #metadata: GroupMetadataView;
   readonly #hashes = new Map<string, bigint>();
   #topicChanges = -1;
-  /** The members of a group mostly join one after another, with the same topics. */
+  /** Caches the last group hash, because the members of a group mostly join one after another with the same topics. */
   #last = { hashes: Buffer.alloc(0), groupHash: NO_METADATA_HASH };
 
   constructor(metadata: GroupMetadataView) {
@@ -46,7 +46,7 @@ export class TopicHashes {
   }
 }
 
-// Writes numbers as little-endian and texts as UTF-16 units followed by their count, like Kafka's hash stream.
+// Writes numbers as little-endian and strings as UTF-16 code units followed by their length, like Kafka's hash stream.
 function hashTopic(name: string, id: Uuid, metadata: GroupMetadataView): bigint {
   const count = metadata.partitionCount(name);
   const idBytes = uuidToBytes(id);

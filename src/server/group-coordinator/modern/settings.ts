@@ -32,7 +32,7 @@ export function groupSettingsOf({ config, metadata }: ShardContext, { groupId, t
   };
 }
 
-/** The time until the group may get its next target assignment. A group without the time of its last one does not wait. */
+/** The time until the group may get its next target assignment; 0 when the last assignment has no timestamp. */
 export function assignmentDelayMs(
   ctx: ShardContext,
   group: NamedGroup & { readonly assignmentTimestampMs: number },

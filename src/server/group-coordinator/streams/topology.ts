@@ -207,7 +207,7 @@ function notReady(statusCode: number, statusDetail: string): ConfiguredTopology 
   return { subtopologies: new Map(), missingTopics: [], problem: { statusCode, statusDetail } };
 }
 
-/** Lists the first few texts, and counts the others. */
+/** Lists the first few names, and counts the others. */
 export function summarizeNames(texts: readonly string[], others = 'additional topics'): string {
   const head = texts.slice(0, MAX_NAMES_IN_STATUS).join(', ');
   return texts.length > MAX_NAMES_IN_STATUS ? `${head} and ${texts.length - MAX_NAMES_IN_STATUS} ${others}` : head;

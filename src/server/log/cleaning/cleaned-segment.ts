@@ -45,7 +45,7 @@ export class CleanedWriter {
     if (this.#bytes >= WRITE_CHUNK_BYTES) this.flush();
   }
 
-  /** Copies damaged bytes, which cannot be read as batches. */
+  /** Copies corrupt bytes, which cannot be read as batches. */
   addDamage(from: LogSegment, damage: DamagedRange, nextBaseOffset: number): void {
     this.flush();
     const position = this.#segment.sizeBytes;

@@ -28,7 +28,7 @@ export interface CleanableLog {
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
   /** The offset ranges whose transaction outcome is unknown because of corrupt or missing records. */
   readonly inDoubtRanges: readonly InDoubtRange[];
-  /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
+  /** True while the segments still belong to the log, and no new corruption has hidden the outcome of a transaction. */
   isValid(): boolean;
   /** Checks the outcomes of some transactions from `offset` on. Returns the offset at which to continue. */
   checkOutcomes(offset: number): number;
@@ -166,7 +166,7 @@ export function* compact(
     transactions: transactionsOf(log),
     lastRecords: log.lastRecords,
     nowMs: log.environment.clock.nowMs() + elapsedMs,
-    // New horizons are stored, so they count from the real time.
+    // New delete horizons are persisted, so they are based on the real time.
     deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
     hasDamage: log.inDoubtRanges.length > 0,
@@ -254,7 +254,7 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
   return groups;
 }
 
-/** The first offset of the records that are lost after a segment. Such a hole stays at the end of a segment. */
+/** The first offset of the records that are missing after a segment. Such a gap must stay at the end of a segment. */
 function holeAfter(segment: LogSegment | undefined): number | undefined {
   const last = segment?.health.damagedRanges.at(-1);
   return last?.position === last?.endPosition && last?.mayBeCompacted !== true ? last?.firstOffset : undefined;
@@ -278,7 +278,7 @@ function* cleanGroup(
       const scanner = segment.scan(0, 'full');
       for (;;) {
         const hasBatch = scanner.next();
-        // Damaged bytes are kept: they may be repaired later, and nobody can tell which keys they hold.
+        // Corrupt bytes are kept: they may be repaired later, and nobody can tell which keys they hold.
         for (const damage of scanner.skipped) writer.addDamage(segment, damage, nextBaseOffset(segment, log));
         rules.hasDamage ||= scanner.skipped.length > 0;
         if (!hasBatch) break;

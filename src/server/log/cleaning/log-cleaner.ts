@@ -143,7 +143,7 @@ export class LogCleaner {
     this.abortCleaning(log);
     log.roll();
     const { deleteRetentionMs } = log.config;
-    // One pass gives tombstones their horizon, and only a later one removes them (KIP-534).
+    // One pass sets the delete horizon of tombstones, and only a later one removes them (KIP-534).
     if (elapsedMs >= deleteRetentionMs) this.#cleanAll(log, elapsedMs - deleteRetentionMs, 0);
     this.#cleanAll(log, elapsedMs, elapsedMs);
   }

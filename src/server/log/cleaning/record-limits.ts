@@ -49,7 +49,7 @@ export function firstOffsetSince(log: Log, sinceMs: number): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** The start of the newest batches that have at least `bytes` together. */
+/** The base offset of the shortest log suffix that holds at least `bytes`. */
 function firstOffsetWithin(log: Log, bytes: number): number {
   let excessBytes = -bytes;
   for (const [{ sizeBytes }] of batchesOf(log)) excessBytes += sizeBytes;

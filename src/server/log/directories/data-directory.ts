@@ -93,7 +93,7 @@ export class DataDirectory {
     this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
     this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
     this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
-    // Kafka also creates this file at once. A damaged file is emptied, so that it is not reported at each start.
+    // Kafka also creates this file at once. A corrupt file is emptied, so that it is not reported at each start.
     if (this.initialOffsets.cleanerOffsets.size === 0) {
       const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
       file.truncate(0);

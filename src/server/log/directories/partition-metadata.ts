@@ -28,11 +28,12 @@ function isDamagedCopy(actual: Buffer, expected: Buffer): boolean {
 }
 
 /**
- * The file `partition.metadata`, which names the topic of a log's records. While this broker is down, a topic may be
- * deleted and another one created with the same name. So a log without a known topic cannot be used.
+ * The file `partition.metadata`, which holds a log's topic id. While this broker is down, a topic may be deleted and
+ * another one created with the same name. So a log without a known topic id cannot be used.
  *
- * The file is synced before the first record, so creating thousands of partitions needs no sync. Records without this file may belong
- * to a deleted topic of the same name: a follower moves them aside, and a leader rejects the partition until an operator decides.
+ * The file is synced before the first record, so creating thousands of partitions needs no sync. Records without this
+ * file may belong to a deleted topic of the same name: a follower renames the directory as stray, and a leader rejects
+ * the partition until an operator decides.
  */
 export class PartitionMetadataFile {
   readonly #fileSystem: FileSystem;
@@ -97,8 +98,8 @@ export class PartitionMetadataFile {
   }
 
   /**
-   * Checks that the log belongs to this topic, and rewrites a damaged file. Throws INCONSISTENT_TOPIC_ID when it belongs to
-   * another topic, and KAFKA_STORAGE_ERROR when its topic is unknown.
+   * Checks that the log belongs to this topic, and rewrites a corrupt file. Throws INCONSISTENT_TOPIC_ID when it
+   * belongs to another topic, and KAFKA_STORAGE_ERROR when its topic is unknown.
    */
   assign(topicId: Uuid): void {
     if (this.#topicId === topicId) return;

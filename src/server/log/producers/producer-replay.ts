@@ -25,7 +25,7 @@ export function replayBatch(
     producers.complete(completed);
     return completed.isAborted ? { ...completed, lastStableOffset } : undefined;
   } catch (error) {
-    // The batch itself is valid, but an earlier one may be damaged.
+    // The batch itself is valid, but an earlier one may be corrupt.
     if (error instanceof KafkaError) return undefined;
     throw error;
   }
@@ -75,7 +75,7 @@ export function replayUpTo(
 }
 
 /**
- * Rewrites a segment's transaction index with the aborted transactions from a replay. A replay cannot read damaged
+ * Rewrites a segment's transaction index with the aborted transactions from a replay. A replay cannot read corrupt
  * ranges, so the old entries of transactions that overlap one are retained.
  */
 export function rebuildTransactionIndex(
@@ -84,7 +84,7 @@ export function rebuildTransactionIndex(
   oldEntries: readonly AbortedTransactionEntry[],
   replayed: readonly AbortedTransactionEntry[],
 ): void {
-  // Damage at the end of the log is ignored, because it gets truncated.
+  // Corruption at the end of the log is ignored, because it gets truncated.
   const damage = segments.flatMap(({ health }, i) =>
     health.damagedRanges.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
       firstOffset,
@@ -94,7 +94,7 @@ export function rebuildTransactionIndex(
   const byMarker = new Map(replayed.map((entry) => [entry.lastOffset, entry]));
   for (const entry of oldEntries) {
     const found = byMarker.get(entry.lastOffset);
-    // Without a replayed entry, the marker itself must be damaged: otherwise it may have been truncated.
+    // Without a replayed entry, the marker itself must be corrupt: otherwise it may have been truncated.
     const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;
     const touchesDamage = damage.some(
       ({ firstOffset, nextOffset }) => firstOffset <= entry.lastOffset && from < nextOffset,

@@ -3,7 +3,7 @@ import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
-/** It exists only while it has an entry. Apache Kafka ignores it. */
+/** The file exists only while the registry has an entry. Apache Kafka ignores it. */
 const DAMAGE_FILE = 'ottla-damage.json';
 /** The other kinds are detected again at startup, or have no lasting effect. */
 const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 'truncated', 'deleted'];
@@ -28,7 +28,7 @@ type DamageKind =
   | 'unopened'
   | 'rebuilt';
 
-/** Damage in one log. */
+/** Corruption in one log. */
 export interface DamageReport {
   readonly kind: DamageKind;
   readonly firstOffset: number;
@@ -53,7 +53,7 @@ type Environment = Pick<LogEnvironment, 'fileSystem' | 'clock' | 'logger'>;
 const NONE: readonly DamageEntry[] = [];
 
 /**
- * Records and logs the storage damage that a node has detected; `ottla doctor` reads it. It is persisted, because a
+ * Records and logs the storage corruption that a node has detected; `ottla doctor` reads it. It is persisted, because a
  * clean startup reads almost no records, and recovery removes the evidence of data loss.
  */
 export class DamageRegistry {
@@ -88,13 +88,13 @@ export class DamageRegistry {
     return this.#entries.size === 0 ? NONE : (this.#entries.get(nameOfPartition(log)) ?? NONE);
   }
 
-  /** Logs and records damage. */
+  /** Logs and records corruption. */
   report(log: LogName, report: DamageReport, level: 'warn' | 'error' = 'error'): void {
     this.#environment.logger[level](report.message);
     this.record(log, report);
   }
 
-  /** Records damage that the caller logs. It replaces an entry of the same kind at the same offset. */
+  /** Records corruption that the caller logs. It replaces an entry of the same kind at the same offset. */
   record(log: LogName, report: DamageReport): void {
     const { topic, partition, topicId } = log;
     const entries = this.entriesOf(log);

@@ -69,7 +69,7 @@ export function isTransactionIndexValid(segment: LogSegment, segments: readonly 
   });
 }
 
-// Returns undefined when the batch was compacted away or is damaged.
+// Returns undefined when the batch was compacted away or is corrupt.
 function batchOf(segment: LogSegment, offset: number) {
   const found = segment.findBatch(offset);
   if (found === undefined || batch.baseOffset(found.buffer, found.at) > offset) return undefined;

@@ -6,12 +6,12 @@
  * aborted.
  */
 
-/** A part of a log whose records cannot be read: its bytes are damaged, or the file ends before them. */
+/** A part of a log whose records cannot be read: its bytes are corrupt, or the file ends before them. */
 export interface LogDamage {
-  /** The file, and the position in it where the damage starts. */
+  /** The file, and the position in it where the corruption starts. */
   readonly path: string;
   readonly position: number;
-  /** The number of damaged bytes in the file; 0 when the bytes are missing. */
+  /** The number of corrupt bytes in the file; 0 when the bytes are missing. */
   readonly sizeBytes: number;
   /** The affected offsets are [firstOffset, nextOffset); valid records continue at `nextOffset`. */
   readonly firstOffset: number;
@@ -25,6 +25,6 @@ export interface LogDamage {
 export interface InDoubtRange {
   /** The start of the first of these transactions; `endOffset` when there is none. */
   readonly firstOffset: number;
-  /** Exclusive: the start of the damage, or the end of a transaction whose outcome is unknown. */
+  /** Exclusive: the start of the corruption, or the end of a transaction whose outcome is unknown. */
   readonly endOffset: number;
 }

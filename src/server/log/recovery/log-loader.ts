@@ -268,7 +268,7 @@ export class LogLoader {
       this.#damage.push({ kind: 'deleted', firstOffset, nextOffset, message });
   }
 
-  // Scans the segments that may be damaged. Returns the log end offset.
+  // Scans the segments that may be corrupt. Returns the log end offset.
   #recover(producers: ProducerStateManager, logStartOffset: number): number {
     const { recoveryPoint = 0, hadCleanShutdown } = this.#options;
     const firstUnflushedIndex = Math.max(

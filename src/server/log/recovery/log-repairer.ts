@@ -23,7 +23,7 @@ import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
 export class LogRepairer {
   readonly outcomeChecker: TransactionOutcomeChecker;
   readonly #core: LogCore;
-  /** The first offset of each in-doubt range by the offset of its damage, for one generation of the log. */
+  /** The first offset of each in-doubt range by the offset of its corruption, for one generation of the log. */
   #inDoubtCache: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
@@ -31,7 +31,7 @@ export class LogRepairer {
     this.outcomeChecker = new TransactionOutcomeChecker(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
   }
 
-  /** The damaged parts of the log in ascending order. */
+  /** The corrupt or missing ranges of the log in ascending order. */
   get damage(): readonly LogDamage[] {
     const { segments, logEndOffset } = this.#core;
     return segments.damage.map((damage) => ({ ...damage, nextOffset: Math.min(damage.nextOffset, logEndOffset) }));
@@ -81,14 +81,16 @@ export class LogRepairer {
     return stableEnd;
   }
 
-  /** The offset at which readable records continue after damage at `offset`; undefined when `offset` is readable. */
+  /**
+   * The offset at which readable records continue after corruption at `offset`; undefined when `offset` is readable.
+   */
   nextReadableOffset(offset: number): number | undefined {
     return this.damage.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset)?.nextOffset;
   }
 
-  /** Replaces damage with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
+  /** Replaces a corrupt range with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
   replace(reported: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
-    // A compaction may have moved the damage since it was found, or joined it with the next one.
+    // A compaction may have moved the corrupt range since it was found, or joined it with the next one.
     const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === reported.firstOffset);
     const damage =
       sameOffset.find(({ path, position }) => path === reported.path && position === reported.position) ??
@@ -101,7 +103,7 @@ export class LogRepairer {
     checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
     const isAtEnd = range.endPosition === segment.sizeBytes;
     this.#core.withStorageErrors('repairing the log', () => {
-      // A running compaction must stop: it may have copied the damage already, and would bring it back.
+      // A running compaction must stop: it may have copied the corruption already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
       // The batches may contain the markers of transactions that began before them.
@@ -165,14 +167,14 @@ export class LogRepairer {
       repaired.sync(true);
       segments.replace([segment], repaired, config.fileDeleteDelayMs);
       this.#core.flusher.markDirectoryDirty();
-      // A power failure must not bring the damage back: the other replicas count on this one again.
+      // A power failure must not bring the corruption back: the other replicas count on this one again.
       environment.fileSystem.syncDirectory(directory);
     } finally {
       discardUnused(environment, repaired);
     }
   }
 
-  // If a recovery found the damage, epochs and producers were built without these batches.
+  // If a recovery found the corruption, epochs and producers were built without these batches.
   #restoreState(damaged: LogSegment, batches: readonly Buffer[]): void {
     const { producers, epochs } = this.#core;
     for (const bytes of batches) epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));

@@ -4,7 +4,7 @@ import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
 import { markTailMissing } from './segment-tail.ts';
 
-/** Rechecks the damage that an earlier run recorded, because the files may have been restored since. */
+/** Rechecks the corruption that an earlier run recorded, because the files may have been restored since. */
 function recheckRecordedDamage(core: LogCore): void {
   const { segments, damageRegistry } = core;
   for (const { kind, firstOffset, nextOffset } of damageRegistry.entriesOf(core)) {

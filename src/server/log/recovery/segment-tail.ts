@@ -18,7 +18,7 @@ export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): bo
   return header.every((byte) => byte === 0);
 }
 
-/** Marks the batches from `offset` on as damaged. */
+/** Marks the batches from `offset` on as corrupt. */
 export function markDamagedFrom(segment: LogSegment, offset: number): void {
   let firstOffset = segment.baseOffset;
   for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {

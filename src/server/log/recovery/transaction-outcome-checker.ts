@@ -30,8 +30,8 @@ const checkedEndOf = ({ open, nextOffset }: Scan): number => open.values().next(
 
 /**
  * Scans each transaction written before this process started up to its marker, before a read_committed consumer or the
- * cleaner gets its records. That detects damage which may hide the marker, and a corrupt or missing `.txnindex`: the
- * index has no checksum, and a segment without aborts has none.
+ * cleaner gets its records. That detects corruption which may hide the marker, and a corrupt or missing `.txnindex`:
+ * the index has no checksum, and a segment without aborts has none.
  */
 export class TransactionOutcomeChecker {
   readonly #core: LogCore;

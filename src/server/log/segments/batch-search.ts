@@ -107,8 +107,8 @@ export function hasInconsistentHeader(
 }
 
 /**
- * Finds the first valid batch after damaged bytes and returns its position; undefined when there is none. It searches byte
- * by byte, because the length in a damaged batch may be wrong.
+ * Finds the first valid batch after corrupt bytes and returns its position; undefined when there is none. It searches
+ * byte by byte, because the length in a corrupt batch may be wrong.
  *
  * @param firstOffset the next expected offset
  */

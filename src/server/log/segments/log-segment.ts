@@ -233,7 +233,7 @@ export class LogSegment implements ScannedSegment {
     const { unverifiedOffset } = this.offsetIndex;
     if (unverifiedOffset === undefined || isBatchAt(this, position, unverifiedOffset))
       return this.scan(position, depth);
-    // Either the entry is wrong, or its batch is damaged.
+    // Either the entry is wrong, or its batch is corrupt.
     const scanner = this.scan(0, 'full');
     while (scanner.position <= position && scanner.next());
     if (this.health.damageAtPosition(position) === undefined) this.#rebuildIndexes(this.offsetIndex.entries.file.path);
@@ -280,7 +280,7 @@ export class LogSegment implements ScannedSegment {
     // The time index must be right, because its remaining entries are used below.
     this.#maxTimestamp ??= this.#loadMaxTimestamp();
     const found = this.findBatch(offset);
-    // Damage can only be removed as a whole.
+    // A corrupt range can only be removed as a whole.
     const damage = this.health.damageAtOffset(offset);
     const position = damage?.position ?? found?.position;
     const firstOffset = damage?.firstOffset ?? (found && batch.baseOffset(found.buffer, found.at)) ?? offset;
@@ -351,14 +351,17 @@ export class LogSegment implements ScannedSegment {
     this.health.listener?.onIndexRebuilt(path);
   }
 
-  /** Replaces damage with valid batches. The damage is at the end of the file, or has exactly the size of the batches. */
+  /**
+   * Replaces a corrupt range with valid batches. The corrupt range is at the end of the file, or has exactly the size
+   * of the batches.
+   */
   repair(damage: DamagedRange, batches: readonly Buffer[]): void {
     const { position, endPosition } = damage;
     if (endPosition === this.sizeBytes) {
       if (endPosition > position) this.#truncateFile(position);
       this.health.remove(damage);
       for (const bytes of batches) this.append([bytes], bytes.length);
-      // Drop the index entries of the damaged batches: after a restart they would indicate missing records.
+      // Drop the index entries of the corrupt batches: after a restart they would indicate missing records.
       this.#index();
       this.seal();
     } else {

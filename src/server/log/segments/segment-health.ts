@@ -40,7 +40,7 @@ export class SegmentHealth {
     this.#preexistingBytes = preexistingBytes;
   }
 
-  /** The damage that was found so far, in ascending order. */
+  /** The corruption that was found so far, in ascending order. */
   get damagedRanges(): readonly DamagedRange[] {
     return this.#damagedRanges;
   }
@@ -68,26 +68,26 @@ export class SegmentHealth {
     this.#checked.push(merged);
   }
 
-  /** The damage that covers the byte at `position`. */
+  /** The corrupt range that covers the byte at `position`. */
   damageAtPosition(position: number): DamagedRange | undefined {
     return this.#damagedRanges.find((damage) => damage.position <= position && position < damage.endPosition);
   }
 
-  /** The damage that may have contained the record at `offset`. */
+  /** The corrupt range that may have contained the record at `offset`. */
   damageAtOffset(offset: number): DamagedRange | undefined {
     return this.#damagedRanges.find(({ firstOffset, nextOffset = Number.POSITIVE_INFINITY }) => {
       return firstOffset <= offset && offset < nextOffset;
     });
   }
 
-  /** The first damage up to the byte at `position` that may have contained records at or after `offset`. */
+  /** The first corrupt range up to the byte at `position` that may have contained records at or after `offset`. */
   firstDamageBetween(offset: number, position: number): DamagedRange | undefined {
     return this.#damagedRanges.find((damage) => {
       return (damage.nextOffset ?? Number.POSITIVE_INFINITY) > offset && damage.position <= position;
     });
   }
 
-  /** The position of the first damage at or after `position`; undefined when there is none. */
+  /** The position of the first corrupt range at or after `position`; undefined when there is none. */
   nextDamagePosition(position: number): number | undefined {
     return this.#damagedRanges.find((damage) => damage.position >= position)?.position;
   }
@@ -102,12 +102,12 @@ export class SegmentHealth {
     this.listener?.onDamage(merged);
   }
 
-  /** Sets the offset at which valid records continue after damage. */
+  /** Sets the offset at which valid records continue after corruption. */
   setNextOffset(damage: DamagedRange, nextOffset: number): void {
     this.#damagedRanges = this.#damagedRanges.map((other) => (other === damage ? { ...damage, nextOffset } : other));
   }
 
-  /** Removes damage that was repaired or has moved. */
+  /** Removes a corrupt range that was repaired or has moved. */
   remove(damage: DamagedRange): void {
     this.#damagedRanges = this.#damagedRanges.filter((other) => other !== damage);
   }

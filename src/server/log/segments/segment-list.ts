@@ -107,7 +107,7 @@ export class SegmentList {
     };
   }
 
-  /** The damaged parts in ascending order. At the end of the log `nextOffset` is infinite. */
+  /** The corrupt or missing ranges in ascending order. At the end of the log `nextOffset` is infinite. */
   get damage(): LogDamage[] {
     if (this.#segments.every(({ health }) => health.damagedRanges.length === 0)) return [];
     return this.#segments.flatMap((segment) => {

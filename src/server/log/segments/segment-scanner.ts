@@ -25,9 +25,9 @@ const FULL_CHUNK_BYTES = 1024 * 1024;
 const NO_DAMAGE: readonly DamagedRange[] = [];
 
 /**
- * Walks over the batches in a segment's file. After {@link next} the batch's header (or the whole batch) is in `buffer` at
- * `at`, until the next call. Batches from before this process's start are checked when they are first scanned. Damage is
- * recorded and skipped.
+ * Walks over the batches in a segment's file. After {@link next} the batch's header (or the whole batch) is in `buffer`
+ * at `at`, until the next call. Batches from before this process's start are checked when they are first scanned.
+ * Corruption is recorded and skipped.
  *
  * The CRC does not cover the base offset and the leader epoch, so these are checked against the neighbouring batches.
  */
@@ -37,7 +37,7 @@ export class SegmentScanner {
   /** The position of the batch in the file, and its size. */
   position: number;
   sizeBytes = 0;
-  /** The damage between the previous batch and this one, or the end. */
+  /** The corruption between the previous batch and this one, or the end. */
   skipped: readonly DamagedRange[] = NO_DAMAGE;
 
   readonly #segment: ScannedSegment;
@@ -69,7 +69,7 @@ export class SegmentScanner {
     while (this.position < endPosition) {
       const damage = health.damagedRanges.length === 0 ? undefined : health.damageAtPosition(this.position);
       if (damage !== undefined) {
-        // The damage may have grown since it was added.
+        // The corrupt range may have grown since it was added.
         this.skipped = [...this.skipped.filter((other) => other.endPosition <= damage.position), damage];
         this.position = damage.endPosition;
       } else if (health.isChecked(this.position, this.position + 1) ? this.#load() : this.#check()) return true;

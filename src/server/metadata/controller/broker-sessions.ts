@@ -46,7 +46,7 @@ export class BrokerSessions {
     this.#sessions.delete(id);
   }
 
-  /** Restarts the broker's session after a contact. */
+  /** Restarts the broker's session timeout. */
   recordContact(id: number): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.lastContactMs = this.#clock.monotonicMs();

@@ -89,8 +89,8 @@ export type EmptyResponse = Record<string, never>;
 
 /**
  * The controller, with one method for each request type. `reply` is called when the written records are committed; on a
- * node that is not the active controller it gets NOT_CONTROLLER. Responses contain the errors of single topics,
- * partitions and resources, with Kafka's texts. A KafkaError as result means that the whole request failed.
+ * node that is not the active controller it gets NOT_CONTROLLER. Responses contain the errors of individual topics,
+ * partitions and resources, with Kafka's messages. A KafkaError as result means that the whole request failed.
  */
 export class ControllerApi extends Controller {
   readonly #tokenRenewals = new TokenRenewals();

@@ -57,7 +57,7 @@ interface PendingReply {
 }
 
 /**
- * The active controller, like Kafka's QuorumController. A `decide*` function turns a request and the current state into
+ * The active controller, like Kafka's QuorumController. A write operation turns a request and the current state into
  * records and a response. The records are appended and applied immediately; the response is sent when they are
  * committed. An inactive controller responds to every request with NOT_CONTROLLER.
  */
@@ -189,8 +189,9 @@ export class Controller {
   }
 
   /**
-   * Handles a request. The reply is sent when its records, and all records that it may have read, are committed. A
-   * KafkaError thrown by `decide` is the reply; any other error is logged and the reply is UNKNOWN_SERVER_ERROR.
+   * Runs the write operation of a request. The reply is sent when its records, and all records that it may have read,
+   * are committed. A KafkaError thrown by `operation` is the reply; any other error is logged and the reply is
+   * UNKNOWN_SERVER_ERROR.
    * @param timeoutMs timeout for the commit, after which the reply is REQUEST_TIMED_OUT; default: none
    */
   handle<T>(

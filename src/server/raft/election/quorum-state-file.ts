@@ -88,8 +88,8 @@ export class QuorumStateFile {
   }
 
   /**
-   * Reads the stored state. Returns undefined when there is no file, or when it is damaged and no vote matters. Throws
-   * KAFKA_STORAGE_ERROR when it is damaged and votes matter.
+   * Reads the stored state. Returns undefined when there is no file, or when it is corrupt and no vote matters. Throws
+   * KAFKA_STORAGE_ERROR when it is corrupt and votes matter.
    *
    * @param hasOtherVoters true when this node and others vote. A single voter has all epochs that it led in its log.
    */
@@ -155,7 +155,7 @@ export class QuorumStateFile {
           };
     const text = JSON.stringify(state);
     this.#fileSystem.writeFileAtomically(this.#path, text);
-    // The copy is not synced. It is used only if the file itself, which is synced, is damaged later.
+    // The copy is not synced. It is used only if the file itself, which is synced, is corrupted later.
     replaceFile(this.#fileSystem, this.#path + COPY_SUFFIX, checksumOf(Buffer.from(text)) + text);
   }
 }

@@ -13,7 +13,7 @@ import {
 } from '../consumer-records.ts';
 import { compileTopicRegex, TopicSearch } from './topic-regex.ts';
 
-/** The shortest time between two searches through all topics for a group. The value is a constant in Kafka. */
+/** The minimum interval between two regex resolutions for a group. The value is a constant in Kafka. */
 const MIN_REFRESH_INTERVAL_MS = 10_000;
 /** A search yields to the event loop after this time. */
 const TIME_SLICE_MS = 10;

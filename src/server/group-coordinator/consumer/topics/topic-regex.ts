@@ -13,7 +13,8 @@ const MAX_TOPIC_NAME_LENGTH = 249;
 /**
  * Compiles the pattern of a subscription. The syntax is RE2, as in Kafka; matching takes linear time. Throws KafkaError
  * INVALID_REGULAR_EXPRESSION when the pattern is not valid.
- * @param longestName the length of the longest text to match. Texts longer than topic names allow only shorter patterns.
+ * @param maxInputLength the length of the longest string to match. Above the topic name limit, the pattern limit
+ *   shrinks in proportion.
  */
 export function compileTopicRegex(regex: string, longestName = MAX_TOPIC_NAME_LENGTH): RE2JS {
   const maxLength = MAX_EXPANDED_LENGTH * Math.min(1, MAX_TOPIC_NAME_LENGTH / longestName);
