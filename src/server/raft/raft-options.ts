@@ -27,13 +27,16 @@ export interface RaftNodeOptions {
   /** The listener that this node connects to on other nodes: the first of controller.listener.names. */
   readonly listenerName: string;
   readonly transport: RaftTransport;
-  /** The last recorded offset up to which the log was on disk; 0 by default. Missing records below it are damage. */
+  /**
+   * The last checkpointed offset up to which the log was flushed; 0 by default. Missing records below it mean
+   * corruption.
+   */
   readonly recoveryPoint?: number;
   /** Writes the bootstrap checkpoint again, when the directory has neither records nor a snapshot, and none are known as lost. */
   readonly bootstrap?: (() => void) | undefined;
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
-  /** Called at startup when records were lost to damage. The damage is already logged. */
+  /** Called at startup when records were lost to corruption, which is already logged. */
   readonly onDamage?: (damage: DamageReport) => void;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;

@@ -117,7 +117,7 @@ export class RequestManager {
     return Math.max(0, (this.#connections.get(id)?.deadlineMs ?? nowMs) - nowMs);
   }
 
-  /** True when the destination has no open request and is not backing off. */
+  /** True when the destination has no request in flight and is not backing off. */
   isReady(id: number): boolean {
     const nowMs = this.#clock.monotonicMs();
     const connection = this.#connections.get(id);
@@ -156,7 +156,7 @@ export class RequestManager {
     return responsive.length > 0 ? responsive : servers;
   }
 
-  /** Selects a random bootstrap server that is ready; undefined while any request is open. */
+  /** Selects a random bootstrap server that is ready; undefined while any request is in flight. */
   findReadyBootstrapServer(): RaftDestination | undefined {
     const servers = this.#responsiveServers();
     if (servers.length === 0 || this.hasAnyInFlight()) return undefined;

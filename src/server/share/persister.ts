@@ -10,12 +10,12 @@ export interface SharePartitionKey {
   readonly partition: number;
 }
 
-/** The key as text. Its hash selects the partition of `__share_group_state`, and FindCoordinator takes it. */
+/** The key as a string. Its hash selects the partition of `__share_group_state`, and it is the FindCoordinator key. */
 export function sharePartitionName({ groupId, topicId, partition }: SharePartitionKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }
 
-/** A range of offsets whose records have the same state and were delivered equally often. */
+/** A range of offsets with the same delivery state and delivery count. */
 export interface StateBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;

@@ -1,12 +1,9 @@
 /**
- * The rules of transactions (KIP-98, KIP-360, KIP-890). Each function decides the next state of a transactional id, and
- * changes nothing.
+ * The transaction state machine (KIP-98, KIP-360, KIP-890). Each function is pure, and computes the next state of a
+ * transactional id: Empty → Ongoing → PrepareCommit or PrepareAbort → CompleteCommit or CompleteAbort → Ongoing.
  *
- *     Empty ─▶ Ongoing ─▶ PrepareCommit ─▶ CompleteCommit ─▶ Ongoing …
- *                     └─▶ PrepareAbort  ─▶ CompleteAbort  ─▶ Ongoing …
- *
- * Write `{ added, ...old }`: in Node 20, `{ ...old, added }` makes a new hidden class each time, and the full collections delay
- * commits.
+ * Write `{ added, ...old }`: in Node 20, `{ ...old, added }` makes a new hidden class each time, and the resulting
+ * major GCs delay commits.
  */
 import { type NamedTopicPartitions, PartitionSet } from '../../common/base/partition-set.ts';
 import type { ErrorName } from '../../common/protocol/error-codes.ts';
@@ -106,7 +103,7 @@ export function addPartitions(
   transactionVersion: number,
 ): Transition {
   const { current, nowMs } = context;
-  // This check comes first, because the sender may already use the producer id that follows.
+  // This check comes first, because the sender may already use `nextProducerId`.
   if (current !== undefined && isPrepared(current)) return CONCURRENT_TRANSACTIONS;
   const checked = checkProducer(context, sender);
   if (current === undefined || checked.error !== undefined) return checked;

@@ -171,7 +171,7 @@ export function writeQuotas(exposition: Exposition, broker: BrokerView): void {
   }
 }
 
-/** The metadata quorum. Dashboards use two spellings of these names. */
+/** The metadata quorum's metrics, under both prefixes that dashboards use. */
 export class QuorumMetrics {
   #lastMs = 0;
   #lastEndOffset: number | undefined;

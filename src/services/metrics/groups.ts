@@ -31,14 +31,14 @@ interface GroupTopic extends CommittedOffsets {
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
 }
 
-/** The progress of the groups that this broker coordinates, with the names of kafka_exporter. */
+/** The offsets and lag of the groups that this broker coordinates, with kafka_exporter's metric names. */
 export class GroupMetrics {
   readonly #context: MetricsContext;
   readonly #broker: BrokerView;
   /** The end offsets of partitions without a replica on this broker, by topic and partition. */
   #remoteEndOffsets: ReadonlyMap<string, number> = new Map();
   #lookup: Promise<void> | undefined;
-  /** The positions of share groups by group id. The share coordinators have them. */
+  /** The offsets of share groups by group id, as last read from the share coordinators. */
   readonly #sharePositions = new Map<string, GroupTopic[]>();
   #shareLookup: Promise<unknown> | undefined;
 

@@ -35,7 +35,7 @@ const ACCESS: AccessRule = {
   },
 };
 
-/** The metrics for Prometheus. */
+/** The HTTP handler of the Prometheus endpoint, `/metrics`. */
 export function metricsMount(context: MetricsContext & { readonly broker: BrokerView | undefined }): Mount {
   const { broker, clock } = context;
   let collect: (() => Promise<Buffer>) | undefined;
@@ -50,7 +50,7 @@ export function metricsMount(context: MetricsContext & { readonly broker: Broker
   return { owns: ({ path }) => path === '/metrics', access: ACCESS, handler };
 }
 
-/** The state of the broker, for the health checks of containers. */
+/** The HTTP handler of the health check endpoints. */
 export function healthMount({ broker }: { readonly broker: BrokerView | undefined }): Mount {
   const paths = ['/healthz', '/readyz'];
   const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthResponse(broker) })));

@@ -35,7 +35,7 @@ export interface TestApiCall<F extends CallFields = CallFields, Output = unknown
    * same names.
    */
   readonly exactFields?: (body: string) => Readonly<Record<string, unknown>>;
-  /** Widens the body in openapi.json by the forms that `exactFields` accepts. */
+  /** Extends the body schema in openapi.json with the forms that `parseRawFields` accepts. */
   readonly bodySchema?: (fieldsSchema: JsonSchema) => JsonSchema;
   /** Throws KafkaError. */
   run(session: TestApiSession, input: InputOf<F>): Promise<Output>;

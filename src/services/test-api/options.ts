@@ -30,7 +30,7 @@ export function unknownOptionMessages(owner: string, options: object, known: rea
     });
 }
 
-/** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
+/** An error message for the first unknown name in `options`; undefined when all names are in `known`. */
 export function unknownOptionMessage(owner: string, options: object, known: readonly string[]): string | undefined {
   return unknownOptionMessages(owner, options, known)[0];
 }

@@ -148,7 +148,7 @@ function formatSection(heading: string, messages: readonly string[]): string {
   return messages.length === 0 ? '' : [heading, ...messages].join('\n  ');
 }
 
-/** Throws the error of a wait that has seen nothing in a topic, with the name that the test or its application may have misspelled. */
+/** Rethrows the timeout of a wait on an empty or missing topic, adding a similar topic name in case of a typo. */
 export async function withSimilarTopic(session: TestApiSession, topic: string, error: unknown): Promise<never> {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
   const topics = await session

@@ -188,7 +188,10 @@ export interface OffsetResetRequest {
     | { readonly kind: 'offset'; readonly offset: number }
     | { readonly kind: 'time'; readonly timestampMs: number }
     | { readonly kind: 'shift'; readonly by: number };
-  /** The offsets of the preview. They are set in place of new ones, so that a second click does not shift the group again. */
+  /**
+   * The offsets from the preview. They are committed instead of recomputed ones, so that a repeated request does not
+   * shift the group again.
+   */
   readonly previewed?: readonly Pick<OffsetChange, 'topic' | 'partition' | 'to'>[] | undefined;
 }
 

@@ -40,7 +40,7 @@ interface Asset {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The build writes these beside the files. */
+/** The content of hashes.json, which the build writes next to the assets. */
 interface Hashes {
   /** `script-src` and `style-src`, with the hashes of the script and of the styles. */
   readonly sources: string;
@@ -75,7 +75,7 @@ function contentSecurityPolicy(sources: string): string {
   return `${sources}; connect-src 'self'; img-src 'self' data:; ${SECURITY_HEADERS['Content-Security-Policy']}`;
 }
 
-/** The files for the browser. `onServed` is called for each of them. */
+/** The HTTP handler of the web UI's static assets. `onServed` is called for each response. */
 export function webUiAssets(access: AccessRule, onServed: () => void): Mount {
   const handle = (request: RequestHead): HttpResult => {
     onServed();

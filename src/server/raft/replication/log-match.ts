@@ -59,8 +59,8 @@ export class LogMatchCheck {
   }
 
   /**
-   * Called with the leader's records. Returns true when they are the response to a {@link probe}, and must not be
-   * appended.
+   * Called with the leader's records. Returns true when they are the response to a fetch of {@link probeBatch}, and
+   * must not be appended.
    */
   compare(records: Buffer | null): boolean {
     const localBatch = this.probe;

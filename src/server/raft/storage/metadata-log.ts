@@ -26,7 +26,7 @@ export type ValidOffsetAndEpoch =
 export interface MetadataLoss {
   /** The offset of the first lost record. */
   readonly offset: number;
-  /** A text that names the damaged file and the position in it. */
+  /** Names the corrupt file and the position in it. */
   readonly description: string;
   readonly endBeforeLoss: OffsetAndEpoch;
 }
@@ -38,7 +38,7 @@ const TAIL_CHECK_RECORDS = 1000;
 
 /** `__cluster_metadata-0` on disk: the partition log and its snapshots. It does not know the node's role. */
 export class MetadataLog {
-  /** The undamaged snapshots. */
+  /** The valid snapshots. */
   readonly snapshots: SnapshotFiles;
   #log: PartitionLog;
   readonly #environment: LogEnvironment;
@@ -66,7 +66,7 @@ export class MetadataLog {
       : undefined;
     // The whole log is scanned below. The epochs in its records are right; this file may be older than a crash.
     fileSystem.remove(epochsPath);
-    // There is only one metadata topic, so a damaged partition.metadata file loses nothing.
+    // There is only one metadata topic, so partition.metadata can be rewritten in case it is corrupt.
     PartitionMetadataFile.unwritten(fileSystem, directory, METADATA_TOPIC_ID).write();
     // Records that were on disk may have been acknowledged. If they cannot be read, nothing is truncated until it is clear
     // that another node has them.
@@ -86,7 +86,7 @@ export class MetadataLog {
     this.#loss = { offset, description, endBeforeLoss: { offset: expectedEndOffset, epoch } };
   }
 
-  /** @param minTruncationOffset if the log ends before this offset, the damaged bytes at its end are kept */
+  /** @param minTruncationOffset if the log ends before this offset, its corrupt tail is kept */
   #open(minTruncationOffset: number): PartitionLog {
     const { segmentBytes, segmentMs } = this.#config;
     return PartitionLog.open({
@@ -115,12 +115,12 @@ export class MetadataLog {
     return this.#loss;
   }
 
-  /** The damage at which the log was truncated when it was opened. */
+  /** The corruption at which the log was truncated when it was opened. */
   get truncation(): DamageReport | undefined {
     return this.#damageRegistry.all.findLast(({ kind }) => kind === 'truncated');
   }
 
-  /** Continues with the undamaged part of the log. The lost records must come from a leader. */
+  /** Truncates the log to its valid prefix. The lost records must be fetched from a leader. */
   acceptLoss(): void {
     if (this.#loss === undefined) return;
     const { offset, endBeforeLoss, description } = this.#loss;
@@ -133,14 +133,14 @@ export class MetadataLog {
     this.#continueFrom(offset);
   }
 
-  /** The end of this node's log before it was damaged; undefined when the node has all its records (again). */
+  /** The end of this node's log before it was corrupted; undefined when the node has all its records (again). */
   get endBeforeLoss(): OffsetAndEpoch | undefined {
     if (this.#endBeforeLoss !== undefined && compareOffsetAndEpoch(this.end, this.#endBeforeLoss) >= 0)
       this.#endBeforeLoss = undefined;
     return this.#endBeforeLoss;
   }
 
-  /** Throws CORRUPT_MESSAGE when the file is damaged. */
+  /** Throws CORRUPT_MESSAGE when the file is corrupt. */
   loadLatestSnapshot(): { bytes: Buffer; content: SnapshotContent } | undefined {
     const { latest } = this.snapshots;
     return latest === undefined ? undefined : this.snapshots.load(latest);
@@ -157,7 +157,7 @@ export class MetadataLog {
     return `${path} has no complete records after byte ${fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0}`;
   }
 
-  // Damaged records do not matter if the latest snapshot covers them.
+  // Corrupt records do not matter if the latest snapshot covers them.
   #dropDamageBeforeSnapshot(): void {
     const latest = this.snapshots.latest;
     if (latest === undefined || latest.offset > this.#log.logEndOffset) return;
@@ -188,8 +188,8 @@ export class MetadataLog {
   }
 
   /**
-   * Continues with a log that ends at `offset`. A power failure can remove the end of a segment that was not synced, but keep
-   * a part of the next one. The records after this hole were never acknowledged and are removed.
+   * Recovers the log so that it ends at `offset`. A power failure can lose the unsynced end of a segment, but keep a
+   * part of the next one. The records after this gap were never acknowledged and are truncated.
    */
   #continueFrom(offset: number): void {
     if (offset < this.#log.logEndOffset) {
@@ -197,7 +197,7 @@ export class MetadataLog {
       this.#damageRegistry.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
       this.truncateTo(offset);
     }
-    // The data of damaged snapshots is also in an older snapshot and the log, or comes from a leader.
+    // The data of corrupt snapshots is also in an older snapshot and the log, or comes from a leader.
     this.snapshots.removeDamaged();
     this.truncateToLatestSnapshot();
     this.#log.flush();
@@ -267,7 +267,7 @@ export class MetadataLog {
     this.#lastFileStat = { path, modifiedMs };
   }
 
-  // NFS and shared directories of virtual machines can change a file's time later, without a write.
+  // NFS and shared directories of virtual machines can change the mtime later, without a write.
   #isTailIntact(path: string): boolean {
     const { logEndOffset } = this.#log;
     if (this.#environment.fileSystem.fileSizeBytes(path) !== this.#log.positionOf(logEndOffset).position) return false;

@@ -10,7 +10,7 @@ const FILE_MODE = 0o400;
 export class SnapshotFiles {
   readonly #environment: LogEnvironment;
   readonly #directory: string;
-  /** The ids of the undamaged snapshots, in the order of Kafka's OffsetAndEpoch. */
+  /** The ids of the valid snapshots, in the order of Kafka's OffsetAndEpoch. */
   #ids: OffsetAndEpoch[] = [];
   readonly #damaged: OffsetAndEpoch[] = [];
 
@@ -36,8 +36,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Finds the snapshots. Removes unfinished files and those that end before `logStartOffset`. Returns an error text when the
-   * latest snapshot is damaged. An older snapshot or the log then replaces it.
+   * Scans the directory for snapshots. Removes partial files and those that end before `logStartOffset`. Returns an
+   * error message when the latest snapshot is corrupt. An older snapshot or the log then replaces it.
    */
   find(logStartOffset: number): string | undefined {
     const { fileSystem, logger } = this.#environment;
@@ -67,7 +67,7 @@ export class SnapshotFiles {
     return problem;
   }
 
-  /** Removes the damaged snapshots that {@link find} found. */
+  /** Removes the corrupt snapshots that {@link recover} found. */
   removeDamaged(): void {
     for (const id of this.#damaged.splice(0)) this.#environment.fileSystem.remove(this.#path(id));
   }
@@ -92,7 +92,7 @@ export class SnapshotFiles {
     }
   }
 
-  /** Loads a snapshot. Throws CORRUPT_MESSAGE when the file is damaged. */
+  /** Throws CORRUPT_MESSAGE when the file is corrupt. */
   load(id: OffsetAndEpoch): { bytes: Buffer; content: SnapshotContent } {
     const bytes = this.#environment.fileSystem.readFile(this.#path(id));
     return { bytes, content: parseSnapshot(id, bytes) };

@@ -112,7 +112,10 @@ export function buildSnapshot(snapshot: SnapshotToWrite): Buffer {
   return Buffer.concat(chunks);
 }
 
-/** Reads a snapshot file. Throws CORRUPT_MESSAGE when a batch is damaged or when the header or footer is not in its place. */
+/**
+ * Parses a snapshot file. Throws CORRUPT_MESSAGE when a batch is corrupt, or the header or footer is missing or
+ * misplaced.
+ */
 export function parseSnapshot(id: OffsetAndEpoch, bytes: Buffer): SnapshotContent {
   const values: Buffer[] = [];
   const cursor = new RecordCursor();

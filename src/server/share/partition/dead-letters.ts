@@ -1,4 +1,4 @@
-/** The records of a dead-letter topic (KIP-1191). Names and texts of the headers are Kafka's. */
+/** The records of a dead-letter topic (KIP-1191). The header names and values are Kafka's. */
 
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { BatchBuilder } from '../../../common/records/batch-builder.ts';

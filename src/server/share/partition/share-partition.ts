@@ -145,7 +145,7 @@ export class SharePartition {
 
   /** Releases all records that a member holds. */
   releaseAll(memberId: string): void {
-    // A failed write gives records back to the member, so the locks of running acknowledgements end, too.
+    // A failed write would return the records to the member, so the locks of in-flight acknowledgements expire, too.
     for (const range of this.window.ranges) if (range.memberId === memberId) range.lockDeadlineMs = 0;
     this.#expireLocks();
   }

@@ -76,8 +76,8 @@ export async function recordNewGroups(
 }
 
 /**
- * Removes the offsets in the run's topics from all groups without members. Kafka itself removes a group that has no offsets left. A
- * group that the run has made is deleted at once, if it is certain that it has no other offsets.
+ * Deletes the offsets for the run's topics from all empty groups. Kafka itself removes a group that has no offsets
+ * left. A group that the run created is deleted immediately, if it provably has no other offsets.
  */
 export async function clearOwnedGroups(
   client: KafkaClient,

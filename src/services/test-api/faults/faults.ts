@@ -1,4 +1,7 @@
-/** Adds, lists and removes fault rules. Every broker of a local cluster has all rules. */
+/**
+ * Adds, lists and removes fault injection rules. Every broker of a local cluster has all rules. A hit is a request that
+ * triggered a rule.
+ */
 
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';

@@ -147,7 +147,7 @@ export function leaderOf(
 }
 
 /**
- * Runs an operation at the coordinator of a key. FindCoordinator is of no use here, because it creates the internal topic.
+ * Runs an operation on the coordinator of a key. It avoids FindCoordinator, which would create the internal topic.
  * @param notFound the error for a cluster that has no such topic yet
  */
 export function atCoordinator<T>(

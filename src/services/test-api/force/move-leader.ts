@@ -1,6 +1,6 @@
 /**
- * Moves a leader as an operator of Kafka does: a reassignment makes the node the preferred replica, and an election follows. So the
- * controller's own election of preferred leaders keeps it.
+ * Moves a leader as a Kafka operator does: a reassignment makes the node the preferred replica, and a preferred leader
+ * election follows. So auto leader rebalancing does not move it back.
  */
 
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';

@@ -18,7 +18,7 @@ export interface MemberChoice {
 /** The simulated elapsed time. The default is none. */
 export interface PassedTime {
   readonly afterMs?: number;
-  /** The same as a duration, such as `8d` or `1h30m`. */
+  /** Like `afterMs`, but as a duration string, such as `8d` or `1h30m`. */
   readonly after?: string;
 }
 
@@ -85,8 +85,11 @@ export interface ForceCalls {
   expireLocks(groupId: string): Promise<ExpiredLocks>;
   /** Makes a node the leader and the preferred replica of a partition. The default is the next replica that is in sync. */
   moveLeader(topic: string, partition: number, node?: number): Promise<LeaderMove>;
-  /** Makes a node the coordinator of a group. The default is the next node that has the group's offsets in sync. */
+  /**
+   * Makes a node the coordinator of a group. The default is the next in-sync replica of the group's
+   * `__consumer_offsets` partition.
+   */
   moveCoordinator(groupId: string, node?: number): Promise<CoordinatorMove>;
-  /** Does the same for a transactional id. */
+  /** Makes a node the coordinator of a transactional id. */
   moveTransactionCoordinator(transactionalId: string, node?: number): Promise<CoordinatorMove>;
 }

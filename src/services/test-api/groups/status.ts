@@ -133,8 +133,8 @@ export function toGroupWaitJson(
 }
 
 /**
- * True when the group has only seeded offsets and another topic has records. Its application may still join and
- * subscribe to that topic.
+ * True when the group has only offsets from a seed (a test fixture) and another topic has records. Its consumers may
+ * still join and subscribe to that topic.
  */
 export async function awaitsApplication(
   client: KafkaClient,

@@ -1,4 +1,4 @@
-/** Records as JSON. Bytes are in base64, and JSON inside a record keeps its digits and the order of its members. */
+/** Records as JSON. Bytes are in base64, and JSON inside a record keeps its number precision and key order. */
 import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { contentOfJson } from '../../../client/record-json.ts';
@@ -25,7 +25,7 @@ export function exactRecords(json: string): unknown {
   return json.startsWith('[') ? Array.from(jsonMembers(json), ({ text }) => exactRecord(text)) : JSON.parse(json);
 }
 
-/** Extends a body schema to allow a string as a record, as {@link exactRecords} does. */
+/** Extends a body schema to allow a string as a record, as {@link parseRecordsLossless} does. */
 export function allowStringRecords(body: JsonSchema): JsonSchema {
   const list = body.properties?.['records'];
   if (typeof list !== 'object' || list.items === undefined) return body;

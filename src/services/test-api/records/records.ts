@@ -36,8 +36,8 @@ export interface RecordToProduce extends ProducerRecord {
 type Bytes = typeof globalThis extends { Buffer: { isBuffer(value: unknown): value is infer B } } ? B : Uint8Array;
 
 /**
- * A record in a topic. Keys, values and headers are strings; the bytes of the key and the value are available too. A key or value that
- * was written with a schema is decoded: its text is JSON, or the text itself when the schema is that of a string.
+ * A record in a topic. Keys, values and headers are strings; the bytes of the key and the value are available too. A
+ * schema-encoded key or value is decoded to JSON, or to the plain string for a string schema.
  */
 export interface StoredRecord {
   readonly partition: number;
@@ -153,7 +153,7 @@ export class ConsumedTestRecord implements StoredRecord {
   }
 }
 
-/** The text of JSON: a string without its quotes, anything else as it is. */
+/** Unquotes a JSON string. Other JSON is returned unchanged. */
 function textOf(json: string): string {
   const content: unknown = JSON.parse(json);
   return typeof content === 'string' ? content : json;

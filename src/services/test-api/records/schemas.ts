@@ -16,7 +16,7 @@ export async function openDecoder({
   );
 }
 
-/** Encodes the records that ask for it with the schemas of their topic. Throws KafkaError INVALID_RECORD. */
+/** Encodes the records that have `needsSchema` with the schemas of their topic. Throws KafkaError INVALID_RECORD. */
 export async function encodeRecords(
   session: TestApiSession,
   topic: string,

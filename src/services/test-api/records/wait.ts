@@ -49,7 +49,7 @@ export function waitForCount(
       let offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
       const mayEnd = counter.count >= count || session.clock.monotonicMs() > finalPollsFromMs;
       if (mayEnd && hasEarlierRecords) {
-        // Only a new count shows whether compaction has removed some of them.
+        // Only a recount shows whether compaction has removed records that an earlier poll counted.
         counter.reset();
         offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
       }

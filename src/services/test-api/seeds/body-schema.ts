@@ -1,4 +1,4 @@
-/** The JSON Schema of a seed, widened to all forms that the seed parser accepts. */
+/** The JSON Schema of a seed (a test fixture), extended to all forms that the seed parser accepts. */
 import type { JsonSchema } from '@valibot/to-json-schema';
 
 type Subschema = JsonSchema | boolean;

@@ -1,3 +1,4 @@
+/** The test API call that writes a seed: a test fixture of topics, schemas, records and group offsets. */
 import * as v from 'valibot';
 import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { defineCall } from '../call.ts';

@@ -1,4 +1,4 @@
-/** The fields of a seed, for openapi.json and as the parser's list of known names. */
+/** The fields of a seed (a test fixture), for openapi.json and as the parser's list of known names. */
 import * as v from 'valibot';
 import { arrayField, booleanField, enumField, integerField, mapField, nameField, objectOf } from '../fields.ts';
 import { recordFields } from '../records/fields.ts';

@@ -1,4 +1,4 @@
-/** The representations of a seed before parsing. */
+/** The representations of a seed (a test fixture) before parsing. */
 import { createHash } from 'node:crypto';
 
 /** A seed's text with the files that it references. */
@@ -9,7 +9,7 @@ export interface SeedSource {
   readonly name?: string | undefined;
   /** The absolute path of its file. A later seed with the same path replaces this one. */
   readonly path?: string | undefined;
-  /** The texts of the files that the seed names, by these names. */
+  /** The contents of the files that the seed references, by their names in the seed. */
   readonly files?: Readonly<Record<string, string>> | undefined;
   /** The records files on disk, by their names in the seed. HTTP callers cannot set these paths. */
   readonly recordFiles?: Readonly<Record<string, DiskFile>> | undefined;
@@ -24,7 +24,7 @@ export interface DiskFile {
 /** A seed whose content was copied to the broker's data directory. */
 export interface StoredSeedSource extends Pick<SeedSource, 'name' | 'path'> {
   readonly digest: string;
-  /** The digests of its files of records, by their names in the seed. */
+  /** The digests of its records files, by their names in the seed. */
   readonly copies: Readonly<Record<string, string>>;
 }
 

@@ -1,7 +1,7 @@
 /** A seed as the library takes it. docs/reference/seeds.md describes the same content as a file. */
 import type { Content } from '../records/records.ts';
 
-/** The state with which tests begin. */
+/** A test fixture: the topics, records, schemas and group offsets with which tests begin. */
 export interface Seed {
   readonly topics?: readonly (SeedTopic | string)[];
   /** The schemas, in the order of their registration. */
@@ -34,7 +34,7 @@ export interface SeedRecord {
   readonly headers?: Readonly<Record<string, Content | number | boolean>>;
   /** By default the key decides. Records without a key are assigned round-robin. */
   readonly partition?: number;
-  /** Milliseconds since the Unix epoch, a date, or a time that counts from the seeding, such as `-2h` or `8d ago`. */
+  /** Milliseconds since the Unix epoch, a date, or a time relative to the seeding, such as `-2h` or `8d ago`. */
   readonly timestamp?: number | string | Date;
   /** Replaces `schema` of the topic for this record. */
   readonly schema?: boolean;
@@ -46,7 +46,7 @@ export interface SeedSchema {
   readonly file?: string;
   /** The text of the schema, or its JSON as an object. */
   readonly schema?: string | object;
-  /** By default the name of the file or the text decides. */
+  /** By default it is inferred from the file name or the content. */
   readonly type?: 'AVRO' | 'PROTOBUF' | 'JSON';
   /** The schemas that this one uses. The default version is the one that the seed has registered last, or else the newest. */
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version?: number }[];

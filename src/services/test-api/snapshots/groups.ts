@@ -78,6 +78,7 @@ export async function restoreGroups(
     const byPartition = (offsets: readonly GroupOffset[]) =>
       keyBy(offsets, ({ topic, partition }) => [topic, partition]);
     const existing = saved.offsets.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
+    // `isAfterEnd`: an offset was already past the log end offset when the snapshot was taken.
     const desired = saved.isAfterEnd ? existing : existing.map(clampToLog);
     const { set, removed } = diffMaps(byPartition(group ? await offsetsOf(context, group) : []), byPartition(desired));
     if (group !== undefined && set.size + removed.size === 0) return;

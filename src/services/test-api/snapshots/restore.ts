@@ -94,7 +94,7 @@ async function restoreRepaired(
   options: RestoreOptions,
 ): Promise<void> {
   const { keepMembers = false, keepRecords = false, timeoutMs } = options;
-  // The work in flight ends without faults, but with the ACLs and configs under which it began.
+  // Faults are removed first, so that clients can drain. ACLs and configs are restored only afterwards.
   const rules = context.view.brokers.flatMap(({ view }) => view.faults);
   if (rules.length > 0) await setFaults(context.view, []);
   // Requests that a rule was delaying take effect now. `chosenCount` is the number of requests that it has matched.

@@ -42,7 +42,7 @@ export function settingsOf(view: ClusterStateView): SnapshotSettings {
   };
 }
 
-/** The levels of loggers are configs, too. Those of a broker that one side does not know are left out. */
+/** Logger levels as BROKER_LOGGER configs, for the brokers that are in both maps. */
 function loggerConfigs(
   loggers: ClusterSnapshot['loggers'],
   other: ClusterSnapshot['loggers'],
@@ -66,7 +66,8 @@ export async function restoreSettings(context: SnapshotContext, snapshot: Cluste
     current = settingsOf(await context.refresh());
   };
   let current = settingsOf(context.view);
-  // A topic that only one side has is created or deleted with its configs, or stays as it is.
+  // Configs are diffed only for topics in both the cluster and the snapshot. Others are created or deleted with their
+  // configs, or left alone.
   const topics = new Set(context.view.topics.flatMap(({ name }) => (snapshot.topics.has(name) ? name : [])));
   const isShared = ([, { type, resource }]: [string, ResourceConfigValue]): boolean =>
     type !== ConfigResourceType.TOPIC || topics.has(resource);
@@ -163,7 +164,7 @@ async function writeCredentials(context: SnapshotContext, { set, removed }: Chan
   }
 }
 
-/** Only the owner and the renewers of a token may expire it, and nobody can make a token again. */
+/** Only the owner and the renewers of a token may expire it, and an expired token cannot be recreated. */
 async function writeTokens(context: SnapshotContext, { set, removed }: ChangesOf<'tokens'>): Promise<void> {
   const client = await context.client();
   for (const tokenId of set.keys())

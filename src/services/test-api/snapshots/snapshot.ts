@@ -57,7 +57,7 @@ interface Sections {
   readonly faults: FaultSnapshot;
   /** The log directory of each replica. */
   readonly folders: ReplicaDirectory;
-  /** By node id, as are the nodes. */
+  /** Keyed by node id, like `nodes`. */
   readonly loggers: readonly (readonly [name: string, level: string])[];
   /** `cutOffFrom` lists the peers that the node is partitioned from. */
   readonly nodes: { readonly state: NodeState; readonly cutOffFrom: readonly number[] };

@@ -55,7 +55,7 @@ export class StaleMemberGuard {
     const { clock } = this.#session;
     const { groupId } = group;
     const memberIds = group.members.map(({ memberId }) => memberId);
-    // A probe takes a member of the consumer protocol out of its group for a moment.
+    // Under the KIP-848 protocol, a probe briefly removes the member from its group.
     if (memberIds.length === 0)
       return (
         this.#suspected !== undefined &&

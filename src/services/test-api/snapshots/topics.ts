@@ -76,7 +76,7 @@ async function restorePartitionCounts(
   const currentTopics = new Map(context.view.topics.map((topic) => [topic.name, topic]));
   const desired = [...snapshot.topics].filter(([name]) => isUserTopic(name));
   const countOf = (name: string): number => currentTopics.get(name)?.partitions.length ?? 0;
-  // Kafka cannot take partitions away, so a topic that has grown is created again.
+  // Kafka cannot remove partitions, so a topic with too many is recreated.
   const created = desired.filter(([name, { length }]) => countOf(name) === 0 || countOf(name) > length);
   const grown = desired.filter(([name, { length }]) => countOf(name) > 0 && countOf(name) < length);
   const deleted = [...added, ...created.flatMap(([name]) => currentTopics.get(name) ?? [])];
@@ -140,7 +140,7 @@ function movesOf(
   );
 }
 
-/** Kafka elects only the first replica. So a leader that is not the first one is put there for a moment. */
+/** A preferred leader election picks the first replica, so any other leader is temporarily reassigned to the front. */
 async function restorePlacements(context: SnapshotContext, snapshot: ClusterSnapshot): Promise<void> {
   const reassign = async (moves: readonly Move[]): Promise<void> => {
     if (moves.length === 0) return;

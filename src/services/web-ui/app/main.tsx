@@ -26,7 +26,7 @@ function useProblemCount(): number {
         problems.value = diagnosis.findings.filter(({ severity }) => severity === 'problem').length;
       }
     };
-    // The first screen comes before the badge.
+    // Delayed, so that the initial screen loads first.
     const first = setTimeout(poll, 1500);
     const timer = setInterval(poll, BADGE_REFRESH_MS);
     return () => {

@@ -4,7 +4,9 @@ import { messageOf } from '../../../common/base/errors.ts';
 import type { ErrorResponse, FaultState, GroupDetail, Permission, ServerInfo, TopicDetail } from '../api.ts';
 
 const RETRY_MS = 2000;
-/** The events that any stream can have. */
+/**
+ * The events that any stream can send. `lost` and `back` report that the cluster is unreachable, or reachable again.
+ */
 const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
 
 /** The fault injection rules; undefined at first. Every event stream sends them. */

@@ -94,7 +94,7 @@ function missingRebalanceNotes(broker: BrokerView, histories: readonly BrokerHis
     : [`Rebalances that broker ${ids.join(' or ')} coordinated before it stopped may have no marker.`];
 }
 
-/** True when a broker has led a partition of the topic during a step. */
+/** Returns a predicate that tells whether a broker led a partition of the topic during a step. */
 function hasLed(
   broker: BrokerView,
   histories: readonly BrokerHistory[],
@@ -153,7 +153,10 @@ async function topicCharts(
   };
 }
 
-/** The records that a topic has gained per second in each step. Followers know its offsets also after the leader has died. */
+/**
+ * The topic's produce rate in each step, derived from end offsets, which followers still have after the leader has
+ * died.
+ */
 async function offsetRates(
   context: WebUiContext,
   broker: BrokerView,
@@ -243,7 +246,7 @@ async function lagChart(context: WebUiContext, broker: BrokerView, groupId: stri
       const endOffset = Math.max(from, ...logs.map(({ end }) => valueAt(end, index)));
       const { topic, partition } = source;
       const { count, isExact } = recordCounterOf(context).count({ topic, partition, offset: from, endOffset });
-      // The position of a share group is a sum, so the markers after it are not known.
+      // A share group's position is derived from a count, so the transaction markers after it are unknown.
       isEstimate ||= !isExact || (group.groupType === 'share' && count < endOffset - from);
       sum += count;
       hasAnyCommit ||= source.hasCommit;

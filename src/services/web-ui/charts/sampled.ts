@@ -22,10 +22,13 @@ export const ESTIMATE_NOTE =
 type Kind = 'topic' | 'group';
 
 interface Sample {
-  /** The records that a topic has gained per second, or the lag of a group; null = unknown. */
+  /** A topic's produce rate in records per second, or a group's lag; null = unknown. */
   readonly value: number | null;
   readonly isEstimate?: boolean;
-  /** The leader of each partition, or the members of a group as one text. Empty = unknown. */
+  /**
+   * The leader id of each partition, or a group's member ids joined into one string. A change adds a chart marker.
+   * Empty = unknown.
+   */
   readonly owners: readonly (number | string)[];
 }
 

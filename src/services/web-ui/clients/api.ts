@@ -3,7 +3,7 @@ import type { ClientSummary, WireRequest } from '../api.ts';
 
 /** The connections of all instances of one application. applications.ts does the grouping. */
 export interface ApplicationSummary {
-  /** The same id as in the flow. */
+  /** The same id as in the flow graph. */
   readonly id: string;
   readonly name: string;
   /** `broker`: the other brokers of the cluster. `page`: ottla's web UI and internal tools. */

@@ -30,7 +30,7 @@ export class ClientCollector {
   readonly #localTracker: ConnectionTracker | undefined;
   readonly #brokers = new Map<number, RefreshingCache<readonly ObservedConnection[] | null>>();
   readonly #lagSnapshot: RefreshingCache<LagSnapshot>;
-  /** Tracks the errors of this broker's clients. */
+  /** The request interceptor that tracks the errors of this broker's clients. */
   tap: RequestTap | undefined;
   /**
    * The number of browsers that show client errors. While there is one, all brokers scan their responses for errors.

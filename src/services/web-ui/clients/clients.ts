@@ -125,7 +125,7 @@ class ClientsScreen {
         lease: new Lease(this.#context.clock, start),
       })).lease.renew();
     }
-    // The last request of a closed connection may be the reason for its end.
+    // The last request may explain why the connection was closed.
     const response = this.#requestsOf(tap, this.#watched.get(id)?.info, Number(request.query.get('from')) || 0);
     return { json: open === undefined ? { ...response, client: null } : response };
   }
@@ -148,7 +148,7 @@ class ClientsScreen {
   }
 }
 
-/** An event stream during which the tap is open. */
+/** An event stream that intercepts client requests while it is open. */
 function tappedStream(tap: RequestTap, follow: (stream: EventStream) => void): HttpResult {
   return {
     events: (stream) => {
@@ -194,7 +194,7 @@ function followClient(
   const loop = new LiveLoop(context, async () => {
     if (isGone) return;
     isGone = findConnection(broker, info.id) === undefined;
-    // The last request may be the reason for the end. Browsers stop listening after null.
+    // The last request may explain the disconnect. Browsers stop listening after null.
     if (isGone) sendNewRequests();
     const event: ClientEvent = isGone ? null : summarizeConnection(broker, info, tap);
     stream.send('client', event);

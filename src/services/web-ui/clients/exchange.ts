@@ -14,7 +14,7 @@ const API_VERSIONS = 18;
 const MAX_DECODED_BYTES = 256 * 1024;
 const PRODUCE = 0;
 
-/** A request that waits for its response. */
+/** An intercepted request and, once complete, its response. */
 export class TappedExchange {
   readonly name: string;
   /** The group that the request names; null when it names none. */

@@ -36,7 +36,7 @@ const baseName = (path: string): string => path.split(/[\\/]/).at(-1) ?? '';
 
 /** The script, the main class or the program of a command line; undefined for a process that only forwards connections. */
 export function programOf([path = '', ...args]: readonly string[]): string | undefined {
-  // A process can replace its command line with one text.
+  // A process can overwrite its argv with a single string.
   const program = baseName(path.split(' -')[0] ?? '').slice(0, 100);
   if (FORWARDER.test(program)) return undefined;
   const isJava = program === 'java';

@@ -17,7 +17,7 @@ const OTHERS_BUDGET_MS = 2;
  */
 const MIN_REQUESTS = 5;
 
-/** Limits the time for decoding. With more requests, a part of them is only counted. */
+/** Limits the CPU time spent on decoding. Requests beyond the budget are only counted. */
 class DecodeBudget {
   readonly #limitMs: number;
   #usedMs = 0;
@@ -52,7 +52,7 @@ export class ConnectionTraffic {
   readonly requests: WireRequest[] = [];
   /** The number of requests that were decoded. */
   decodedCount = 0;
-  /** The number of requests that were too many to decode. */
+  /** The number of requests that were not decoded because the budget was exhausted. */
   skippedCount = 0;
   watcherCount = 0;
 }

@@ -27,7 +27,7 @@ export class MetadataHistory {
   readonly #controllers = new Map<number, number>();
   /** The replay that tails the log while there are subscribers. */
   #liveReplay: MetadataReplay | undefined;
-  /** Serializes the calls of {@link at}, so that at most one extra image is in memory. */
+  /** Serializes the calls of {@link overviewAt}, so that at most one extra image is in memory. */
   #replayQueue: Promise<unknown> = Promise.resolve();
   #events: ClusterEvent[] = [];
   /** See {@link ClusterHistory.sinceMs}. */

@@ -14,7 +14,7 @@ export interface SnapshotFile {
   readonly path: string;
 }
 
-/** The files of `__cluster_metadata-0`. They are read without the objects of the running log. */
+/** Reads the files of `__cluster_metadata-0` directly, independently of the open log. */
 export class MetadataFiles {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;

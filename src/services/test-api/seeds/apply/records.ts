@@ -92,7 +92,7 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedSeedRecord)
   const safeBytes = batchLimitOf(topic).bytes / 2 - BATCH_OVERHEAD_BYTES;
   const timeProblem = (record: ParsedSeedRecord): string | undefined => {
     const timestampMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
-    // Every exported line has a timestamp, also when nobody cares about it.
+    // An exported records file has a timestamp on every line, so with LogAppendTime these are ignored.
     if (timestampMs === undefined || (usesLogAppendTime && record.isFromFile)) return undefined;
     if (timestampMs < 0) return 'the time is before 1970';
     if (usesLogAppendTime) return 'the topic has message.timestamp.type LogAppendTime, so the timestamp would be lost';

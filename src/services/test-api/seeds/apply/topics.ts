@@ -1,4 +1,4 @@
-/** Finds, checks, creates and restores the topics of a seed. */
+/** Finds, validates, creates and restores the topics of a seed (a test fixture). */
 
 import { throwUnlessDone } from '../../../../admin/operations/outcome.ts';
 import {

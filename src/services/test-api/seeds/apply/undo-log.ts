@@ -1,6 +1,6 @@
 /**
- * Tracks a seed's changes so that they can be rolled back. Only its own changes are undone, since other clients may be
- * active.
+ * Tracks the changes made by a seed (a test fixture), so that they can be rolled back. Only its own changes are undone,
+ * since other clients may be active.
  */
 
 import { purgePartitions } from '../../../../admin/operations/empty-topics.ts';

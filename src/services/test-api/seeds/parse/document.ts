@@ -1,4 +1,4 @@
-/** Reads the text of a seed, which is JSON or one document of YAML. */
+/** Parses a seed (a test fixture), which is JSON or a single YAML document, into a tree. */
 
 import { runStepsAsync, StepBudget } from '../../../../common/base/async/steps.ts';
 import { sleep, systemClock } from '../../../../common/base/clock.ts';
@@ -15,7 +15,7 @@ export const RECORDS_FILE_HINT =
   'put the records of a large seed into a file of JSON lines, and name that in recordsFile';
 /** An invisible character used as indentation, or after a dash or a colon. */
 const INVISIBLE_AS_SPACE = new RegExp(`(?:^[ -]*|:)(${INVISIBLE.source})`, 'm');
-/** The start of a text that is meant as JSON. Block YAML begins otherwise. */
+/** Matches input that is meant as JSON. Block-style YAML starts differently. */
 const START_OF_JSON = /^[\s\u200b-\u200f\u2060]*(?:(?:#.*|---)\n\s*){0,100}[[{/]/;
 /**
  * Unquoted scalars that are not just strings without quotes: comments, values without a comma, or literals of another

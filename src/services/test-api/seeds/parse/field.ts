@@ -10,7 +10,7 @@ const BYTES = base64Field('The text of !!binary.');
 /** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_BYTES = 32_767;
 
-/** "did you mean", or else all names. */
+/** A "did you mean" hint, or else a list of the known names. */
 export function unknownNameHint(input: string, known: readonly string[]): string {
   const similar = suggestName(input, known);
   if (similar !== undefined) return `; did you mean ${similar}?`;
@@ -134,7 +134,7 @@ export class SeedField {
     return /^(?:0|-?[1-9]\d*)$/.test(text) ? Number(text) : this.#tree;
   }
 
-  /** A scalar without its blanks, because base64 may have several lines. */
+  /** A scalar with whitespace removed, because base64 may span several lines. */
   get base64(): unknown {
     return 'text' in this.#tree ? this.#tree.text.replaceAll(/\s/g, '') : this.#tree;
   }

@@ -5,7 +5,7 @@ import { truncateText } from './source-location.ts';
 const EXCERPT_LENGTH = 30;
 /** The valid prefix of a JSON string. */
 const VALID_PREFIX = /^"(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*/;
-/** A pattern would overflow its stack in a long string. */
+/** The regex would overflow the stack on a longer string. */
 const MAX_SEARCHED = 10_000;
 
 function describeStringError(rest: string): string {

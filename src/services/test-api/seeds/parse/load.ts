@@ -1,4 +1,4 @@
-/** Loads a seed from a file or an object, and caches the most recently parsed ones for reseeds. */
+/** Loads a seed (a test fixture) from a file or an object, and caches the most recently parsed ones. */
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
@@ -113,7 +113,7 @@ export async function loadSeed(
     return content;
   };
   const records = (fileName: string, displayName: string): RecordsFileContent => {
-    // A pipe gives its content only once.
+    // A pipe can be read only once.
     if (!isRegularFile(fileName, { cwd: directory, name: displayName })) return { text: text(fileName, displayName) };
     const file = { path: resolve(directory, fileName) };
     recordFiles.set(fileName, file);

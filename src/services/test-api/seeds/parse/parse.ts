@@ -105,7 +105,7 @@ function fileOf<T>(field: SeedField, open: (name: string, displayName: string) =
   }
 }
 
-/** The same seed with other files of records. */
+/** A copy of the seed with its records files resolved again. */
 export function withFiles(seed: ParsedSeed, files: SeedFileResolver): ParsedSeed {
   const topics = seed.topics.map(({ file, ...topic }) => ({
     ...topic,
@@ -281,7 +281,7 @@ function checkUnique<T extends { readonly location: SourceLocation }>(
   }
 }
 
-/** Kafka has no two topics whose names differ only in `.` and `_`, because their metrics would have the same name. */
+/** Kafka rejects topics whose names differ only in `.` and `_`, because their metric names would collide. */
 export function checkCollisions(topics: readonly ParsedTopic[], others: readonly string[] = []): void {
   const unified = (name: string): string => name.replaceAll('.', '_');
   const seen = new Map(others.map((name) => [unified(name), name]));

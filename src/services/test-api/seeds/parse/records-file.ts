@@ -77,7 +77,10 @@ function errorOf(error: unknown, text: string, location: SourceLocation): KafkaE
   );
 }
 
-/** Returns a function that turns an entry into a record, or into undefined when it is blank. The topic in an entry does not count. */
+/**
+ * Returns a function that parses a JSON entry into a record, or into undefined when it is empty. An entry's `topic` is
+ * ignored.
+ */
 function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { warnings, isChecked }: PassOptions) {
   const parse = isChecked ? recordFromValidJson : recordFromJson;
   let location: SourceLocation = { file, line: 0, field: '', topic };

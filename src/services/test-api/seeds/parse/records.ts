@@ -1,4 +1,4 @@
-/** Parses the inline records of a seed. */
+/** Parses the inline records of a seed (a test fixture). */
 
 import type { RecordFromJson } from '../../../../client/record-json.ts';
 import { resolveAlias, similarName } from '../../../../common/base/text/closest.ts';

@@ -48,7 +48,7 @@ function inferType(tree: DocumentTree): InferredType {
   return type === undefined ? (items ? 'JSON' : 'unclear') : 'AVRO';
 }
 
-/** True for the name of an Avro type that has lost its quotes to the YAML or JSON around it. */
+/** True for an unquoted Avro type name: the enclosing YAML or JSON has consumed its quotes. */
 export function isBareName(text: string): boolean {
   return /^\s*(?!(?:true|false)\s*$)[A-Za-z_][\w.]*\s*$/.test(text);
 }
@@ -67,7 +67,10 @@ export function schemaTypeOf(fileName: string, text: string): InferredType {
   }
 }
 
-/** The type that release 0.3.0 gave a schema of JSON text without `type`; undefined when the name of the file or the text decided. */
+/**
+ * The type that release 0.3.0 inferred for a schema without `type`; undefined when the file extension determines it, or
+ * the schema is not a JSON object.
+ */
 export function legacyTypeOf(fileName: string, text: string): 'AVRO' | 'JSON' | undefined {
   const json = /\.(?:proto|avsc)$/i.test(fileName) ? undefined : parseObject(text);
   if (json === undefined) return undefined;

@@ -5,7 +5,7 @@ const MAX_FIELD_LENGTH = 200;
 const MAX_PROBLEM_LENGTH = 700;
 const MAX_WARNINGS = 10;
 
-/** The characters that look like a space, or like nothing. */
+/** Zero-width characters and non-ASCII whitespace. */
 export const INVISIBLE = /[\u0085\u00a0\u00ad\u1680\u180e\u2000-\u200f\u2028-\u202f\u205f-\u2069\u3000\ufeff]/;
 
 /** A location in a seed. For a seed that is not a file, only `field` applies. */

@@ -143,7 +143,7 @@ export async function withPendingMarker<T>(
     try {
       utimesSync(path, seconds, seconds);
     } catch {
-      // An older time only makes the next start more careful.
+      // An older mtime only makes the next startup less likely to resume the operation.
     }
   };
   const keepTouching = (): void => {

@@ -138,7 +138,7 @@ function loadFile(path: string): CachedFile {
   return cached?.stamp === stamp ? cached : cacheFile(path, readFile(path, stamp));
 }
 
-/** Throws KafkaError KAFKA_STORAGE_ERROR for a damaged file. */
+/** Throws KafkaError KAFKA_STORAGE_ERROR for a corrupt file. */
 export function readSeedStore(target: Pick<TestCluster, 'directory'>): SeedStore {
   return loadFile(seedFilePath(target)).store;
 }

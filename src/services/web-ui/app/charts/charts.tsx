@@ -46,7 +46,7 @@ const HEIGHT_PX = 160;
 const MAX_LISTED_MARKERS = 30;
 /** Markers that are closer than this are merged into one band. */
 const BAND_PX = 14;
-/** The points that a key moves the readout by. */
+/** The number of data points by which each key moves the cursor. */
 const KEY_STEPS: Readonly<Record<string, number>> = {
   ArrowLeft: -1,
   ArrowDown: -1,

@@ -12,7 +12,7 @@ import './log-bars.css';
 type Log = TopicPositions['partitions'][number];
 type Group = TopicPositions['groups'][number];
 
-/** The client ids of Kafka Streams contain one. Its first digits tell the instances apart. */
+/** Kafka Streams client ids contain a UUID, whose first four digits are enough to tell instances apart. */
 const UUID = /([0-9a-f]{4})[0-9a-f]{4}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const REFRESH_INTERVAL_MS = 1000;
 /** With more than two groups, fewer bars are shown at first. */

@@ -6,7 +6,7 @@ import { pathTo } from '../route.ts';
 import { type ConnectionState, otherWebUis } from '../server.ts';
 import { formatAgo } from '../times.ts';
 
-/** A button that copies a text to the clipboard. */
+/** A button that copies a string to the clipboard. */
 export function CopyButton({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
   const isCopied = useSignal(false);
   const copy = async (): Promise<void> => {
@@ -182,7 +182,10 @@ export function BrokerLink({ nodeId }: { readonly nodeId: number }): JSX.Element
   );
 }
 
-/** The doctor's findings, each with its message, evidence, links to its subjects and suggested command. */
+/**
+ * The findings of the doctor (ottla's diagnostic checks), each with its message (`sentence`), evidence, resource links
+ * and suggested command.
+ */
 export function Findings({ findings }: { readonly findings: readonly Finding[] }): JSX.Element {
   return (
     <ul class="findings">

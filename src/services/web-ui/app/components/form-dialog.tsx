@@ -10,7 +10,7 @@ export function FormDialog(props: {
   readonly action: string;
   readonly isDangerous?: boolean;
 
-  /** A text that must be typed first, so that nobody does it by mistake. */
+  /** A string that the user must type to confirm the action. */
   readonly confirmation?: string | undefined;
   /** False while the fields are not complete. The button then does nothing. */
   readonly isComplete?: boolean;

@@ -1,4 +1,4 @@
-/** A piece of JSON text. Punctuation and white space have no kind. */
+/** A JSON token. Punctuation and whitespace have no kind. */
 export interface JsonToken {
   readonly text: string;
   readonly kind?: 'name' | 'string' | 'literal';

@@ -19,7 +19,7 @@ function updateSuffix(name: Element): void {
 }
 
 const observer = new ResizeObserver((entries) => {
-  // A change of the end may change the size again, which an observer must not do.
+  // Updating the suffix may resize the element, which a ResizeObserver callback must not do.
   requestAnimationFrame(() => {
     for (const { target } of entries) updateSuffix(target);
   });
@@ -44,7 +44,7 @@ export function TruncatedName({ text }: { readonly text: string }): JSX.Element 
   );
 }
 
-/** A picker has the width of the window or of a dialog, less its label and its arrow. */
+/** A select is as wide as the window or a dialog, minus its label and arrow. */
 const WIDEST_DIALOG_PX = 560;
 const PICKER_MARGIN_PX = 140;
 const CHARACTER_PX = 8;

@@ -19,7 +19,7 @@ export function FormatBadge({ format }: { readonly format: ContentFormat }): JSX
 }
 
 export function HighlightedJson({ text }: { readonly text: string }): JSX.Element {
-  // A live list renders its rows again with each new record. Preact skips elements that it has seen.
+  // The live tail re-renders its rows with each new record. Preact skips memoized elements.
   return useMemo(
     () => (
       <>

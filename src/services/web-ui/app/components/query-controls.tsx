@@ -25,7 +25,7 @@ export function Switch({ name, label }: { readonly name: string; readonly label:
   );
 }
 
-/** The head of a column that sorts a list. The default order has the name ''. */
+/** A column header that sorts a list. The default order has the name ''. */
 export function SortBy(props: { readonly name: string; readonly label: string; readonly class?: string }): JSX.Element {
   const isSelected = (query.value.get('sort') ?? '') === props.name;
   return (

@@ -140,7 +140,7 @@ function ruleOf(form: FormData): Record<string, unknown> {
 function Field(props: {
   readonly label: string;
   readonly name: string;
-  /** The meaning of an empty field. A field without one must be filled. */
+  /** Describes the default. A field without a placeholder is required. */
   readonly placeholder?: string;
   readonly suggestions?: readonly string[];
 }): JSX.Element {

@@ -19,7 +19,7 @@ interface Events {
   requests: RequestsEvent;
 }
 
-/** The name of a client, also when it has none. */
+/** The client id, or a placeholder with the address when it is empty. */
 export function clientName({ clientId, address }: ClientSummary): string {
   return clientId === '' ? `unnamed client at ${address}` : clientId;
 }
@@ -29,7 +29,7 @@ export function libraryText({ software, softwareVersion }: ClientSummary): strin
   return software === 'unknown' ? '' : `${software} ${softwareVersion}`;
 }
 
-/** One client and its requests with their responses, as they come. */
+/** A client connection, with a live log of its requests and responses. */
 export function Client({ connectionId }: { readonly connectionId: string }): JSX.Element {
   const client = useSignal<ClientSummary | undefined>(undefined);
   const isClosed = useSignal(false);
@@ -119,7 +119,7 @@ function RequestList(props: {
   );
 }
 
-/** True when a request has all words, and none of those with a minus. */
+/** True when the request contains every search term, and its API name contains no `-term`. */
 function matchesFilter(request: WireRequest, text: string): boolean {
   const words = text.split(/\s+/).filter((word) => word !== '' && word !== '-');
   if (words.length === 0) return true;

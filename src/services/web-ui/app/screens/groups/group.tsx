@@ -144,7 +144,7 @@ export function Group({
   );
 }
 
-/** Share and streams groups have tools of their own. */
+/** Suggests the CLI command that describes a share or streams group. */
 function DescribeCommandHint({ group }: { readonly group: GroupDetail }): JSX.Element {
   return (
     <>

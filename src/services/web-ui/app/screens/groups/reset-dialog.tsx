@@ -31,7 +31,7 @@ function resetTargetOf(kind: Kind, value: string): OffsetResetRequest['to'] | un
   return kind === 'offset' ? { kind, offset: number } : { kind, by: number };
 }
 
-/** Sets the offsets of a group. Shows in each partition the record that the group will read next, before anything changes. */
+/** Resets the offsets of a group, with a preview of the next record to consume in each partition. */
 export function ResetDialog({
   group,
   onClose,

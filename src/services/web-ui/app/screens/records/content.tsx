@@ -14,7 +14,7 @@ const MEMBERS_PER_PAGE = 100;
 const AUTO_EXPAND_LENGTH = 1500;
 /** The characters that a collapsed value shows. */
 const PREVIEW_LENGTH = 80;
-/** A hostile value has thousands of levels. */
+/** Limits the initial expansion, because a malicious value can be nested thousands of levels deep. */
 const MAX_LEVELS = 8;
 const BYTES_PER_LINE = 16;
 const PLAIN_FORMATS: Readonly<Record<string, string>> = { json: 'JSON', text: 'Text' };

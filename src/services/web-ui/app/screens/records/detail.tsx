@@ -41,7 +41,7 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
   const transaction = useFetch<RecordTransaction | null>(transactionPath, { refreshMs: REFRESH_MS }).value ?? undefined;
   const dialog = useDialog<'edit'>();
   const close = (): void => {
-    // A row with the focus would keep the list from moving.
+    // A focused row would keep the live tail paused.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
     navigate(`/${search}`);
   };
@@ -50,7 +50,7 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
     other == null ? undefined : pathTo('topics', topic, partition, other) + search;
   const previous = hrefOf(record?.previousOffset);
   const next = hrefOf(record?.nextOffset);
-  // So that the next Tab leads to its buttons, also after a click on Next.
+  // Focuses the panel, so that Tab reaches its buttons, also after a click on Next.
   const container = useRef<HTMLElement>(null);
   useLayoutEffect(() => container.current?.focus({ preventScroll: true }), [path]);
   useKeys([
@@ -220,7 +220,10 @@ function Transaction({ transaction }: { readonly transaction: RecordTransaction 
   );
 }
 
-/** @param isCertain false when only some consumers get the record; the web UI does not know the isolation level of a group */
+/**
+ * @param isCommitted false when only read_uncommitted consumers may get the record; a group's isolation level is
+ *   unknown
+ */
 function progressText({ committedOffset, hasRead, behind }: RecordGroup, isCertain: boolean): string {
   if (hasRead) return isCertain ? 'consumed' : 'committed past it';
   if (committedOffset === null) return 'no committed offset';

@@ -61,7 +61,7 @@ function draftOf(content: RecordContent | null): Draft {
   return content === null ? NONE : { ...EMPTY, text: content.text ?? '', isUnchanged: true };
 }
 
-/** The schema for a new text: that of the original, unless it could not decode it, or else the newest one of the topic. */
+/** The schema for edited content: the original record's if it decoded successfully, otherwise the topic's latest. */
 function schemaFor(original: RecordContent | null | undefined, newest: Schema | undefined): Schema | undefined {
   return original?.schema != null && original.problem === null ? original.schema : newest;
 }
@@ -232,7 +232,7 @@ interface ContentFieldProps {
   readonly label: string;
   readonly draft: Signal<Draft>;
   readonly original: RecordContent | null | undefined;
-  /** The schema that the server encodes a new text with. */
+  /** The schema with which the server encodes edited content. */
   readonly schema: Schema | undefined;
   readonly rows: number;
 }

@@ -43,7 +43,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   const openProduceForm = dialog.opener('write');
   const showNewest = (): void => {
     list.showPending();
-    // A new list is at its top and has no selection.
+    // Remounts the list, which scrolls to the top and clears the selection.
     generation.value++;
     isInteracting.value = false;
     if (isOpen) navigate(`/${searchQueryString()}`);
@@ -229,7 +229,7 @@ function NothingFound({ list }: { readonly list: RecordList }): JSX.Element {
   );
 }
 
-/** @param word a text that was searched for; it may be the name of a topic */
+/** @param word the search term, which may be a topic name */
 function Examples({ word }: { readonly word?: string | undefined }): JSX.Element {
   const examples = word === undefined ? EXAMPLES : [`topic:${word}`, ...EXAMPLES.slice(1)];
   return (

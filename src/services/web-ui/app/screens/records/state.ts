@@ -13,7 +13,7 @@ import type {
 } from '../../../api.ts';
 import { type ConnectionState, prefetchStream, request, useEventStream, useFetch } from '../../server.ts';
 
-/** The number of records in a live list. Older ones are still found by a search. */
+/** The live tail holds at most this many records. A search still finds older ones. */
 const MAX_LIVE = 2000;
 /** The maximum length of a list that grows by scrolling. */
 const MAX_LISTED = 50_000;
@@ -121,7 +121,7 @@ export class RecordList {
     if (cursor !== null && !this.isSearching.value && this.records.value.length < MAX_LISTED) this.#startSearch(cursor);
   }
 
-  /** Lists all records from the newest on, without gaps. New ones wait. */
+  /** Lists all records, newest first and without gaps. New records are buffered meanwhile. */
   listAll(): void {
     this.#reset();
     this.#isComplete = true;
@@ -192,7 +192,7 @@ export class RecordList {
     this.#highlight(newer.length <= MAX_HIGHLIGHTED ? newer.map(keyOf) : []);
     const all = [...newer, ...this.records.value];
     this.records.value = all.slice(0, MAX_LIVE);
-    // Older records would not follow the last one of the list any more.
+    // The list was trimmed, so continuing from the cursor would leave a gap.
     const { progress } = this;
     if (all.length > MAX_LIVE && progress.value !== undefined) progress.value = { ...progress.value, nextCursor: null };
   }

@@ -5,12 +5,10 @@ export interface DiffLine {
   readonly text: string;
 }
 
-/** Texts with more lines are shown without a diff. */
+/** Schemas with more lines are shown without a diff. */
 const MAX_LINES = 2000;
 
-/**
- * Breaks JSON into indented lines. It works on the text, because parsing would change large numbers. Other texts stay as they are.
- */
+/** Pretty-prints JSON without parsing it, which would round large numbers. Other input is returned unchanged. */
 export function indentJson(text: string): string {
   if (!/^\s*[[{]/.test(text)) return text;
   let depth = 0;
@@ -33,7 +31,7 @@ export function indentJson(text: string): string {
     .join('');
 }
 
-/** Compares two texts line by line. */
+/** A line-based diff. */
 export function diffLines(before: string, after: string): readonly DiffLine[] {
   const oldLines = before.split('\n');
   const newLines = after.split('\n');

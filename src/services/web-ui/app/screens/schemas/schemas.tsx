@@ -14,7 +14,7 @@ import { formatOf, type SchemaVersion, Subject, topicOf, useTopics } from './sub
 /** The subjects of the schema registry, or one of them. */
 export function Schemas({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const subject = pathSegments.value[1];
-  // Only the registry that keeps the schemas can change them.
+  // Only the broker's built-in registry is writable from the web UI.
   const canChange = serverInfo.isEmbedded;
   return subject === undefined || subject === '' ? (
     <Subjects canChange={canChange} />

@@ -11,7 +11,7 @@ import { ParsedValueHint, parseConfigInput } from './config-input.tsx';
 /** The configs that people need most; the server sends them first. */
 const INITIAL_CONFIGS = 8;
 
-/** The configs of a topic, with what they mean. A click changes one. */
+/** The configs of a topic with their documentation. Clicking one opens its edit dialog. */
 export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const dialog = useDialog();
   const disabledReason = topicChangeDisabledReason(topic.hasController) ?? deniedReason(topic, 'AlterConfigs');
