@@ -19,7 +19,7 @@ interface HttpRoute extends NodeRoute {
   /** The name of a read-only profile. Only calls that change nothing are sent then. */
   readonly readOnlyProfile?: string;
   readonly tunnels?: readonly Tunnel[];
-  /** Throws for an address at which no node of the local instance runs. */
+  /** Throws when the process at this address is not a node of the targeted local instance. */
   readonly checkOwner?: (address: NodeAddress) => void;
 }
 

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import type { Clock, Timer } from '../common/base/clock.ts';
 import type { EventStream } from './route.ts';
 
-/** A browser that has left this much unread gets no more events until it has read them. */
+/** Events are dropped while more than this is buffered for a slow browser. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 /** Lets the server notice a browser that is gone, and keeps the connection from being idle. */
 const KEEP_ALIVE_MS = 15_000;

@@ -16,9 +16,9 @@ export interface GuardedBroker {
 }
 
 /**
- * Authenticates and authorizes every HTTP request to a broker, because the mounts run with the broker's own
- * permissions. It authenticates as the listener does for Kafka clients, and then applies the mount's access rule.
- *
+ * Authenticates and authorizes every HTTP request to a broker, because the handlers run with the broker's own
+ * permissions. It authenticates as the listener does for Kafka clients, and then applies the access rule of the mount
+ * (the handler for a set of paths).
  * While password guesses are throttled, a cached correct password also gets 429. Otherwise an attacker could guess at
  * any speed.
  */

@@ -25,7 +25,10 @@ export interface AccessRule {
 
 /** The client of a broker's listener. */
 export interface Peer extends Pick<ConnectionView, 'listener' | 'principal' | 'remoteAddress'> {
-  /** The reason why this client gets only some of the mounts, whoever it is; undefined when it gets all. */
+  /**
+   * The reason why this connection may use only some mounts, regardless of its principal; undefined when it may use
+   * all.
+   */
   readonly restriction: string | undefined;
 }
 

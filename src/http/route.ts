@@ -52,7 +52,7 @@ export interface EventStream {
 
 /** A streamed file download. */
 export interface Download {
-  /** Resolves when the browser has read enough to go on; false when it is gone. */
+  /** Resolves when the socket has drained; false when the browser has disconnected. */
   write(text: string): Promise<boolean>;
 }
 

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import type { HttpResult } from './route.ts';
 
-/** Resolves when the client has read enough to go on; false when it is gone. */
+/** Resolves when the socket has drained; false when the client has disconnected. */
 function write(response: ServerResponse, text: string): Promise<boolean> {
   return new Promise((resolve) => {
     if (response.destroyed) resolve(false);

@@ -123,7 +123,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     defaults.set('log.dirs', logDirsText(dataDirectory?.path === undefined ? [path] : resolveLogDirsOption(path, '.')));
   const properties = new Map([...defaults, ...configured]);
   const ephemeral = dataDirectory?.isEphemeral ? new EphemeralData(path, logger) : undefined;
-  // Data that is all removed at the end needs no syncs.
+  // Fully ephemeral data needs no fsync.
   const isAllRemoved =
     ephemeral && properties.get('log.dirs') === defaults.get('log.dirs') && !properties.has('metadata.log.dir');
   const allowsControl = options.allowsControl === true || ephemeral !== undefined;

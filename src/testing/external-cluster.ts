@@ -1,6 +1,6 @@
 /**
- * The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to an external
- * cluster.
+ * When the environment variable OTTLA_USE names an external cluster, `startBroker` and `startCluster` start nothing,
+ * and return a handle to that cluster.
  */
 
 import { parseHostPort } from '../client/connections/bootstrap.ts';

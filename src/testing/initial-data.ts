@@ -21,7 +21,8 @@ export interface SeedOptions {
 }
 
 /**
- * The topics exist already. They are stored as a seed when one of them has records, or when there is a seed.
+ * The topics must exist already. They are saved for `clear({ reseed: true })` when one of them has records, or when
+ * there is a seed.
  * @param startedMs when startup began
  */
 export async function writeInitialData(

@@ -177,7 +177,10 @@ function hasFixedPort(properties: ReadonlyMap<string, string>): boolean {
   return !/:0\s*$/.test(first);
 }
 
-/** Recognizes jest and mocha by their globals. Their variables would also reach the scripts that a test starts. */
+/**
+ * Recognizes Jest and Mocha by their globals. Their environment variables would also be inherited by scripts that a
+ * test spawns.
+ */
 function isInTestRunner(): boolean {
   return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
 }

@@ -52,8 +52,8 @@ function blocksOf(rows: readonly Row[], columns: number): string {
 }
 
 /**
- * Formats ACLs as a table. A window that is too narrow for it gets blocks of text instead: with a shortened name or without
- * a column, an ACL would say something else.
+ * Formats ACLs as a table. If the terminal is too narrow, it prints one block per resource instead, because a truncated
+ * name or a dropped column would misrepresent an ACL.
  */
 export async function aclTable(acls: readonly Acl[], columns: number): Promise<string> {
   const rows = rowsOf(acls);

@@ -38,7 +38,7 @@ export function hostWarning(host: string): string | undefined {
   return `the host ${host} never matches, because hosts are IP addresses as Java prints them${suggestion}`;
 }
 
-/** The distinguished name of a certificate has commas, and may have blanks inside its values (RFC 2253). */
+/** The distinguished name of a certificate has commas, and may have spaces inside its values (RFC 2253). */
 export function principalWarning(principal: string): string | undefined {
   const [, type = '', name = ''] = /^([^:]*):(.*)$/s.exec(principal) ?? [];
   if (type !== 'User' && /^user$/i.test(type))

@@ -216,7 +216,10 @@ function isUnreachable(error: KafkaError | undefined): boolean {
 
 interface Diagnosis {
   readonly text: string;
-  /** Whether waiting may help: 'some' = the process may become ready, 'little' = a broker may start there. */
+  /**
+   * The chance that retrying succeeds: 'some' if a process listens and may become ready, 'little' if a broker would
+   * have to start there.
+   */
   readonly recoveryChance: 'some' | 'little' | 'none';
   /** True when a client properties file would help. */
   readonly needsClientConfig?: boolean;

@@ -1,4 +1,4 @@
-/** Tells the user why one of ottla's own commands waits. */
+/** Reports why a native ottla command is blocked, such as by a partition without a leader. */
 
 import type { BlockingCause } from '../../admin/inspect/problems/reasons.ts';
 import type { ClientEnvironment, KafkaClient } from '../../client/index.ts';
@@ -60,7 +60,7 @@ export class WaitReporter {
     const reason = await findClusterProblem(client, wait);
     const stillWaiting = this.#longWait(client);
     const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);
-    // A logger that gets connection events has reported the lost ones.
+    // A logger that receives connection events has already reported the disconnects.
     const reportsDisconnects = client.environment.logger.onConnectionEvent !== undefined;
     const isElection = reason === undefined && stillWaiting?.brokerError?.errorName === 'LEADER_NOT_AVAILABLE';
     const kind = isElection ? 'no leader' : reason?.kind;

@@ -11,9 +11,9 @@ import type { WarningState } from './warnings.ts';
 /** A buffered output stream of a tool. Once the reader has closed the pipe, further output is dropped. */
 export interface ToolOutput {
   /**
-   * Queues text (UTF-8) or bytes. Never throws. A terminal gets the control characters of a text escaped, and bytes as they are;
-   * `draw` writes text with colours.
-   * @param onSent may be called when the bytes are not needed any more
+   * Queues a string (UTF-8) or bytes. Never throws. On a terminal, control characters in strings are escaped, and bytes
+   * are written unchanged; use `printColoured` for coloured output.
+   * @param onSent may be called when the bytes are no longer needed
    */
   write(data: string | Uint8Array, onSent?: () => void): void;
   /** True while the reader is slower than the tool. A loop that prints much must then await {@link drained}. */
@@ -50,7 +50,7 @@ export interface ProcessIo {
   readonly calledAs: string;
   /** The current width of the terminal in characters; 80 when there is no terminal. */
   readonly columns: number;
-  /** Calls `run` when the window changes its size; returns a function that removes the hook. */
+  /** Calls `run` when the terminal is resized; returns a function that removes the hook. */
   onResize(run: () => void): () => void;
   readonly clock: Clock;
   readonly random: Random;

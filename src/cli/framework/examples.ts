@@ -1,7 +1,7 @@
 /** The examples in a help: each command line with its purpose. */
 export type Examples = Readonly<Record<string, string>>;
 
-/** The width of the examples. It is the same in every window, because they are there to be copied. */
+/** The width of the examples. It does not depend on the terminal, because they are meant to be copied. */
 const WIDTH = 80;
 const LINE_CONTINUATION = ' \\';
 /** A line may be broken before an option, or behind a pipe or `&&`, unless that is inside quotes. */

@@ -31,7 +31,10 @@ export interface ConnectionSpec {
   readonly hasDefaultAddress?: true;
   /** Returns the address that Kafka's tool takes from its settings. */
   readonly addressInSettings?: (options: TargetOptions, io: CommandContext) => string | undefined;
-  /** True for a line whose `--zookeeper` means the controller itself, so that it works before the first broker starts. */
+  /**
+   * True when `--zookeeper` on this command line should connect to the controller, so that it works before the first
+   * broker starts.
+   */
   readonly prefersController?: (options: readonly OptionToken[]) => boolean;
   /**
    * The name of an API that this tool needs and that is optional for others. Its authorization failure gets a hint at a

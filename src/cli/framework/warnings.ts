@@ -1,4 +1,4 @@
-/** Warnings and hints on stderr. Each text is printed once per run. */
+/** Warnings and hints on stderr. Each message is printed once per run. */
 import type { CommandContext } from './context.ts';
 
 export interface WarningState {

@@ -25,7 +25,7 @@ function breaksAfterHyphen(line: string, at: number): boolean {
   return !(startsToken && /^['([{$]*\d/.test(line.slice(at, at + 8)));
 }
 
-/** A double quote opens a quotation when it comes first or follows a blank, an opening bracket or a hyphen. */
+/** A double quote opens a quotation when it comes first or follows whitespace, an opening bracket or a hyphen. */
 function opensQuote(line: string, at: number): boolean {
   const previous = line[at - 1];
   return isBlank(previous) || previous === '(' || previous === '[' || previous === '{' || previous === '-';
@@ -49,7 +49,7 @@ function mayBreak(line: string, at: number): boolean {
   return isAfterNumber && NUMBER_AT_END.test(line.slice(0, at));
 }
 
-/** Splits a text wherever Java may break a line. Joining the segments gives `text` again. */
+/** Splits a string wherever Java may break a line. Joining the segments gives `text` again. */
 export function splitAtLineBreaks(text: string): string[] {
   const segments: string[] = [];
   let start = 0;

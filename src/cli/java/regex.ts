@@ -1,8 +1,8 @@
 import { JavaException } from './errors.ts';
 
 /**
- * Converts a Java regular expression for a whole name. It handles the differences between Java and JavaScript that occur in
- * patterns for topics. Throws {@link JavaException} PatternSyntaxException with Java's text.
+ * Compiles a Java regular expression that must match the entire name. It handles the differences between Java and
+ * JavaScript that occur in topic patterns. Throws {@link JavaException} PatternSyntaxException with Java's message.
  */
 export function javaRegex(pattern: string): RegExp {
   const { source, flags } = javaScriptSource(pattern);

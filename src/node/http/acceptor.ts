@@ -73,7 +73,7 @@ export class HttpAcceptor {
     this.#broker.gateway.serveHttp((connection, client) => this.#accept(connection, client));
   }
 
-  /** The findings of the broker's doctor. They need no {@link open}. */
+  /** Runs the broker's diagnostic checks. This works without {@link open}. */
   async findings(): Promise<readonly Finding[]> {
     return (await this.#ensureLoaded()).findings();
   }

@@ -105,7 +105,7 @@ export class HttpApp {
       onClose: (run) => void this.#closeCallbacks.push(run),
     };
     this.#mounts = MOUNTS.map((mount) => mount(this.#context));
-    // A path that no mount owns gets the strictest rule.
+    // A path that matches no mount gets the strictest rule.
     const access = webUiAccess(commandPrefix, this.#context.bootstrapServers);
     this.#unknownPaths = { owns: () => true, access, handler: { handle: () => NOT_FOUND } };
   }

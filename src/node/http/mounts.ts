@@ -7,7 +7,8 @@ import { schemaRegistryMount } from './registry.ts';
 
 /**
  * Everything that a broker serves over HTTP except the web UI's static files; docs/reference/http.md lists the routes.
- * The first mount that owns a request handles it. A mount must start no work before its first request.
+ * A mount is the handler for a set of paths; the first that matches a request handles it. It must start no work before
+ * its first request.
  */
 export const MOUNTS: readonly ((context: WebUiContext) => Mount)[] = [
   healthMount, // /healthz, /readyz

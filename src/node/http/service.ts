@@ -65,8 +65,8 @@ export interface HttpServiceOptions {
 }
 
 /**
- * The HTTP server with its guard and the files of the web UI. The mounts of `mounts.ts` are much more code, which is
- * loaded while the browser reads the first file.
+ * The HTTP server with authentication and the web UI's static files. The API handlers are much more code, so they are
+ * loaded lazily, while the browser reads the first file.
  */
 export class HttpService {
   readonly #options: HttpServiceOptions;
@@ -129,7 +129,7 @@ export function commandPrefixOf(
     bootstrapServers: address,
     options: ['--command-config', file],
   });
-  // The file of a compose project works only at the launcher's own listener.
+  // A compose project's client config works only on the internal listener.
   if (clusterDirectory !== undefined && node.listeners.some(({ name }) => name === INTERNAL_LISTENER))
     return withFile(generatedFile, `localhost:${broker.port(INTERNAL_LISTENER)}`);
   if (isSecured && existsSync(generatedFile)) return withFile(generatedFile);

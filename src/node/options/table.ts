@@ -251,7 +251,7 @@ const TABLE = {
   faultsFile: option('text', '--faults <file>', ['serve']),
   /** The current addresses of the controllers; they override those in the metadata log. */
   controllersAt: option('voters', '--controllers-at <id@host:port:directory-id,...>', ['serve']),
-  /** The node never syncs, because the launcher removes its data. */
+  /** The node never calls fsync, because the launcher removes its data. */
   unsynced: option('switch', '--unsynced', ['serve']),
   /** Messages begin with the time instead of "ottla: ", because they are written to a log file. */
   logTimes: option('switch', '--log-times', ['serve']),

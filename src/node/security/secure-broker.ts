@@ -165,7 +165,7 @@ function makePrivateDirectories({ fileSystem }: SecurityEnvironment, directories
     try {
       fileSystem.makeDirectory(directory);
     } catch {
-      // The start tries again, and knows which directories it can do without.
+      // Startup tries again, and decides whether a failed log directory is fatal.
       continue;
     }
     fileSystem.restrictToOwner?.(directory);

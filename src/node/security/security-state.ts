@@ -1,6 +1,6 @@
 /**
- * A data directory records which security features it was served with, so that a restart without those options does not
- * expose it.
+ * A data directory records which security features the broker last ran with, so that a restart without those options
+ * does not expose it.
  */
 import { join } from 'node:path';
 import { KafkaError } from '../../common/base/kafka-error.ts';
@@ -10,7 +10,7 @@ import { storageError } from '../../common/base/system/files/storage-error.ts';
 import type { BrokerView } from '../../server/broker/broker-view.ts';
 
 export interface SecurityFeatures {
-  /** True when clients must authenticate, with SASL or a certificate: on some listener, and on all of them. */
+  /** Whether clients must authenticate (SASL or mTLS): `login` on at least one listener, `loginEverywhere` on all. */
   readonly login: boolean;
   readonly loginEverywhere: boolean;
   readonly tls: boolean;
@@ -19,6 +19,7 @@ export interface SecurityFeatures {
 
 /** The content of ottla-security.json. */
 export interface SecurityState extends SecurityFeatures {
+  /** The generated password for inter-node authentication. */
   readonly nodePassword: string;
   /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
   readonly userNames: readonly string[];
@@ -32,7 +33,8 @@ export interface AllowedDowngrade {
   readonly noTls: boolean;
   readonly noAcls: boolean;
   /**
-   * True when the user set `listeners`. As in Kafka, properties may then override security that properties configured.
+   * True when the user set `listeners`. If Kafka properties configured the previous security, a downgrade is then only
+   * a warning.
    */
   readonly hasExplicitListeners: boolean;
   /** Says whether messages name the flags of a command or the options of the library. */
@@ -58,7 +60,7 @@ const OPTION_NAMES = {
   },
 } as const;
 
-/** Throws KafkaError INVALID_CONFIG for a damaged file, and KAFKA_STORAGE_ERROR for one that cannot be read. */
+/** Throws KafkaError INVALID_CONFIG for a corrupt file, and KAFKA_STORAGE_ERROR for one that cannot be read. */
 export function readSecurityState(fileSystem: FileSystem, directory: string): SecurityState | undefined {
   const path = join(directory, SECURITY_FILE_NAMES.state);
   let text: string;

@@ -59,7 +59,7 @@ export class LiveLoop {
     }
     this.#isUpdating = false;
     if (this.streams.size === 0) return;
-    // A failed update has only waited.
+    // The duration of a failed update was spent waiting, so it does not count as load.
     const elapsedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
     const delayMs = this.#hasNewSubscriber
       ? 0
@@ -73,7 +73,7 @@ export class LiveLoop {
   }
 }
 
-/** A loop for one event that has the whole state of a screen. A browser gets the event whenever it has changed. */
+/** Creates a loop that polls the full state of a screen, and sends it as the event `name` whenever it has changed. */
 export function liveEvent<T>(context: WebUiContext, name: string, read: () => T | Promise<T>): LiveLoop {
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {

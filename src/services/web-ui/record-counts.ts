@@ -3,7 +3,10 @@ import { withTimeout } from '../../common/base/async/deadline.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { WebUiContext } from './context.ts';
 
-/** A screen waits this long for the counting. After that it shows estimates, and the counting goes on. */
+/**
+ * A screen waits this long for exact record counts. After that it shows estimates, while counting continues in the
+ * background.
+ */
 const MAX_WAIT_MS = 500;
 
 const counters = new WeakMap<WebUiContext, RecordCounter>();

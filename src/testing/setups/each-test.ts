@@ -8,7 +8,7 @@ const HOOK_MARGIN_MS = 110_000;
 /** The longest delay of a timer. */
 const MAX_HOOK_MS = 0x7fffffff;
 
-/** The part of vitest's test that the hooks read. jest tells them nothing about a test. */
+/** The fields of Vitest's current test that the hooks read. Jest has no equivalent. */
 interface Task {
   readonly name: string;
   readonly concurrent?: boolean;

@@ -51,7 +51,10 @@ export interface FileBroker extends SuiteHelpers {
   fail(api: string, errorName: string, options?: FaultOptions): Promise<void>;
 }
 
-/** The index of a project's options. The runner passes it from the project's settings to its test files. */
+/**
+ * The variable with the index of a project's options. The runner passes it from the project's settings to its test
+ * files.
+ */
 export const PROJECT = 'OTTLA_SUITE_PROJECT';
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
@@ -161,7 +164,7 @@ export async function endRun(): Promise<void> {
   await ended?.host.close();
 }
 
-/** The longest delay of a timer. A start or a restore takes the time that it needs, and the runner has its own limits. */
+/** The maximum timer delay. Calls to the main process have no timeout, because the test runner has its own. */
 const NO_LIMIT_MS = 0x7fffffff;
 
 type Operations = RunOperations & AsyncOperations;

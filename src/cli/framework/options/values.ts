@@ -31,7 +31,7 @@ export function collectPairs(text: string, previous: Record<string, string> = {}
   return { ...previous, [name]: restoreConfigCommas(name, text.slice(at + 1).trim()) };
 }
 
-/** Parses a repeatable option that takes a list of names without blanks. */
+/** Parses a repeatable option that takes a list of names without whitespace. */
 export function collectList(text: string, previous: readonly string[] = []): string[] {
   return [...previous, ...splitList(text).map(notEmpty)];
 }

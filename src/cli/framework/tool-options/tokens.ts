@@ -7,14 +7,14 @@ export interface OptionToken {
   readonly value?: string | undefined;
 }
 
-/** The names of the options that ottla adds, by their flags. */
+/** Maps each flag that ottla adds to a Kafka tool, such as `--profile`, to its option name. */
 export type AddedOptions = ReadonlyMap<string, string>;
 
 export interface ScannedCommandLine {
   /** The tool's own options, and its subcommand. */
   readonly options: readonly OptionToken[];
   readonly added: readonly (OptionToken & { readonly flag: string })[];
-  /** The command line without the added options. */
+  /** The command line without ottla's extension options. */
   readonly args: readonly string[];
   /** The arguments that belong to no option. */
   readonly unconsumed: readonly string[];

@@ -32,7 +32,7 @@ export function patternTypeName(line: AclsCommandLine): keyof typeof AclPattern 
   );
 }
 
-/** The principals of an option. Throws JavaException when a text is not a principal. */
+/** The principals of an option. Throws JavaException for an invalid one. */
 export function principalsOf(
   line: AclsCommandLine,
   option: 'allow-principal' | 'deny-principal' | 'principal',

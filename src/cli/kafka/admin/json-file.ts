@@ -1,4 +1,4 @@
-/** The JSON and CSV files of Kafka's tools. The errors have the texts of Kafka's JSON reader. */
+/** Reads the JSON and CSV input files of Kafka's tools, with the error messages of Kafka's JSON reader. */
 import { decodeTextWithEncoding, readUserFile, TextError } from '../../../common/base/text/decode.ts';
 import { JsonError, JsonReader, MAX_JSON_DEPTH } from '../../../common/base/text/json-reader.ts';
 import {
@@ -34,8 +34,8 @@ export function readToolFile(path: string, io: FileReadContext): string {
 }
 
 /**
- * Reads a file with a JSON object. Text after the object is left out, as in Kafka, but with a warning.
- * @param invalidJsonMessage Kafka's message for a text that is not JSON; by default the parser's
+ * Reads a file with a JSON object. Trailing content is ignored, as in Kafka, but with a warning.
+ * @param invalidJsonMessage Kafka's message for invalid JSON; by default the parser's
  */
 export function readJsonFile(path: string, io: FileReadContext, invalidJsonMessage?: string): LosslessJsonObject {
   const text = readToolFile(path, io);

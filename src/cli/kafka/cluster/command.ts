@@ -68,7 +68,7 @@ async function unregister({ admin, parsed, io }: SubcommandContext, kind: 'broke
   else io.stdout.write(`${name} ${id} is no longer registered.\n`);
 }
 
-/** The columns that a narrow window omits. */
+/** The columns that are dropped in a narrow terminal. */
 const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
   ENDPOINT_TYPE: { dropOrder: 1 },
   RACK: { dropOrder: 2 },

@@ -135,7 +135,7 @@ function checkNames(line: ConfigsCommandLine, types: readonly EntityType[], name
   if (types.includes('ips')) {
     for (const flag of ['entity-name', 'ip'] as const) {
       const ip = line.has(flag) ? (line.valueOf(flag) ?? '') : undefined;
-      // The broker checks if a host name resolves. This check only rejects texts that cannot be an address.
+      // The broker checks if a host name resolves. This check only rejects strings that cannot be an address.
       if (ip !== undefined && isIP(ip) === 0 && !/^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$/.test(ip)) {
         throw illegalArgument(`The entity name for ${first} must be a valid IP or resolvable host, but it is: ${ip}`);
       }

@@ -145,8 +145,8 @@ function rejectEqualSeparators(
   }
 }
 
-// Splits like Java's Pattern.split: empty strings at the end are dropped, a text without separator stays whole, and groups in the
-// pattern do not appear in the result.
+// Splits like Java's Pattern.split: trailing empty strings are dropped, a string without a separator is returned as is,
+// and capture groups do not appear in the result.
 function splitAsJava(text: string, separator: RegExp): string[] {
   const parts: string[] = [];
   const pattern = new RegExp(separator.source, 'g');

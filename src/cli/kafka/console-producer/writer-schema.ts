@@ -33,7 +33,7 @@ function idIn(properties: Properties, name: string): number | undefined {
   return text === '-1' ? undefined : Number(text);
 }
 
-/** An id wins over a text, and that over a file. */
+/** `schema.id` takes precedence over the inline `schema`, and that over `schema.file`. */
 function configuredSchema(
   part: KeyOrValue,
   { type }: ConsoleSchemaFormat,

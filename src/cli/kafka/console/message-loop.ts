@@ -59,7 +59,7 @@ export function logError(io: CommandContext, message: string, error: unknown, lo
     printProblem(io, `${message}${withoutClassNames(exceptionText(error))}`);
     return;
   }
-  // Kafka's messages end with a blank, and the log format adds another one before the name of the logger.
+  // Kafka's messages end with a space, and the log format adds another one before the name of the logger.
   logLine(io, 'ERROR', message, logger);
   io.stderr.write(`${exceptionText(error)}\n`);
 }

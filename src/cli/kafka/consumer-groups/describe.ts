@@ -218,7 +218,7 @@ export async function describeStates(
   else if (existingGroups.length > 0) await printColumns(io, stateColumns(' '), existingGroups, verbose);
 }
 
-/** @param gap the blanks between the coordinator's address and its id */
+/** @param gap the spaces between the coordinator's address and its id */
 function stateColumns(gap: string): Column<GroupDescription>[] {
   return [
     { piped: ['GROUP', 15], terminal: 'Group', cell: (group) => group.groupId },

@@ -68,7 +68,7 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
     return;
   }
   const line = (texts: readonly string[]) => texts.map((text, i) => text.padEnd(columns[i]?.width ?? 0)).join(' ');
-  // Without the verbose columns there is a blank after the last column.
+  // Without the verbose columns there is a trailing space.
   const end = verbose ? '\n' : ' \n';
   io.stdout.write(`\n${line(columns.map(({ header }) => header))}${end}`);
   for (const member of members) io.stdout.write(`${line(columns.map(({ text }) => text(member)))}${end}`);

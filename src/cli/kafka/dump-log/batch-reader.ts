@@ -37,7 +37,7 @@ export function readEntireFile(path: string, cwd: string): Buffer {
 }
 
 /**
- * Reads the whole batches of a log file from `position` to `end`. A broken or incomplete batch at the end is ignored, like in
+ * Reads the complete batches of a log file from `position` to `end`. A truncated batch at the end is ignored, like in
  * Kafka. Throws JavaException for bytes that cannot be a batch.
  */
 export function* batchesOf(handle: FileHandle, position: number, end: number): Generator<FileBatch> {

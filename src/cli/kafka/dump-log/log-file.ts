@@ -17,7 +17,7 @@ const INT_MAX = 0x7fffffff;
 const BYTES_PER_KIB = 1024;
 const YIELD_INTERVAL_BYTES = 1024 * BYTES_PER_KIB;
 
-/** The first offset of a segment, from its file name. Throws like Java's Long.parseLong. */
+/** The base offset of a segment, from its file name. Throws like Java's Long.parseLong. */
 export function startOffsetOf(file: string): number {
   return parseInteger(basename(file).split('.')[0] ?? '');
 }

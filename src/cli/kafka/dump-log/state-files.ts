@@ -37,7 +37,10 @@ export function dumpProducerSnapshot(file: string, io: CommandContext): void {
   }
 }
 
-/** Kafka's message for a broken snapshot: first about the schema, then about the CRC. Missing bytes have no message in Java. */
+/**
+ * Kafka's message for a corrupt snapshot: first about the schema, then about the CRC. A buffer underflow has no message
+ * in Java.
+ */
 function snapshotProblem(bytes: Buffer): string {
   const schema = (reason: string) => `Snapshot failed schema validation: ${reason}`;
   if (bytes.length < VERSION_BYTES) return schema('null');

@@ -16,7 +16,7 @@ export interface Column<T> {
   readonly isHighlighted?: (row: T) => boolean;
 }
 
-/** Prints Kafka's padded table to a pipe, after `prefix`, or a table that fits the window to a terminal. */
+/** Prints Kafka's padded table to a pipe, after `prefix`. A terminal gets a table that fits its width. */
 export async function printColumns<T>(
   io: CommandContext,
   allColumns: readonly Column<T>[],

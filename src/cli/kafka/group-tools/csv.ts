@@ -8,7 +8,7 @@ export interface PlannedOffset {
   readonly offset: number;
 }
 
-// Jackson's CSV generator quotes a text that is longer than this or has a character below '-'.
+// Jackson's CSV generator quotes a string that is longer than this or has a character below '-'.
 const MAX_UNQUOTED_LENGTH = 24;
 
 /**
@@ -16,7 +16,7 @@ const MAX_UNQUOTED_LENGTH = 24;
  * apostrophe escapes it.
  */
 const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@\uff1d\uff0b\uff0d\uff20])/;
-/** Many spreadsheets split an unquoted text at its semicolons. */
+/** Many spreadsheets split an unquoted string at its semicolons. */
 const FORMULA_AFTER_SEMICOLON = /;[=\-@]/;
 
 /** Writes a name as one cell that is text to a spreadsheet. {@link unescapeCell} reverses it. */
@@ -171,7 +171,7 @@ function quotedCell(line: string, start: number): { text: string; end: number } 
   );
 }
 
-/** Only blanks may stand between a closing quote and the next comma. */
+/** Only whitespace is allowed between a closing quote and the next comma. */
 function endOfCell(line: string, start: number): number {
   let end = start;
   while (end < line.length && line.charCodeAt(end) <= 0x20) end++;

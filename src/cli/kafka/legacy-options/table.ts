@@ -11,7 +11,7 @@ export interface LegacyOption {
   readonly replacement?: string;
   readonly subcommand?: string;
   readonly isFlag?: true;
-  /** Set when the value has ZooKeeper's address: the text before that address. */
+  /** Set when the value contains a ZooKeeper connect string: the prefix before that string. */
   readonly zooKeeperPrefix?: string;
 }
 

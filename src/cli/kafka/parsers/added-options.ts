@@ -87,7 +87,10 @@ export class ArgReader implements ScannedCommandLine {
   }
 }
 
-/** Merges the added options that choose a cluster with those before the command's name; undefined when there are none. */
+/**
+ * Merges the extension options that select a cluster with the global options before the command name; undefined when
+ * there are none.
+ */
 export function mergeTargetOptions(
   { added }: ScannedCommandLine,
   leading: TargetOptions | undefined,

@@ -46,7 +46,7 @@ const LIST_OPTIONS: Readonly<Record<string, Readonly<Record<string, CommaRestore
   'kafka-configs': { 'add-config': addedConfigs, 'delete-config': ambiguous },
   'kafka-console-consumer': { include: ambiguous },
   'kafka-consumer-groups': { topic: topicWithPartitions, state: restoreCommas, type: restoreCommas },
-  // A path may have blanks, so only one after an extension is suspicious.
+  // A path may contain spaces, so only a space after a file extension is suspicious.
   'kafka-dump-log': {
     files: (value) => (/\.(?:log|\w*index|snapshot|checkpoint) /.test(value) ? ambiguous(value) : value),
   },

@@ -99,7 +99,7 @@ function readPayloads(args: ParsedArguments, io: CommandContext): Buffer[] {
   const text = existsSync(absolute) ? payloadText(absolute) : '';
   if (text === '') throw illegalArgument('File does not exist or empty file provided.');
   const delimiter = args.valueOf('payload-delimiter') ?? '\\n';
-  // Java's Scanner treats the delimiter as a regular expression and ignores an empty piece at the end.
+  // Java's Scanner treats the delimiter as a regular expression and ignores a trailing empty token.
   const tokens = text.split(new RegExp(delimiter === '\\n' ? '\n' : delimiter));
   if (tokens.at(-1) === '') tokens.pop();
   io.stdout.write(`Number of records read: ${tokens.length}\n`);

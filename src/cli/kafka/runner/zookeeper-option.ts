@@ -26,8 +26,8 @@ export interface ZooKeeperOwner {
   /** True when one of its running brokers has the default port. */
   readonly hasDefaultPort: boolean;
   /**
-   * Set for a cluster of a compose project. Its `keys` have the published ports, and `name` selects only the project's
-   * first running cluster.
+   * Set for a cluster of a compose project. Its `connectStrings` have the published ports, and `name` selects only the
+   * project's first running cluster.
    */
   readonly compose?: { readonly isFirst: boolean };
 }

@@ -10,9 +10,9 @@ export interface FlowTopic {
   readonly recordsPerSecond: number;
   /** The partitions without a leader. */
   readonly offline: number;
-  /** True for Kafka's own topics, and for those in which a Streams application keeps its state. */
+  /** True for Kafka's internal topics, and for the internal topics of Streams applications. */
   readonly isInternal: boolean;
-  /** The ids of the faults that name it. */
+  /** The ids of the fault injection rules that target this topic. */
   readonly faults: readonly number[];
 }
 
@@ -21,8 +21,9 @@ export interface FlowApplication {
   readonly name: string;
   readonly groups: readonly string[];
   readonly clientIds: readonly string[];
+  /** The names of the client processes. */
   readonly programs: readonly string[];
-  /** The processes or the members of its group, whichever are more. 0: it does not run. */
+  /** The number of processes or of group members, whichever is larger; 0 when it is not running. */
   readonly instanceCount: number;
   /** True when it has an open connection, and so is on the Clients screen. */
   readonly isConnected: boolean;
@@ -58,7 +59,7 @@ export interface FlowEvent {
   readonly topics: readonly FlowTopic[];
   readonly applications: readonly FlowApplication[];
   readonly edges: readonly FlowEdge[];
-  /** The active faults that do more than count. */
+  /** The active fault injection rules, except those that only count matching requests. */
   readonly faults: readonly { readonly id: number; readonly description: string }[];
   /** The brokers that did not respond with their clients. */
   readonly unresponsiveBrokers: readonly number[];

@@ -8,7 +8,7 @@ const WRITE_APIS = /^(?:Produce|InitProducerId|AddPartitionsToTxn|EndTxn)$/;
 const READ_APIS = /^(?:Fetch|ListOffsets|ShareFetch|ShareAcknowledge)$/;
 const GROUP_APIS = /^(?:JoinGroup|SyncGroup|\w*Heartbeat|\w*OffsetCommit|OffsetFetch|FindCoordinator)$/;
 
-/** True for an active rule that does more than count. */
+/** True for an active rule that has an action. A rule without one only counts matching requests. */
 export function isDisruptive(fault: FaultState): boolean {
   return fault.isActive && actionsOf(fault).length > 0;
 }

@@ -42,7 +42,7 @@ export interface LagSnapshot {
   readonly groups: readonly MonitoredGroup[];
 }
 
-/** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
+/** Measures the consume rate of a group in one topic by sampling its committed offsets. Timestamps are monotonic. */
 export class CommitRateTracker {
   readonly #positions = new Map<number, number | null>();
   /** The samples at which the offsets had advanced, with the cumulative record count. */

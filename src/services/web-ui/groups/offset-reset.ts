@@ -11,7 +11,7 @@ import type { LazyDecoder } from '../records/schema-decoding.ts';
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;
 
-/** Reads the body of a request. Throws {@link HttpError} with a text that names what is wrong. */
+/** Parses the request body. Throws {@link HttpError} that names the invalid field. */
 function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetResetRequest {
   if (topic !== null && typeof topic !== 'string') throw invalidField('topic', 'a name or null', topic);
   if (partition !== null && !isInteger(partition)) throw invalidField('partition', 'a number or null', partition);

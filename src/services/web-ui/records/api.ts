@@ -93,7 +93,7 @@ export interface SearchProgress {
 export interface RecordContent {
   readonly format: ContentFormat;
   readonly sizeBytes: number;
-  /** The decoded text, for JSON in its original form with all digits of numbers; null when the bytes are no text. */
+  /** The decoded string; null for binary data. JSON is not reserialized, so numbers keep their precision. */
   readonly text: string | null;
   /** The first bytes as base64, for the hexadecimal view. */
   readonly base64: string;
@@ -102,7 +102,7 @@ export interface RecordContent {
   readonly schema: { readonly id: number; readonly subject: string | null; readonly version: number | null } | null;
   /** The full name of a Protobuf message. */
   readonly message?: string | undefined;
-  /** The reason why a content with a schema could not be decoded. */
+  /** The error from decoding with the schema. */
   readonly problem: string | null;
 }
 
@@ -134,7 +134,7 @@ export interface RecordDetail {
   readonly writerUnknown: string | null;
   /** The leader of the partition, when the producer is unknown and the leader is another broker. */
   readonly writerKnownBy?: number;
-  /** The neighbours in the partition; null at its ends. */
+  /** The offsets of the adjacent records; null at the start or end of the log. */
   readonly previousOffset: number | null;
   readonly nextOffset: number | null;
   /** A shell command that produces the same record. */
@@ -177,8 +177,9 @@ export interface NewRecord {
 }
 
 /**
- * A text, bytes, or the bytes of the original record, which a browser may not have completely. With `schemaId`, the text is JSON that is
- * encoded with this schema; only keys and values can have one. `message` names a Protobuf message.
+ * A string, bytes, or a reference to the original record's bytes, which the browser may have only truncated. With
+ * `schemaId`, the string is JSON that is encoded with this schema; only keys and values can have one. `message` names a
+ * Protobuf message.
  */
 export type NewContent =
   | { readonly text: string; readonly schemaId?: number; readonly message?: string }

@@ -20,7 +20,9 @@ const MAX_TEXT_BYTES = 1024 * 1024;
 const MAX_HEX_BYTES = 4096;
 const READ_BYTES = 64 * 1024;
 const MAX_BATCH_BYTES = 64 * 1024 * 1024;
-/** The number of reads to find a neighbour. Compaction and transactions leave offsets without records. */
+/**
+ * The maximum number of reads to find an adjacent record. Compaction and transactions leave offsets without records.
+ */
 const MAX_READS = 30;
 const GROUPS_TIMEOUT_MS = 5000;
 const MAX_GROUPS = 1000;
@@ -177,7 +179,7 @@ export function produceCommandFor(record: ConsumerRecordView, command: string, c
   const hasPlainHeaders = headers.every(
     (header) => header.value !== null && !/[:,]/.test(`${header.key}${header.value}`),
   );
-  // The tabs come from printf: pasted into a terminal, a tab would complete a word.
+  // printf generates the tabs, because a literal tab pasted into a terminal would trigger completion.
   const printf = (...columns: string[]): string =>
     `printf '${columns.map(() => '%s').join('\\t')}\\n' ${columns.map((column) => shellWord(column, 'sh')).join(' ')}`;
   if (!isLine || !hasPlainHeaders || value === null) {

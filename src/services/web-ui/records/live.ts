@@ -9,7 +9,7 @@ import { NewestFirstScan, type ScanRange } from './newest-first.ts';
 import { isInQueryScope, rangesToScan } from './ranges.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 
-/** The number of existing records that a tab gets at first. */
+/** The number of existing records that a browser tab gets when it subscribes. */
 const HISTORY_RECORDS = 50;
 /** The time budget for finding them. A follow-up search finds the rest. */
 const HISTORY_BUDGET_MS = 150;
@@ -21,7 +21,7 @@ const REMOTE_READ_BUDGET_MS = 500;
 const MIN_DELAY_MS = 40;
 /** The delay while more records arrive than are shown. A list that changes faster cannot be read, and costs the browser much. */
 const BUSY_DELAY_MS = 1000;
-/** The delay while offsets cost a request. */
+/** The poll interval when the log end offsets must be requested from other brokers. */
 const REMOTE_DELAY_MS = 250;
 const MAX_DELAY_MS = 2000;
 /** The pause between polls, as a multiple of a poll's duration, so that the broker is not slowed down. */
@@ -46,7 +46,7 @@ export interface LiveOptions {
   readonly clock: Clock;
   readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics'>;
   readonly decoder: LazyDecoder;
-  /** Counts the records of all topics. Its rate is that since the call before. */
+  /** Counts the records of all topics, and measures their produce rate. */
   totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
   /** Saves an unfinished scan, so that a search can resume it. Returns its cursor; null when it is finished. */
   saveScan(scan: NewestFirstScan): string | null;
@@ -172,7 +172,7 @@ export class LiveRecords {
     return skipped > 0;
   }
 
-  /** New records do not wait for the counting. */
+  /** Runs in the background, so that counting does not delay new records. */
   async #sendStatus(nowMs: number): Promise<void> {
     if (this.#isCounting) return;
     this.#isCounting = true;

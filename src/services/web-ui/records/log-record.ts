@@ -21,7 +21,7 @@ export class LogRecord implements QueriedRecord {
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
   readonly sizeBytes: number;
-  /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
+  /** The producer id of a transactional record. The scan sets it from the batch header. */
   transactionalProducerId: ExactInt64 | undefined;
   /** The content of a key or value that was written with a schema. */
   decodedKey: DecodedContent | undefined;

@@ -23,7 +23,7 @@ export interface ReadableLog {
   readonly startOffset: number;
   /** The offset after the last record that consumers may read. */
   readonly endOffset: number;
-  /** The time of the newest record; undefined when it is not known without reading. */
+  /** The largest record timestamp; undefined when it is not known without reading. */
   readonly newestMs: number | undefined;
   /** Reads whole batches, from the one that contains `offset` or the next one: `maxBytes`, but at least one batch. */
   read(offset: number, maxBytes: number): Buffer | Promise<Buffer>;
@@ -150,12 +150,12 @@ export class ClusterLogs {
     this.#context = context;
   }
 
-  /** True when offsets cost a request. */
+  /** True when offsets must be requested from other brokers. */
   get isRemote(): boolean {
     return this.#remote.size > 0 || this.#context.broker === undefined;
   }
 
-  /** Brings all offsets up to date, and with `withTimes` also the times of the newest records. */
+  /** Refreshes the offsets of all logs, and optionally their max timestamps. */
   async refresh(withTimes = false): Promise<readonly ReadableLog[]> {
     const { broker } = this.#context;
     const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker);
@@ -195,7 +195,7 @@ export class ClusterLogs {
       this.#topicsReadMs = nowMs;
     }
     await this.#refreshOffsets(client, OffsetSpec.LATEST);
-    // Brokers before Kafka 3.0 do not know this. Then each log is read to find the time.
+    // Brokers before Kafka 3.0 do not support MAX_TIMESTAMP. The last batch of each log is read instead.
     if (withTimes) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
   }
 

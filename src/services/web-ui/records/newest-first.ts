@@ -62,7 +62,6 @@ class PartitionScan {
     return this.found.length === 0 && this.unreadTo <= this.from;
   }
 
-  /** Looks for the time of the newest record. */
   async findTime(): Promise<void> {
     try {
       this.unreadMs = this.log.newestMs;
@@ -183,7 +182,7 @@ export class NewestFirstScan {
       for (const record of step.records) await record.decode(this.#options.decoder);
       scan.found = await summariesOf(scan.log, step.records);
     } catch {
-      // The partition was deleted, has lost its leader, or is damaged here. The search goes on with the rest.
+      // The partition was deleted, has lost its leader, or is corrupt here. The scan skips this range.
       scan.unreadTo = from;
     }
     this.#scanned += before - scan.unreadTo;

@@ -79,7 +79,7 @@ export async function readNewRecord(body: JsonObject, sources: RecordSources): P
     const header = record.headers.findLast(({ key: name }) => name === schemaHeader(part))?.value;
     if (!header) continue;
     if (!framed) {
-      // A plain text in place of the original would be misread with the original's header.
+      // A plain string that replaces the original must not keep the original's schema id header.
       const isReplaced = isObject(body[part]) && body[part]['text'] !== undefined;
       const isInherited = source?.headers.some((entry) => entry.value?.equals(header));
       if (isReplaced && isInherited)
@@ -131,7 +131,7 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
   if (content === null) return null;
   if (isObject(content)) {
     const { text, base64, isUnchanged } = content;
-    // Node would replace half a surrogate pair, and pass over characters that are not base64.
+    // Node would silently replace a lone surrogate, and skip characters that are not base64.
     if (typeof text === 'string' && !/\p{Surrogate}/u.test(text)) return Buffer.from(text);
     if (typeof base64 === 'string' && /^[\w+/\s-]*(?:==?\s*)?$/.test(base64)) return Buffer.from(base64, 'base64');
     if (isUnchanged === true && unchanged !== undefined) return unchanged;

@@ -38,7 +38,7 @@ async function offsetAt(log: ReadableLog, timeMs: number): Promise<number> {
   try {
     return (await log.offsetAt(timeMs)) ?? log.endOffset;
   } catch {
-    // The log is damaged there. Its records are compared one by one.
+    // The log is corrupt there, so it is scanned from its start.
     return log.startOffset;
   }
 }

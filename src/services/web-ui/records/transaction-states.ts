@@ -14,7 +14,7 @@ import type { ReadableLog, TransactionalOffset } from './logs.ts';
 /** The search for markers on another broker ends after this many reads. */
 const MAX_READS = 8;
 const READ_BYTES = 512 * 1024;
-/** The limit of records in one request. A live list has no more. */
+/** The maximum number of records in one request. The UI's live tail holds at most this many records. */
 const MAX_RECORDS = 2000;
 
 /** The states of the transactions of records in one log, by offset. A state that was not found is left out. */
@@ -27,7 +27,7 @@ export async function transactionStates(
   try {
     return log.transactionStates?.(existing) ?? (await findMarkers(log, existing));
   } catch {
-    // The partition has lost its leader or is damaged. Its records are shown without a state.
+    // The partition has lost its leader or is corrupt. Its records are shown without a state.
     return new Map();
   }
 }

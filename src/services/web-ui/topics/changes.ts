@@ -1,4 +1,4 @@
-/** Turns the bodies that a browser sends into changes of a topic. */
+/** Parses the web UI's request bodies into plans for topic changes. */
 
 import { planAlteration } from '../../../admin/operations/alter-topics.ts';
 import { planTopicCreation } from '../../../admin/operations/create-topics.ts';

@@ -8,7 +8,7 @@ export interface CleanupInfo {
   /** The value of a config of the topic. */
   readonly config: (name: string) => string;
   readonly recordCount: number;
-  /** The time of the oldest record; undefined when there is none, or when it has no time. */
+  /** The timestamp of the oldest record; undefined when no record has a timestamp. */
   readonly oldestMs: number | undefined;
   /** The size of the largest partition; undefined when unknown. */
   readonly largestBytes: number | undefined;

@@ -10,7 +10,7 @@ const MAX_GROUPS = 6;
 /** An unresponsive coordinator must not block the screen. */
 const OPTIONS = { timeoutMs: 2000 };
 
-/** The partitions of a topic with the positions of the first groups. */
+/** The partitions of a topic, with the committed offsets of at most {@link MAX_GROUPS} groups. */
 export async function readPositions(
   context: WebUiContext,
   topic: string,

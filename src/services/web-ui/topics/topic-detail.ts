@@ -116,7 +116,7 @@ async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicSt
   const nonEmpty = partitions.filter(({ leader, startOffset, endOffset }) => leader >= 0 && endOffset > startOffset);
   const topicPartitions = nonEmpty.map(({ partition }) => ({ topic: name, partition }));
   let oldestMs: number | undefined;
-  // The first record with a time of 0 or later is the first record that has a time.
+  // ListOffsets for timestamp 0 finds the first record that has a timestamp.
   for (const { timestamp } of successfulResults(await listOffsetsAt(client, topicPartitions, 0)).values()) {
     if (timestamp >= 0) oldestMs = Math.min(timestamp, oldestMs ?? timestamp);
   }

@@ -8,7 +8,7 @@ import { readTopicStates, summarizeTopic } from './topic-state.ts';
 
 const MAX_TOPICS_IN_EVENT = 1000;
 
-/** A browser with the summaries that it has. */
+/** A subscribed browser, with the summaries that were sent to it. */
 interface Viewer {
   readonly stream: EventStream;
   readonly sent: Map<string, TopicSummary>;

@@ -117,7 +117,7 @@ export function logOffsetsOf(topics: readonly TopicState[]): LogOffsetsByPartiti
   );
 }
 
-/** The records that a topic gains per second. */
+/** The produce rate of a topic, in records per second. */
 function rateOf({ name, topicId, partitions }: TopicState, rates: RateTracker, context: WebUiContext): number {
   const ends = partitions.flatMap(({ partition, hasOffsets, endOffset }) =>
     hasOffsets ? { topic: name, partition, offset: endOffset } : [],

@@ -35,7 +35,7 @@ function justify(line: string, width: number, usedWidth: number): string {
   });
 }
 
-/** Wraps a text at 75 columns like argparse4j does, with every full line justified. */
+/** Wraps text at 75 columns like argparse4j does, with every full line justified. */
 export function wrapJustified(text: string, startColumn = 0, indent = ''): string {
   let result = '';
   let line = '';
