@@ -9,9 +9,9 @@ import { Script } from 'node:vm';
 import { systemClock } from '../common/base/clock.ts';
 import { CodeCache } from '../common/base/system/files/code-cache.ts';
 
-/** Options that end a tool early. Only a small part of the code is compiled by then, so it is not stored. */
+/** Options that make a tool exit early. Little code is compiled by then, so the code cache is not written. */
 const EARLY_EXIT_OPTIONS: ReadonlySet<string> = new Set(['--help', '--version']);
-/** A broker is ready after this time. Later V8 would discard compiled code that is not in use. */
+/** Long enough for a broker to start, and short enough that V8 has not yet flushed unused bytecode. */
 const CACHE_WRITE_DELAY_MS = 2000;
 
 export interface LoadedBundle {
@@ -22,8 +22,9 @@ export interface LoadedBundle {
 
 /**
  * Runs a CommonJS file.
- * @param digest changes with the text of the file. V8 does not notice that compiled code belongs to another text.
- * @param cacheName names the cache file. V8 compiles a function at its first call, so each command has a file of its own.
+ * @param digest a hash of the source. V8 does not notice that a code cache belongs to a different source.
+ * @param cacheName names the cache file. V8 compiles a function at its first call, so each command has a file of its
+ *   own.
  * @param require resolves the imports of the file
  */
 export function loadBundle(filename: string, digest: string, cacheName: string, require: NodeJS.Require): LoadedBundle {
@@ -37,7 +38,7 @@ export function loadBundle(filename: string, digest: string, cacheName: string, 
   return { exports: module.exports, flushCompileCache };
 }
 
-/** Reads the file into the function that Node puts around a module. Joining strings would leave two copies in V8's heap. */
+/** Reads the file into a CommonJS module wrapper. Concatenating strings would leave two copies in V8's heap. */
 function readAsFunction(filename: string): string {
   const [head, tail] = ['(function (exports, require, module, __filename, __dirname) {', '\n})'];
   const descriptor = openSync(filename, 'r');
@@ -46,7 +47,7 @@ function readAsFunction(filename: string): string {
   text.write(head);
   text.write(tail, head.length + readSync(descriptor, text, head.length, size, 0));
   closeSync(descriptor);
-  // Node keeps a large Latin-1 text outside the heap.
+  // Node keeps a large Latin-1 string outside the heap.
   return text.toString(isAscii(text) ? 'latin1' : 'utf8');
 }
 

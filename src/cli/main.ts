@@ -32,7 +32,7 @@ export async function runTool(name: string, argv: readonly string[], flushCompil
   // Scripts send SIGQUIT to get a thread dump, after which the JVM goes on.
   if (name !== 'ottla')
     process.on('SIGQUIT', () => io.stderr.write('ottla: SIGQUIT ignored; there is no JVM thread dump\n'));
-  // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
+  // Node exits with 0 when the event loop is empty, even in the middle of a command.
   const onPrematureExit = (): void => {
     io.stderr.write('ottla: the command ended before its work was done. This is a bug in ottla\n');
     process.exitCode = 1;

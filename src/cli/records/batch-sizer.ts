@@ -17,7 +17,7 @@ const READ_AHEAD_BYTES = 12 * 1024 * 1024;
 /** The default of batch.size. Less input than this gains nothing from larger batches. */
 const SMALL_INPUT_BYTES = 16 * 1024;
 const SLICE_BYTES = LARGE_BATCH_BYTES / 2;
-/** Reading waits this long for the limits. They take up to three round trips. */
+/** How long input is paused while the topics' size limits are fetched, which takes up to three round trips. */
 const LOOKUP_TIMEOUT_MS = 5000;
 const LIMITS = ['max.message.bytes', 'segment.bytes'];
 

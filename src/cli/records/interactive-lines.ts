@@ -65,7 +65,7 @@ class PasteBuffer {
   }
 }
 
-/** The screen in the form that readline needs. */
+/** Adapts stdout to the terminal stream that readline needs. */
 class Screen extends Writable {
   readonly #io: CommandContext;
 

@@ -131,7 +131,7 @@ export class RecordOutput {
   }
 
   /**
-   * The warning at the end of a group's consumer; undefined when its committed offsets match its output.
+   * The warning for a group consumer that exits; undefined when its committed offsets match its output.
    * @param uncommittedCount the confirmed records that the last commit does not cover
    */
   warningAtEnd(uncommittedCount: number): string | undefined {

@@ -17,7 +17,7 @@ interface EncodedPart {
   readonly schema: DecodedPart;
 }
 
-/** The schema of a file has no id and no GUID. */
+/** A decoded key or value with its schema. A schema that was read from a file has no id and no GUID. */
 export type DecodedPart = Pick<SchemaDecodeResult, 'json' | 'type' | 'message' | 'withDefaults'> &
   Partial<Pick<SchemaDecodeResult, 'schemaId' | 'guid'>>;
 

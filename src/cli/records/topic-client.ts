@@ -69,7 +69,7 @@ export async function missingTopicText(client: KafkaClient, topic: string): Prom
   return error && `${error.message}. ${error.details.hint}`;
 }
 
-/** Says that a topic has just been created. A similar name shows that this may have been a typing error. */
+/** The notice for a topic that was just created. It mentions a similar existing name, in case of a typo. */
 export async function createdTopicText(client: KafkaClient, topic: string): Promise<string> {
   const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client) }).catch(() => []);
   const similar = similarName(

@@ -68,7 +68,7 @@ function checkStrayArgs(command: CommandParser, argv: readonly string[], io: Com
   if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
 }
 
-/** Checks the options before a command's name. One that has taken another option as its value may hide the address. */
+/** Checks the options before a command's name. One that lacks its value could swallow `--bootstrap-server`. */
 export function checkLeadingOptions(root: CommandParser, tokens: readonly string[], io: CommandContext): void {
   const takesValue = (arg: string): boolean =>
     root.options.some(({ required, long, short }) => required && [long, short].includes(arg));

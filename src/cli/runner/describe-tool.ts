@@ -4,7 +4,10 @@ import type { Tool } from '../framework/tool.ts';
 import type { ArgumentDeclaration } from '../framework/tool-options/argparse.ts';
 import type { OptionDeclaration } from '../framework/tool-options/jopt.ts';
 
-/** @param value such as ` <topic>`. Commander would take the words in Kafka's names of values for more flags. */
+/**
+ * @param value the placeholder, such as ` <topic>`. Kafka's may contain spaces, which commander would parse as more
+ *   flags.
+ */
 function optionOf(flags: string, value: string, help: string): Option {
   // Kafka's long lists of valid names are left out.
   const text = help.replace(/[\n\t]+/g, ' ').replace(/ The following is a list.*$/s, '');

@@ -18,7 +18,7 @@ function formatItem(term: string, termWidth: number, description: string, helper
 
 const defaultHelp = new Help();
 
-/** The layout of a help that fits the window. Commander's own stops wrapping when one option is long. */
+/** Wraps help to the terminal width. Commander's default stops wrapping when one option is long. */
 export const WRAPPED_HELP_CONFIG: HelpConfiguration = {
   formatItem,
   subcommandTerm: (command) => command.name(),

@@ -9,7 +9,7 @@ import type { CommandParser, GeneralOptions } from './parser.ts';
 const FRAMEWORK_OPTIONS = /^(?:output|json)$/;
 const TARGET_OPTIONS = /^(?:bootstrapServer|profile|commandConfig|commandProperty|connectTo)$/;
 
-/** The options of a command and of its parents. Later ones win, and lists add up. */
+/** The merged options of a command and its parents. The innermost value wins, and arrays are concatenated. */
 function optionsOf(command: CommandParser): Record<string, unknown> {
   const options: Record<string, unknown> = {};
   for (const owner of command.chain.slice(1))
@@ -26,7 +26,7 @@ function optionsOf(command: CommandParser): Record<string, unknown> {
 export function contextFor(command: CommandParser, io: CommandContext): CommandContext {
   const { json: jsonStyle = 'lines', writes = false, isDestructive = false } = command.declaration ?? {};
   const output = command.outputFormat;
-  // A document is all that stdout gets, so nothing may prompt or draw.
+  // Stdout must contain only the JSON document, so prompts and progress bars are disabled.
   const isPlain = output === 'json' && jsonStyle === 'document';
   const terminal = isPlain ? { ...io.terminal, stdin: false, stdout: false, stderr: false } : io.terminal;
   const name = command.chain[1]?.path ?? command.path;

@@ -24,7 +24,7 @@ function recordingOutput(texts: string[]): ToolOutput {
   };
 }
 
-/** Cuts a text to the height of the window. The last line then counts the missing lines. */
+/** Truncates output to the terminal height. The last line then counts the omitted lines. */
 function truncateToRows(text: string, rows: number): string[] {
   const lines = text.trimEnd().split('\n');
   if (lines.length < rows) return lines;

@@ -44,7 +44,7 @@ function credentialsIn(pair: string, decode: (text: string) => string = String):
   return { user: decode(user), password: decode(rest.join(':')) };
 }
 
-/** A password may contain a comma, so only a comma before a scheme separates URLs. PowerShell turns it into a blank. */
+/** A password may contain a comma, so only a comma before a scheme separates URLs. PowerShell turns it into a space. */
 export function splitRegistryUrls(text: string): string[] {
   return text.split(/(?:,|(?<=[^\s,]) )(?=\s*https?:\/\/)/i);
 }
@@ -69,7 +69,7 @@ export function parseRegistryUrls(text: string, origin: string): RegistryUrl[] {
   });
 }
 
-/** The layers of a target and of the option, the lowest first. */
+/** The config layers of the target and of `--schema-registry`, in ascending precedence. */
 function layersOf(option: string | undefined, target: Target, { env }: ProcessContext): Layer[] {
   const { layers, profile, bootstrapServers } = target;
   const targetLayers = layers.map((layer): Layer => {

@@ -121,7 +121,7 @@ async function announce(target: Target, usage: TargetUsage, io: CommandContext):
     : target.overrideWarnings.filter(
         (text) => isInteractive(io) || changesData || text.startsWith(PROPERTY_ADDRESS_LABEL),
       );
-  // A command that fills a pipe with the settings may have failed.
+  // With `--command-config <(cmd)`, an empty config may mean that `cmd` has failed.
   const empty = target.layers.find(
     ({ origin, properties }) => origin === target.commandConfig && properties.size === 0,
   );

@@ -46,7 +46,7 @@ export function clusterNamesOf(env: CommandContext['env']): string[] {
   return [...profileNames(env), ...localInstances(env).map(({ name }) => name)];
 }
 
-/** The error texts for a name that is none of `names`. */
+/** The error message and hint for a name that is not in `names`. */
 export function unknownProfile(name: string, names: readonly string[]): { message: string; hint: string } {
   const similar = closestName(name, names);
   const known =

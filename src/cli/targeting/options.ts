@@ -17,7 +17,7 @@ export function collectTunnels(text: string, earlier?: string): string {
 export const CONNECT_TO_FLAGS = '--connect-to <from=to>';
 export const CONNECT_TO_HELP = 'Tunnel: ADVERTISED_HOST:PORT=LOCAL_HOST:PORT; repeatable';
 
-/** The values go to `target`, so that those before and after a subcommand add up. */
+/** The values are stored in `target`, so that those before and after a subcommand are merged. */
 export function targetOptions(target: TargetState): Option[] {
   const single = (flags: string, field: 'bootstrapServer' | 'profile' | 'commandConfig', help: string): Option => {
     const cliOption = option(flags, help, (text) => {

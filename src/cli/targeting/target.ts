@@ -45,7 +45,7 @@ export type TargetContext = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
 export interface TargetRequest extends TargetOptions {
   /** True for the test API commands, which use OTTLA_URL. */
   readonly takesUrl?: boolean;
-  /** The local cluster to take in place of the likeliest one. */
+  /** The local cluster to use instead of the default choice. */
   readonly localCluster?: LocalBrokers | undefined;
 }
 
@@ -214,7 +214,9 @@ function selectedReadOnly({ profile }: TargetAddress, { env }: TargetContext): R
   return name === undefined ? undefined : readOnlyProfileOf(name, env);
 }
 
-/** The tunnels of all layers and of the option add up. For one address, the later one wins. Throws TargetError. */
+/**
+ * Merges the tunnels of all layers and of `--connect-to`. For the same address, the later one wins. Throws TargetError.
+ */
 export function mergedTunnels(layers: readonly SettingsLayer[], option: string | undefined): Tunnel[] {
   const merged = tunnelsIn(option);
   for (const { origin, properties } of layers.toReversed()) {

@@ -6,8 +6,8 @@ const CLEAR_LINE = '\u001b[K';
 const CLEAR_BELOW = '\u001b[J';
 
 /**
- * A text that is updated in place at a terminal, and drawn again when the window changes its size. With a pipe each new text
- * follows the previous one. The owner must {@link close} the view.
+ * Output that is updated in place on a terminal, and redrawn on resize. In a pipe each update is appended. The owner
+ * must {@link close} the view.
  */
 export class LiveView {
   readonly #io: CommandContext;

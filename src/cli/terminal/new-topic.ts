@@ -12,7 +12,7 @@ interface Layout {
   readonly replicationFactor?: number | undefined;
 }
 
-/** Says why a new topic cannot have a name; undefined when it can. */
+/** Returns the error message for an invalid or existing topic name; undefined for a valid one. */
 export function newNameProblem(name: string, names: readonly string[]): string | undefined {
   if (names.includes(name)) return `There is a topic ${name} already.`;
   const isLegal = /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..';

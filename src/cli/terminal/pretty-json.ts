@@ -6,10 +6,11 @@ const INDENT = '  ';
 const MAX_DEPTH = 30;
 
 /**
- * Formats a JSON object or array for reading. A value that fits stays on one line; others are indented. Texts and numbers are
- * copied unchanged, because parsing would round large numbers. Undefined when the text is not a JSON object or array.
- * @param colourName adds colour to the names of members
- * @param maxLength only so many characters are formatted; the end of such a result is not meant to be shown
+ * Pretty-prints a JSON object or array. A value that fits stays on one line; others are indented. Strings and numbers
+ * are copied unchanged, because parsing would round large numbers. Undefined when the input is not a JSON object or
+ * array.
+ * @param colourName adds colour to object keys
+ * @param maxLength only this many characters are formatted; the caller must cut off the end of a truncated result
  */
 export function prettyJson(
   text: string,

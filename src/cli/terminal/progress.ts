@@ -133,7 +133,7 @@ class TerminalProgress implements Progress {
       stream: this.#stream(),
       barsize: BAR_COLUMNS,
       formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : formatCount(value)),
-      // Without progress, the library has a word in place of the seconds that are left.
+      // Before any progress, cli-progress passes a placeholder string instead of the remaining seconds.
       formatTime: (seconds, ...more) => (Number.isFinite(Number(seconds)) ? Format.TimeFormat(seconds, ...more) : '?'),
       barCompleteChar: COMPLETE_CHAR,
       barIncompleteChar: INCOMPLETE_CHAR,

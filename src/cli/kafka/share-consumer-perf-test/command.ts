@@ -161,7 +161,8 @@ export const tool = joptTool(SPEC, async (line, io) => {
   line.require('topic', 'bootstrap-server');
   checkCommonOptions(line, io);
   let run: SharePerfRun | undefined;
-  // Members that do not leave would keep their partitions from the next run until their sessions end.
+  // Members that do not leave the group would keep their assignment until their session times out, and so starve the
+  // next run.
   const shutdown = new GracefulShutdown(
     io,
     () => void run?.close(CLOSE_TIMEOUT_MS),

@@ -117,7 +117,7 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
   if (request.promptsToExecute) await confirmAndSetOffsets(context, plans, setOffsets);
 }
 
-/** False when there is no such share group. Ends the tool when the group has members or cannot be described. */
+/** False when there is no such share group. Throws when the group has members or cannot be described. */
 async function existsWithoutMembers({ client, timeoutMs }: GroupsContext, group: string): Promise<boolean> {
   const description = (await describeShareGroups(client, [group], { timeoutMs })).get(group);
   if (description instanceof KafkaError) {

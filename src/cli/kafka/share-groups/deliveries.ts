@@ -15,7 +15,7 @@ const MAX_ROWS = 30;
 /** The lookup is optional, so it gets only this fraction of `--timeout`. */
 const TIMEOUT_FRACTION = 0.1;
 
-/** The records that a group has in flight at ottla's brokers on this machine; undefined when none of them knows any. */
+/** A group's in-flight records on the local ottla brokers; undefined when none of them reports any. */
 export async function readDeliveries(
   { client, io, timeoutMs }: GroupsContext,
   { groupId, members }: GroupDescription,

@@ -61,7 +61,7 @@ function checkLevel(name: string, level: number, all: FeatureLevels): void {
   }
 }
 
-/** Computes the feature levels from `--release-version` and `--feature`. Throws with Kafka's texts. */
+/** Computes the feature levels from `--release-version` and `--feature`. Throws with Kafka's error messages. */
 export function featureLevels(
   release: string | undefined,
   features: readonly string[],

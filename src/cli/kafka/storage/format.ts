@@ -175,7 +175,10 @@ function writeDirectory(
   writeMetaProperties(nodeFileSystem, path, { clusterId, nodeId: config.nodeId, directoryId }, nowMs);
 }
 
-/** `format`: writes meta.properties and, on controllers, the bootstrap snapshot. Throws CommandError with Kafka's texts. */
+/**
+ * `format`: writes meta.properties and, on controllers, the bootstrap snapshot. Throws CommandError with Kafka's
+ * messages.
+ */
 export function format(parsed: ParsedArguments, io: CommandContext): number {
   const config = readNodeConfig(parsed.valueOf('config') ?? '', io);
   const plan = planOf(parsed, config, io);

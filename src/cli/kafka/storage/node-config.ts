@@ -65,13 +65,13 @@ function logDirsOf(text: string): string[] {
   return directories.map(logDirPath);
 }
 
-/** Reads a node's configuration file. Throws {@link JavaException} with Kafka's texts. */
+/** Reads a node's configuration file. Throws {@link JavaException} with Kafka's messages. */
 export function readNodeConfig(path: string, io: CommandContext): StorageToolConfig {
   const properties = readSettingsFile(path, io);
   try {
     return nodeConfigOf(properties);
   } catch (error) {
-    // The file is the only source, also of a property that is missing.
+    // Attributes the error to the config file as a whole, because the property at fault may be absent from it.
     io.target.origins.set(WHOLE_FILE, path);
     reportInvalidSettings([WHOLE_FILE]);
     throw error;

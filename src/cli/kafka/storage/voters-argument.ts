@@ -47,7 +47,7 @@ function parseVoter(text: string): VoterArgument {
   return { id, host, port, directoryId };
 }
 
-/** Reads `--initial-controllers`: `0@host:port:directory,1@…`; sorted by id. Throws with Kafka's texts. */
+/** Parses `--initial-controllers`: `0@host:port:directory,1@…`; sorted by id. Throws with Kafka's error messages. */
 export function parseVoters(text: string): VoterArgument[] {
   const parts = listOf(restoreCommas(text));
   if (parts.length === 0) throw illegalArgument('No voters given.');

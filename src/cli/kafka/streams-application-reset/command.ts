@@ -67,7 +67,7 @@ async function reset(line: ResetCommandLine, io: CommandContext): Promise<number
 }
 
 function failure(thrown: unknown): CommandError {
-  // The group tools wrap the exception of a wrong time; this tool does not.
+  // The group tools wrap the ParseException of an invalid datetime; this tool does not.
   const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
   const prefix = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? `ERROR: ${RESET_FAILED}\n` : '';
   const text = javaToString(error);

@@ -1,4 +1,4 @@
-/** Plans the offsets of an application's input topics. The rules and texts differ a little from those of the group tools. */
+/** Plans the offsets of an application's input topics. The rules and messages differ slightly from the group tools'. */
 
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';

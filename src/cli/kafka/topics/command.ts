@@ -70,7 +70,7 @@ function checkForbidden(line: TopicsCommandLine, io: CommandContext): void {
 
 function checkArgs(line: TopicsCommandLine, io: CommandContext): TopicsAction {
   line.requireOneAction(ACTIONS, '--list, --describe, --create, --alter or --delete');
-  // Kafka 2 rejected these lines, where Kafka 4 would delete the whole topic.
+  // Kafka 2 rejected --delete with --delete-config, whereas Kafka 4 would delete the whole topic.
   if (io.tool?.legacyUsages.has('--zookeeper') || io.tool?.legacyUsages.has('--deleteConfig'))
     line.forbidWith('delete-config', 'delete');
   if (line.has('delete-config') && !altersConfigs(line, io)) {

@@ -79,7 +79,7 @@ function partitionLine(topic: string, { info, reassignment }: DescribedPartition
   return `\t${fields.join('\t')}\n`;
 }
 
-/** Returns the filter for the report options; undefined when none of them is set. */
+/** The filter for options such as `--under-replicated-partitions`; undefined when none of them is set. */
 function reportFilter(
   line: TopicsCommandLine,
   liveBrokers: ReadonlySet<number>,

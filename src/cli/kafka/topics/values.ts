@@ -1,6 +1,6 @@
 import { adminCommandFailed, illegalArgument, JavaException, parseInteger } from '../../java/errors.ts';
 
-/** Parses `1:2,2:3`: the replicas of each partition, the preferred leader first. Throws with Kafka's texts. */
+/** Parses `1:2,2:3`: the replicas of each partition, the preferred leader first. Throws with Kafka's error messages. */
 export function parseReplicaAssignment(text: string): Map<number, number[]> {
   const assignment = new Map<number, number[]>();
   for (const [partition, list] of text.split(',').entries()) {
@@ -22,7 +22,9 @@ export function parseReplicaAssignment(text: string): Map<number, number[]> {
   return assignment;
 }
 
-/** Parses the `name=value` texts of `--config`. Each needs one `=` and a value. Throws with Kafka's text. */
+/**
+ * Parses the `name=value` arguments of `--config`. Each needs one `=` and a value. Throws with Kafka's error message.
+ */
 export function parseTopicConfigs(texts: readonly string[]): Map<string, string> {
   const configs = new Map<string, string>();
   for (const text of texts) {

@@ -18,7 +18,7 @@ import {
   unknownTopicMessage,
 } from '../admin/not-found-messages.ts';
 
-/** Ends the tool when its topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
+/** Throws when the given topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
 export async function checkResourcesExist({ admin, parsed, io }: SubcommandContext): Promise<void> {
   if (!isTerminalOutput(io)) return;
   const topic = parsed.valueOf('topic');
@@ -29,7 +29,7 @@ export async function checkResourcesExist({ admin, parsed, io }: SubcommandConte
   if (reason !== undefined) throw new CommandError('NOT_FOUND', reason);
 }
 
-/** Ends the tool because a transactional id does not exist. */
+/** Throws TRANSACTIONAL_ID_NOT_FOUND, with a suggestion of a similar id. */
 export async function rejectUnknownId({ admin }: SubcommandContext, id: string): Promise<never> {
   const ids = await transactionalIds(admin, LOOKUP_OPTIONS).catch(() => []);
   throw new CommandError(

@@ -110,7 +110,7 @@ async function transactionsOf(
   return described;
 }
 
-/** `find-hanging`: finds open transactions that no coordinator will end. Ends the tool with Kafka's text on an error. */
+/** `find-hanging`: finds open transactions that no coordinator will complete. Throws with Kafka's error messages. */
 export async function findHanging(
   context: SubcommandContext,
   print: (context: SubcommandContext, headers: readonly string[], rows: string[][]) => Promise<void>,

@@ -25,7 +25,7 @@ import {
 } from './failure.ts';
 import { findHanging } from './find-hanging.ts';
 
-/** The columns that a narrow window omits. */
+/** The columns that are dropped in a narrow terminal. */
 const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
   Coordinator: { dropOrder: 1 },
   CoordinatorEpoch: { dropOrder: 1 },
@@ -36,7 +36,6 @@ const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
   ProducerId: { dropOrder: 5 },
 };
 
-/** Shows the times of a row as dates. */
 function formatTimestamps(headers: readonly string[], row: readonly string[]): string[] {
   return row.map((cell, i) => {
     const isTime = /(?:Timestamp|StartTimeMs)$/.test(headers[i] ?? '') && Number(cell) > 0;
@@ -232,7 +231,7 @@ async function abort(context: SubcommandContext): Promise<void> {
   printSuccess(context, `The transaction of producer ${id} is aborted in ${partitionName(topic, partition)}.`);
 }
 
-/** Says what has happened to a transaction that was in the state `stateBefore`. */
+/** Describes the effect of fencing on a transaction that was in `stateBefore`. */
 function terminationText(id: string, stateBefore: string | undefined): string {
   switch (stateBefore) {
     case undefined:

@@ -37,7 +37,7 @@ function reject(message: string): never {
   throw argumentFailure(VERIFIABLE_SHARE_CONSUMER_PARSER, new ArgumentError(message, undefined));
 }
 
-/** Finds a constant of a Java enum, in any case. */
+/** Like Java's `Enum.valueOf`, but case-insensitive. */
 function constantOf<T extends string>(enumClass: string, constants: readonly T[], text: string): T {
   const name = text.trim().toUpperCase();
   const constant = constants.find((candidate) => candidate === name);
@@ -87,7 +87,7 @@ async function setOffsetReset(admin: KafkaClient, args: ParsedArguments, io: Com
 export const tool = argparseTool(SPEC, async (args, io) => {
   const reporter = new Reporter(settingsOf(args), io);
   const properties = propertiesOf(args, io);
-  // Wrong settings end the tool before its first event.
+  // Validates the config, so that an invalid one fails before the first event is printed.
   shareConfig(properties);
   const admin = await openAdminWith(io, properties);
   let consumer: ShareConsumer | undefined;

@@ -8,7 +8,7 @@ import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printEvent } from '../output/json-output.ts';
 
-/** The longest wait of one poll. The limit of records is checked after this time at the latest. */
+/** The poll timeout, and so the longest interval between checks of `maxMessages`. */
 const POLL_MS = 100;
 
 export interface ReportSettings {

@@ -8,7 +8,7 @@ type NodeVersionRanges = Exclude<NodeApiVersions['versions'], Error>;
 /** One API of a node, formatted for printing. */
 export interface PrintedApi {
   readonly key: number;
-  /** `UNKNOWN` for a number that Kafka 4.4 does not have. */
+  /** `UNKNOWN` for an API key that Kafka 4.4 does not have. */
   readonly name: string;
   /** `0 to 13`, a single number, or `UNSUPPORTED`. */
   readonly versions: string;

@@ -105,7 +105,7 @@ const ROWS: readonly Row[] = [
   [94, 'UnregisterController', 0, 0, true],
 ];
 
-/** All request types of Kafka 4.4, by number. */
+/** All APIs of Kafka 4.4, by API key. */
 export const KNOWN_APIS: ReadonlyMap<number, KnownApi> = new Map(
   ROWS.map(([key, name, oldestVersion, latestVersion, isForClients]) => [
     key,

@@ -14,7 +14,7 @@ const EXAMPLES = {
 };
 const USAGE = 'USAGE: zookeeper-shell host:port[/chroot] [ls [-R] PATH | get PATH]\n';
 
-/** Scripts skip these lines of ZooKeeper's shell by their number. */
+/** The banner of ZooKeeper's shell. Scripts skip a fixed number of lines, so it must be printed. */
 const WELCOME = 'Welcome to ZooKeeper!\nJLine support is disabled\n';
 const CONNECTED = '\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n';
 

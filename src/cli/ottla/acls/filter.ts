@@ -94,7 +94,7 @@ function operationFilter(options: AclOptions): Predicate {
     );
 }
 
-/** The warnings about values that have matched nothing, and look like mistakes. */
+/** Warnings about filter values that matched no ACL and look like typos. */
 function unmatchedWarnings(options: AclOptions, matches: readonly Acl[]): (string | undefined)[] {
   const found = new Set(matches.flatMap(({ resourceName, principal, host }) => [resourceName, principal, host]));
   const isUnmatched = (value: string): boolean => !found.has(value);

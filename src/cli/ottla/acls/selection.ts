@@ -16,7 +16,7 @@ import type { AclOperationName, AclOptions } from './options.ts';
 
 type Role = Readonly<Partial<Record<string, readonly AclOperationName[]>>>;
 
-/** The operations of the roles of kafka-acls, by the type of resource. */
+/** The operations that `--producer` and `--consumer` stand for in kafka-acls, by resource type. */
 const PRODUCER: Role = { TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'], TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'] };
 const CONSUMER: Role = { TOPIC: ['READ', 'DESCRIBE'], GROUP: ['READ'] };
 

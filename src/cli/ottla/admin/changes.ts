@@ -44,7 +44,7 @@ export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | '
   return `Use a smaller -r. ${moreBrokersHint(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
 }
 
-/** Returns a rejection handler that adds the hint for a PlanError's kind. */
+/** Returns a rejection handler that adds the hint for a PlanError's reason (`mistake`). */
 export function addHints(hints: Partial<Record<PlanErrorReason, string>>): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof PlanError)) throw error;

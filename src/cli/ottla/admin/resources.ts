@@ -24,7 +24,7 @@ export function rejectSubcommand(
   if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], hint);
 }
 
-/** The texts for reporting the outcome of a change. */
+/** The strings used to report the outcome of a change. */
 export interface ChangeLabels {
   /** Completes "the user was ...", such as `deleted`. */
   readonly participle: string;

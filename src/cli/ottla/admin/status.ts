@@ -54,8 +54,8 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
 }
 
 /**
- * Warns that the last observation lacks the broker-side group history or responses that timed out; empty when it is
- * complete.
+ * A warning when the last observation is incomplete, because the broker-side group history was unavailable or requests
+ * timed out; otherwise empty.
  */
 export function historyNote(io: CommandContext): string {
   const { missingHistory, observer } = io.target.observation ?? {};

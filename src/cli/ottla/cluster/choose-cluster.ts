@@ -62,7 +62,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   const selected = selectedInstance(all, io.env);
   const isClusterSelected = selected !== undefined && isManagedCluster(selected);
   const commandFor = (name: string): string => safeLine(`ottla cluster ${args.join(' ')} --name ${name}`);
-  // Starting the default cluster beside other instances harms none of them.
+  // Starting the default cluster does not affect other instances.
   if (effect === 'create' && !isClusterSelected) {
     if (preferred !== undefined) await announceInstance(preferred, all, io);
     return defaultDir;

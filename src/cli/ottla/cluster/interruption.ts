@@ -11,7 +11,9 @@ interface Interruption {
   pause(): Promise<void>;
 }
 
-/** Handles Ctrl-C while `work` runs. `waitsFor` tells the user what the command is still waiting for after Ctrl-C. */
+/**
+ * Handles Ctrl-C while `action` runs. `waitReason` tells the user what the command is still waiting for after Ctrl-C.
+ */
 export function interruptible<T>(
   io: CommandContext,
   waitsFor: string | undefined,

@@ -68,8 +68,8 @@ export function watchStatus({ io, open }: Pick<ClusterContext, 'io' | 'open'>): 
 }
 
 /**
- * Watches a cluster until Ctrl-C, then stops all nodes. It shows the live status at a terminal, and otherwise reports every node that ends.
- * Other commands may change the cluster at the same time; nodes that they add are watched too.
+ * Watches a cluster until Ctrl-C, then stops all nodes. It shows the live status on a terminal, and otherwise reports
+ * every node that exits. Other commands may change the cluster at the same time; nodes that they add are watched too.
  */
 export async function superviseInForeground(started: Cluster, context: ClusterContext): Promise<void> {
   const { io, directory, environment } = context;

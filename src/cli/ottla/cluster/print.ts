@@ -192,7 +192,7 @@ export async function liveText(status: ClusterStatus, cluster: Cluster, io: Comm
   return `${await statusTable(status, io)}${webUiText(cluster, running)}${lines.join('')}`;
 }
 
-/** The message for a node that ended unexpectedly, with the last lines of its log. */
+/** The message for a node that exited unexpectedly, with the last lines of its log. */
 export function exitNotice(cluster: Cluster, id: number): string {
   const lastLines = cluster.process(id).lastLines().replaceAll('\n', '\n  ');
   return `node ${id} ended; its last output (${cluster.layout.logPath(id)}):\n  ${lastLines}\n`;

@@ -17,7 +17,8 @@ function commandNames({ loaders, isScriptName }: CommandList): string[] {
   return ['ottla', ...[...loaders.keys(), 'kafka-topic'].filter(isScriptName).flatMap((name) => [name, `${name}.sh`])];
 }
 
-// A word that ends with `=` is followed by its value, so no blank is added. Without candidates bash completes file names.
+// No space is appended after a word that ends with `=`, because its value follows. Without candidates bash completes
+// file names.
 const bash = (command: string, names: string) => `_ottla_complete() {
   local line="\${COMP_LINE:0:COMP_POINT}" word candidate
   local -a words

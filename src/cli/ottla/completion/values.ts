@@ -131,7 +131,7 @@ const configs =
     (await import('./config-candidates.ts')).configCandidates(context, entity, form);
 const addresses: Values = ({ io }) => [...new Set([...localClusters(io.env).map(addressesOf), LOCAL_BROKER])];
 
-/** ottla's own commands select a completion by the name of a value, and Kafka's tools by the name of the option. */
+/** Keys are space-separated names: the value's placeholder for ottla's own commands, the option for Kafka's tools. */
 const VALUES: Readonly<Record<string, Values>> = {
   // A new topic needs a name that does not exist yet.
   'topic --topic --topics': (context) =>
@@ -173,7 +173,7 @@ const VALUES: Readonly<Record<string, Values>> = {
   '--time': ['earliest', 'latest', 'max-timestamp'],
 };
 
-/** The possible values for a name of {@link VALUES}; none when they are unknown. */
+/** The possible values for a placeholder or option name; none when they are unknown. */
 export async function completeValue(name: string, context: CompletionContext): Promise<readonly string[]> {
   const values = Object.entries(VALUES).find(([names]) => names.split(' ').includes(name))?.[1] ?? [];
   return typeof values === 'function' ? values(context) : values;

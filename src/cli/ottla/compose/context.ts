@@ -21,6 +21,7 @@ export interface ComposeOptions {
   readonly profile?: readonly string[];
   readonly envFile?: readonly string[];
   readonly dataDir?: string;
+  /** True when -f, --data-dir or --output follows the subcommand. */
   readonly hasLateOptions?: true;
 }
 

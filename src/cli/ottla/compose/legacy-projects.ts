@@ -51,7 +51,7 @@ function hostPorts({ ports }: StoredService): number[] {
   return ports.map(({ host }) => host).filter((port) => port !== 0);
 }
 
-/** The variables of a service without its published ports, which listeners repeat. */
+/** A service's environment variables, with its published host ports removed from listener addresses. */
 function settingsOf(service: StoredService): string {
   const ports = hostPorts(service);
   const text = JSON.stringify(Object.entries(service.environment).sort());

@@ -29,6 +29,7 @@ export interface ComposeMetadata {
   readonly project?: string;
   readonly folder?: string;
   readonly services?: unknown;
+  /** Keys that identify the cluster's quorum, so that brokers of another compose file can join it. */
   readonly quorum?: readonly string[];
   /** The `--zookeeper` addresses that refer to this cluster. Not written up to version 0.6.0. */
   readonly zooKeeper?: readonly string[];

@@ -5,7 +5,7 @@ import type { DisplayRecord, DisplayRecordSource, DisplayRecordVisitor } from '.
 import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
 
-/** The longest wait of one poll. The end of a source is noticed after this time at the latest. */
+/** The poll timeout, and so the longest delay before the end of a source is noticed. */
 const SHORT_POLL_MS = 100;
 
 export interface ConsumeLoopOptions {

@@ -9,7 +9,7 @@ import {
 import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
 
-/** Each step reads this many times more offsets than the one before, so that rare records are found soon. */
+/** Each step reads this many times more offsets than the one before, so that sparse matches need few steps. */
 const GROWTH = 4;
 
 /** Reads a source to its end, or until the command is stopped. */

@@ -27,7 +27,7 @@ export interface ConsumeSession extends ConsumeContext {
   readonly fetcher: Fetcher;
   /** The options for further fetchers. */
   readonly fetcherOptions: FetcherOptions;
-  /** The clients that fetch beside that of `fetcher`. */
+  /** Additional clients that fetch, such as the group consumer's. */
   readonly otherClients: KafkaClient[];
   readonly watcher: TopicWatcher;
   readonly lookup: RangeLookup;

@@ -223,7 +223,10 @@ function needsSecondSample({ history, members, state, groupType, partitions }: G
   return state === 'NotReady' || partitions.some(hasLag);
 }
 
-/** True for findings about the group and the topic of the command line, and about things that they need. */
+/**
+ * True for findings whose subject (`about`) is the `--group` or a topic that it consumes, and the `--topic` or a group
+ * that consumes it.
+ */
 function matchesFilter(
   { about }: Pick<Finding, 'about'>,
   { group, topic }: DoctorCommandOptions,

@@ -81,7 +81,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
   // `silent`: the peer accepted the connection but never responded.
   const isUnresponsive = peerError?.kind === 'silent';
   const requiresSasl = attempt.closedByBroker.has(`${host}:${port}`);
-  // A broker would report a needless probe as a client with wrong settings.
+  // Skip the probe when the protocol is known, because the broker would report it as a misconfigured client.
   const isKnownPlain = requiresSasl && !attempt.securityProtocol.endsWith('SSL');
   const protocol = isKnownTls ? 'TLS' : isKnownPlain ? undefined : await detectPortProtocol(host, port, io);
   // A broker that requires authentication either responds or closes the connection.

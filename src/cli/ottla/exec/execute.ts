@@ -8,7 +8,7 @@ import { startTemporaryCluster, type TemporaryCluster } from './temporary-cluste
 const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
-/** Runs a command to its end with this process's streams. Signals are passed on to the command. */
+/** Runs a command to completion with this process's stdio, and forwards signals to it. */
 async function runCommand(
   [file = '', ...args]: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -40,7 +40,7 @@ async function serveUntilStdinEnds({ variables, containers }: TemporaryCluster, 
   let unhook = (): void => {};
   await new Promise<unknown>((resolve) => {
     unhook = io.onInterrupt(resolve);
-    // A file as stdin only ends, and a broken pipe only closes.
+    // A file as stdin emits only 'end', and a broken pipe only 'close'.
     io.stdin.once('end', resolve).once('close', resolve).resume();
   });
   unhook();

@@ -36,7 +36,7 @@ export const describe = defineCommand({
 });
 
 const PARTITION_COLUMNS = ['Topic', 'Partition', 'Committed', { title: 'End offset', dropOrder: 1 }, 'Lag'] as const;
-/** Each of these columns is shown only when it has records. */
+/** Records that the group never consumed. A column is shown only when its count is not zero. */
 const MISSED_COLUMNS = [
   { title: 'Skipped', field: 'skipped' },
   { title: 'Deleted', field: 'deleted' },

@@ -45,7 +45,10 @@ function parsePartitionCount(text: string): number {
   throw new InvalidArgumentError('It must be a number of partitions; the topic stands before the options.');
 }
 
-/** Parses `--header`. A value may begin or end with blanks. Without a `=`, a colon ends the name, as in rpk and kaf. */
+/**
+ * Parses `--header`. A value keeps leading and trailing whitespace. Without a `=`, a colon ends the name, as in rpk and
+ * kaf.
+ */
 function collectHeader(input: string, previous: readonly string[] = []): string[] {
   const text = input.includes('=') ? input : input.replace(':', '=');
   if (text.indexOf('=') <= 0) throw new InvalidArgumentError('It must be NAME=VALUE.');

@@ -77,11 +77,14 @@ export async function sendFiles(sender: RecordSender, files: readonly InputFile[
   }
 }
 
-/** Throws CommandError for a file that cannot become a record. The size of a schema's record is only known after encoding it. */
+/**
+ * Throws CommandError for a file that is too large for a record. With a schema, the record size is only known after
+ * encoding.
+ */
 function checkSize({ producer, options, maxEntryBytes }: RecordSender, name: string, sizeBytes: number): void {
   const { key, headers } = commonKeyAndHeaders(options);
   try {
-    // A length in a record has 31 bits.
+    // Lengths in the record format are signed 32-bit integers.
     if (!encodesValues(options))
       checkRecordSize(producer.config, key?.length ?? -1, Math.min(sizeBytes, 2 ** 31 - 1), headers);
     if (sizeBytes <= maxEntryBytes) return;

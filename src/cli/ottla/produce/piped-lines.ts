@@ -48,7 +48,7 @@ class PipedLines {
   readonly #partition: number | undefined;
   /** Resolves when the next line may be sent; undefined when it may be sent at once. */
   #backpressure: Promise<void> | undefined;
-  /** The entries that arrived during backpressure. */
+  /** The entries (lines or JSON values) that arrived during backpressure. */
   #queued: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
   /** The timestamp for copied lines. The clock is read once for each chunk, because that takes as long as copying a line. */
   #nowMs = 0;
@@ -107,7 +107,7 @@ class PipedLines {
     } finally {
       await this.#backpressure;
       for (const { entry, lineNumber } of this.#queued) {
-        // A promise for each line would take more time than the line.
+        // Awaiting a promise per line would cost more than sending the line.
         const wait = this.#sendEntry(entry, lineNumber);
         if (wait !== undefined) await wait;
       }

@@ -47,7 +47,9 @@ export interface ProduceOptions extends LineOptions, SchemaOptions {
 export const CLOSE_TIMEOUT_MS = 1500;
 /** The timeout for checking whether a topic has a schema. */
 const SCHEMA_HINT_TIMEOUT_MS = 1000;
-/** A line of `ottla consume` has a record twice in base64, and once decoded. */
+/**
+ * The JSON output of `ottla consume` is much larger than the record: it can hold it twice in base64, and once decoded.
+ */
 const JSON_EXPANSION_FACTOR = 16;
 const MAX_NAMED_FIELDS = 20;
 const MAX_WARNING_KINDS = 100;
@@ -126,7 +128,7 @@ export class RecordSender {
     return this.lineNumber === 0 ? this.fileName : `${this.fileName}, line ${this.lineNumber}`;
   }
 
-  /** The highest size of the input for one record. */
+  /** The maximum input size of one record. */
   get maxEntryBytes(): number {
     const isJson = this.options.input === 'json' || this.options.schema !== undefined;
     return this.producer.config.maxRequestSize * (isJson ? JSON_EXPANSION_FACTOR : 1);
@@ -221,8 +223,8 @@ export class RecordSender {
   }
 
   /**
-   * Resolves when the next line may be sent. Returns undefined when that is possible at once, because a promise for each line
-   * would take more time than the line.
+   * Resolves when the next line may be sent. Returns undefined when there is nothing to wait for, because a promise per
+   * line would cost more than sending the line.
    */
   send(record: RecordFromJson): Promise<void> | undefined {
     this.#count++;

@@ -134,7 +134,7 @@ export class TopicSchemas {
     void this.#decoder?.then((decoder) => decoder.close()).catch(() => {});
   }
 
-  /** @param isNeeded false for a hint, whose failure is not worth a warning */
+  /** @param showsWarnings false for the optional lookup behind the `--schema` hint */
   #open(isNeeded = true): Promise<RecordDecoder> {
     const { clock, random } = this.#io;
     const { settings: properties, schemas, target } = this.#target;

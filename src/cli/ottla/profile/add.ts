@@ -194,7 +194,7 @@ function addProfile(name: string, options: AddOptions, io: CommandContext) {
   const path = profilePath(makeProfileDirectory(io), name);
   if (existsSync(path) && options.replace !== true)
     throw new CommandError('ALREADY_EXISTS', `the profile ${name} exists`, { hint: `Add --replace, or edit ${path}` });
-  // Neither a new password nor the repair of a flawed file may make a profile writable.
+  // A replaced profile stays read-only unless --no-read-only is given, even if its old file was invalid.
   if (options.readOnly ?? readOnlyProfileOf(name, io.env) !== undefined) properties.set(READ_ONLY_SETTING, 'true');
   nodeFileSystem.writeFileAtomically(path, propertiesText(Object.fromEntries(properties)), OWNER_ONLY);
   unregisterMissing(name, io.env);

@@ -42,7 +42,7 @@ const LOCAL_RESPONSE_TIMEOUT_MS = 2000;
  * broker.
  */
 const RESPONSE_TIMEOUT_MS = 10_000;
-/** The time that a terminal waits without `--wait` for a local broker that may be starting. */
+/** The default `--wait` on a terminal, for a local broker that may be starting. */
 const STARTUP_WAIT_MS = 10_000;
 
 /** The problem when clients on this machine reach no advertised address, or the wrong broker. */

@@ -155,7 +155,7 @@ async function registerAll(
       text.push(created !== false ? `Registered ${file} as ${versionText}.` : `${file} is already ${versionText}.`);
     } catch (thrown) {
       if (schema === first && thrown instanceof RegistryError && thrown.status < 500) {
-        // A check gives the reasons one by one.
+        // The compatibility endpoint lists the incompatibilities individually.
         if (schema.latest !== undefined && [CONFLICT, INVALID_SCHEMA].includes(thrown.code))
           await rejectIncompatible(client, schema);
         if (thrown.status === CONFLICT) throw incompatibilityError({ ...schema, problems: [thrown.message] });

@@ -75,9 +75,9 @@ export async function changeFailure(
 }
 
 /**
- * Runs `work` with the registry that the options, the settings or the profile name, or else with that of the brokers. A named
- * registry needs no broker.
- * @param use `check` needs the registry's own rules, although it changes nothing
+ * Runs `action` with the registry configured in the options, the client config or the profile, or else with the
+ * brokers' built-in one. A configured registry needs no broker.
+ * @param usage `check` is read-only, but needs the registry's own compatibility rules
  */
 export async function withRegistry<T>(
   { schemaRegistry: url }: RegistryUrlOptions,

@@ -9,7 +9,9 @@ import type { CommandContext } from '../../framework/context.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
 import { findTarget } from '../../targeting/target.ts';
 
-/** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
+/**
+ * The client config file that tools need: `none`, one `written` by ottla, or one that the user must supply (`missing`).
+ */
 type SettingsFile = 'none' | 'written' | 'missing';
 
 /** Returns example commands that the user can paste. */

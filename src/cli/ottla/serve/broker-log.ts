@@ -24,7 +24,7 @@ export function serverLogDirectory({ env, cwd }: CommandContext): string | undef
   return env['LOG_DIR'] ? resolve(cwd, env['LOG_DIR']) : undefined;
 }
 
-/** Keeps the log of this process within its limit. In the foreground it also writes that log, as a copy of the output. */
+/** Rotates the log file of this process. In the foreground it also tees stdout and stderr into that file. */
 export class BrokerLog {
   /** The streams through which all output of the broker must pass. */
   readonly io: CommandContext;

@@ -34,7 +34,7 @@ import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { announce, startupInfoOf } from './announcement.ts';
 import { type BrokerLog, timePrefix } from './broker-log.ts';
 
-/** The entry is written again after this time, because one that is a few days old counts as abandoned. */
+/** The running-node entry is rewritten at this interval, because one that is a few days old counts as stale. */
 const RENEWAL_MS = 60 * 60 * 1000;
 
 type Broker = StartedNode['broker'];

@@ -86,7 +86,7 @@ function onStopRequest(stop: () => void, options: ServeOptions, io: CommandConte
   if (options.exitWithParent === true) stopWithParent(io.clock);
   const unhook = io.onInterrupt(stop, 'the broker to stop cleanly');
   const endStopRequests = acceptStopRequests(io.clock);
-  // A file as stdin only ends, and a broken pipe only closes.
+  // A file as stdin emits only 'end', and a broken pipe only 'close'.
   const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
   const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(STDIN_WATCH_DELAY_MS, watchStdin) : undefined;
   return () => {

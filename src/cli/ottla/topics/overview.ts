@@ -9,7 +9,7 @@ import { estimatesNote, observerFor, paragraph, statusNotes, unavailableNotes, w
 import { expandPatterns, requireTopics } from './names.ts';
 import { overviewTable, transactionsNote } from './table.ts';
 
-/** The notes on the numbers and the consumer groups (`readBy`) of topics. */
+/** The footnotes of a topic table: missing or estimated values, and the problems of its consumer groups (`readBy`). */
 export async function topicNotes(session: AdminSession, topics: readonly TopicOverview[]): Promise<string> {
   const { admin, io, initialMetadata } = session;
   const unresponsive = await initialMetadata.unresponsive;

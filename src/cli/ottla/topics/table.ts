@@ -23,7 +23,7 @@ function problemIn(topic: string, status: TopicGroup['status']): string[] {
 export function groupText(topicGroup: TopicGroup, topic: string, isTerminal: boolean): string {
   const { group, lag, isLagPartial, status } = topicGroup;
   const lagMs = status?.lagMs ?? 0;
-  // The time is that of the whole group.
+  // The time lag is that of the whole group, so it is shown only when this topic accounts for all of the lag.
   const time = !isLagPartial && lagMs >= MIN_LAG_MS && status?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
   const lagDetail = isTerminal ? `lag ${lagText(topicGroup)}${time}` : `${lagText(topicGroup)} behind`;
   const details = [...(isTerminal ? problemIn(topic, status) : []), ...(lag || isLagPartial ? [lagDetail] : [])];

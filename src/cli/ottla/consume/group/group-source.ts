@@ -49,7 +49,7 @@ export class GroupRangeSource implements DisplayRecordSource {
     );
   }
 
-  /** The names of the partitions that keep this member from ending. */
+  /** The partitions that must still reach their end offset before this member can exit. */
   get unfinished(): string[] {
     const { ranges, pending } = this.#lookup;
     return [...ranges, ...pending].flatMap(([name, { topic }]) =>

@@ -20,7 +20,7 @@ export class RangeLookup {
   readonly ranges = new Map<string, TopicRange>();
   /** The last timeout, after which the lookup has started again. */
   lastTimeoutError: KafkaError | undefined;
-  /** The partitions whose offsets were still unknown when {@link takeFirst} returned. */
+  /** The partitions whose offsets were still unknown when {@link awaitInitialRanges} returned. */
   latePartitions: ReadonlySet<string> = new Set();
   readonly startMs: number;
   readonly #client: KafkaClient;
@@ -70,7 +70,10 @@ export class RangeLookup {
     this.#newRanges.push(range);
   }
 
-  /** Waits for all ranges, but only for `graceMs` once there are some, and not beyond a timeout. Returns them in the given order. */
+  /**
+   * Waits for all ranges, but at most `graceMs` after the first one arrives, or until a request times out. Returns them
+   * in the order of the constructor's partitions.
+   */
   async takeFirst(graceMs: number): Promise<TopicRange[]> {
     const { clock } = this.#client.environment;
     const names = [...this.pending.keys()];
@@ -86,7 +89,7 @@ export class RangeLookup {
     return names.flatMap((name) => this.ranges.get(name) ?? []);
   }
 
-  /** True when {@link take} has something. */
+  /** True when {@link drainNewRanges} would return a range or throw. */
   get hasNew(): boolean {
     return this.#newRanges.length > 0 || this.#failure !== undefined;
   }

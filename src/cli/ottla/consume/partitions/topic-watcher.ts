@@ -34,7 +34,7 @@ export interface TopicWatcherListener {
 /** Polls metadata to detect when the selected topics are created, deleted or get more partitions. */
 export class TopicWatcher {
   readonly initialLayouts: WatchedTopics;
-  /** The present topics. Each change makes a new map. */
+  /** Replaced by a new map on each change, so changes can be detected by identity. */
   layouts: WatchedTopics;
   readonly #consumer: KafkaClient;
   readonly #selection: TopicSelection;
