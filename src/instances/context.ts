@@ -14,10 +14,10 @@ export interface LifecycleContext {
   readonly cwd: string;
   readonly clock: Clock;
   readonly random: Random;
-  /** Gets a notice for the user. */
+  /** Shows a notice to the user. */
   report(message: string): void;
   warn(message: string): void;
-  /** Gets the warnings of a start that is about to throw. */
+  /** Shows the warnings of a start that is about to throw. */
   reportWithError(messages: readonly string[]): void;
   /**
    * Resolves the options that need files or passwords. `directory` is the data directory, which may be seeded already.

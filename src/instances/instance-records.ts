@@ -22,7 +22,7 @@ export interface InstanceRecord {
   readonly name: string;
   /** The real path of a broker's first data directory, or of a cluster's directory. */
   readonly directory: string;
-  /** A cluster's directory as the user has named it, which may be a link. */
+  /** A cluster's directory as the user specified it, which may be a symlink. */
   readonly path?: string;
   /** The last known kind, id and addresses of a cluster, for the time when its directory is missing. 0.5.0 wrote none. */
   readonly cluster?: {

@@ -28,7 +28,7 @@ export interface LocalInstance {
   readonly startCommand: string;
   /** The `directory` of its first node. */
   readonly directory: string;
-  /** All its directories, as the user has named them. One may be a link. */
+  /** All its directories, as the user specified them. They may be symlinks. */
   readonly dataDirs: readonly string[];
 }
 

@@ -49,7 +49,7 @@ export interface ZooKeeperConnect {
 
 export function parseZooKeeperConnect(text: string): ZooKeeperConnect {
   const [hosts, ...path] = text.trim().split('/');
-  // PowerShell turns commas into blanks.
+  // PowerShell turns commas into spaces.
   const servers = listOf(hosts?.replaceAll(/(?<=\w)\s+(?=[\w[])/g, ',')).map((server) =>
     addressOf(server, ZOOKEEPER_PORT),
   );

@@ -63,7 +63,7 @@ export function unregisterMissing(name: string, env: NodeJS.ProcessEnv): void {
     if (record.name === name && !hasData(record)) attempt(() => unregisterInstance(record, env));
 }
 
-/** Gives a name to the directory that now holds its instance's data, after the user has moved or renamed the former one. */
+/** Points an instance's record at its new data directory, after the user has moved or renamed it. */
 export function relocateInstance(name: string, path: string, env: NodeJS.ProcessEnv): void {
   const record = readInstanceRecords(env).find((other) => other.name === name && !hasData(other));
   if (record === undefined) return;
@@ -109,7 +109,9 @@ function variablesOf(nodes: readonly InstanceNode[]): Record<string, string> | u
   return env ? brokerVariablesIn(env) : undefined;
 }
 
-/** A broker writes its own record. This completes those of earlier releases, and returns true if it did. */
+/**
+ * Backfills the record of a broker of an earlier release, and returns true if it did. Current brokers write their own.
+ */
 function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env: NodeJS.ProcessEnv): boolean {
   const { name = '', directory, entry, lastStart } = node;
   if (!entry?.dataDir || entry.roles.length === 0 || entry.isStarting) return false;

@@ -206,7 +206,7 @@ function belongsTo(home: string, node: RunningNode): boolean {
   );
 }
 
-/** The entries of this data home that this process can check, the copies last. */
+/** The entries of this data home that this process can verify. The copies in the temporary directory come last. */
 function visibleEntries(env: NodeJS.ProcessEnv): [path: string, entry: RunningNode][] {
   const home = dataHome(env);
   const copies = entriesIn(userTemporaryDirectory('running', env)).filter(([, node]) => belongsTo(home, node));

@@ -117,7 +117,7 @@ export class AddressCheck {
     return otherClusterFinding(boundAddress, [clusterId, otherId], [textOf(address)]);
   }
 
-  /** Probes the addresses, then examines the rest, and adds its own finding. */
+  /** Probes the addresses, runs the other checks, and adds the address finding to their result. */
   async diagnose(examine: () => Promise<Diagnosis>, probe: ProbeOptions = {}): Promise<Diagnosis> {
     const advertised = this.#broker.clientProblems().flatMap(({ subject }) => subject.advertisedToLocalClient ?? []);
     const probes = [...new Map(advertised.map((address) => [textOf(address), address]))].map(

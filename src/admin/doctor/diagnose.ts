@@ -128,7 +128,7 @@ export class Doctor {
     const needsAll =
       found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
     if (topics === undefined || (known === undefined && needsAll)) topics = await readAllTopics(client, options);
-    // The doctor knows more about the start of a share group than its offsets tell.
+    // Keep the start offsets that were inferred for a share group that starts at the earliest record.
     const overrides = found.share?.startsAtEarliest ? undefined : displayed;
     const group = { ...found, ...overrides };
     const emptyCluster = {

@@ -43,7 +43,7 @@ export function mergeBrokerDiagnoses(local: Diagnosis, brokers: readonly (Diagno
   };
 }
 
-/** Removes the commands that show a record of a damaged partition. The finding about the damage has one that works. */
+/** Removes suggested commands that read a record of a corrupt partition. The corruption finding has one that works. */
 function withoutFailingReads(findings: readonly Finding[]): Finding[] {
   const damaged = findings.filter(({ rule, severity }) => rule === 'storage-damaged' && severity === 'problem');
   return findings.map((finding) => {

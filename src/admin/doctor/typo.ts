@@ -3,8 +3,8 @@ const SEPARATOR = '-';
 const MAX_CODE_LENGTH = 3;
 
 /**
- * True when two similar names differ by a typo: in case or separators, by one letter, or by two swapped letters. Names that were
- * chosen as siblings differ in a number, a short code, a whole word, or their last letter.
+ * True when two similar names differ by a typo: in case or separators, by one character, or by a transposition.
+ * Intentionally similar names differ in a number, a short code, a whole word, or their last character.
  */
 export function isTypo(one: string, other: string): boolean {
   const [a = '', b = ''] = [one, other].map((name) => name.toLowerCase().replaceAll(/[._]/g, SEPARATOR));

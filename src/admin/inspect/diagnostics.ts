@@ -1,6 +1,6 @@
 /**
  * Reads the diagnostics that ottla brokers keep (member sessions, commits, fetches), and derives from them which
- * consumers have a position.
+ * consumers have resolved their fetch position.
  */
 import type { BrokerDiagnostics, DiagnosticsRequest } from '../../server/broker/operations.ts';
 import type { GroupInfo, GroupPartitionInfo } from './groups.ts';

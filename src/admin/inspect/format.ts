@@ -63,7 +63,7 @@ export function subcommandLine(
   return suggestedCommand(command, [`${noun}s`, subcommand, ...nameArgs, ...args, ...target]);
 }
 
-/** A line that shows records of a topic. The name of a topic may begin with a dash, like an option. */
+/** An `ottla consume` command line. A topic name may begin with a dash, like an option. */
 export function consumeLine(prefix: CommandPrefix, topic: string, ...options: readonly string[]): string {
   return commandLine(prefix, 'consume', ...(topic.startsWith('-') ? [...options, '--', topic] : [topic, ...options]));
 }

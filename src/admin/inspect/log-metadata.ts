@@ -21,7 +21,7 @@ export interface LogMetadata {
   readonly configs: ReadonlyMap<string, DescribedConfigs>;
   /** By `topic-partition`, for the topics that the user may read. */
   readonly producers: Results<string, ProducerState[]>;
-  /** Only a metadata-only client reads these. */
+  /** The first offset of the last day in each partition. Only read by a client that must not fetch records. */
   readonly recent: RecentOffsets | undefined;
 }
 

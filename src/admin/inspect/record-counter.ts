@@ -39,7 +39,7 @@ const DEFAULT_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_00
 const BYTES_PER_MS = 2000;
 const MAX_SCAN_MS = 3000;
 const MAX_GAPS = 1_000_000;
-/** The size of that tail. */
+/** The size of the tail that is scanned of a log that exceeds the limits. */
 const TAIL_OFFSETS = 10_000;
 const TAIL_BYTES = 4_000_000;
 const FETCH_BYTES = { maxBytes: 4_000_000, partitionMaxBytes: 1_000_000 };

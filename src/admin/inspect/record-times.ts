@@ -32,7 +32,7 @@ interface Search extends TopicPartition {
   toOffset: number;
 }
 
-/** The times to ask for after the first round. The ages are split by their ratio. */
+/** The timestamps to query after the first round. The age range is split geometrically. */
 function timesFor({ offset, fromMs, toMs, fromOffset, toOffset }: Search, nowMs: number): number[] {
   const [oldestMs, newestMs] = [nowMs - fromMs, nowMs - toMs + TOLERANCE_MS];
   const spread = Array.from(

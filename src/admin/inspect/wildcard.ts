@@ -4,7 +4,7 @@ export function isPattern(text: string): boolean {
   return text.includes('*');
 }
 
-/** Compares texts with a pattern in which `*` stands for any text. Takes time in proportion to both lengths at most. */
+/** Returns a matcher for a pattern in which `*` matches any substring. It never backtracks. */
 export function wildcard(pattern: string): (text: string) => boolean {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();
@@ -22,7 +22,7 @@ export function wildcard(pattern: string): (text: string) => boolean {
   };
 }
 
-/** Compares the names of topics with a pattern. Internal topics match only a pattern that begins with `_`. */
+/** Returns a matcher for topic names. Internal topics match only a pattern that begins with `_`. */
 export function topicPattern(pattern: string): (topic: string) => boolean {
   const matches = wildcard(pattern);
   return (topic) => matches(topic) && (pattern.startsWith('_') || !isInternalTopic(topic));

@@ -82,8 +82,10 @@ function credentialCheck(
 }
 
 /**
- * Sets a password for some mechanisms. Each gets its own request, because a KRaft controller rejects a request that names a user twice.
- * @param before the user's credentials, which keep their iterations. Only a new credential shows as a change.
+ * Sets a password for some mechanisms. Each gets its own request, because a KRaft controller rejects a request that
+ * names a user twice.
+ * @param before the user's existing credentials, whose iterations are kept. Only a new credential can be verified by
+ *   describing it.
  */
 export async function setPassword(
   context: AdminContext,

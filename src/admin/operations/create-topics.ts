@@ -50,7 +50,7 @@ function matchesLayout(
   );
 }
 
-/** @param created gets the topics that the step creates */
+/** @param created an output parameter that receives the created topics */
 function creationStep(
   { client }: AdminContext,
   topics: readonly NewTopic[],

@@ -32,7 +32,7 @@ export interface OffsetResetRequest {
   readonly topics?:
     | readonly { readonly name: string; readonly partitions?: readonly number[] | undefined }[]
     | undefined;
-  /** The partitions of the topics that have none of their own in the request. The default is all. */
+  /** The partitions for topics that list none in `topics`. The default is all. */
   readonly partitions?: readonly number[] | undefined;
 }
 

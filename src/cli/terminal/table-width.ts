@@ -13,7 +13,7 @@ export interface TableColumn {
   readonly shorten?: 'middle' | 'end';
 }
 
-/** The number of blanks between two columns. */
+/** The number of spaces between two columns. */
 export const COLUMN_GAP = 2;
 /** Cells are not truncated below this width while there is another way to save space. */
 const SHORTENED_WIDTH = 14;
@@ -29,7 +29,7 @@ const COLOURED = new RegExp(
   `^((?:${String.fromCharCode(27)}\\[[\\d;]*m)+)(.*?)((?:${String.fromCharCode(27)}\\[[\\d;]*m)+)$`,
 );
 
-/** The width of a text at a terminal, in columns. Colour codes have no width. */
+/** The width of a string in terminal columns. Colour codes have no width. */
 export function displayWidth(text: string): number {
   const plain = stripVTControlCharacters(text);
   if (/^[ -~]*$/.test(plain)) return plain.length;
@@ -38,7 +38,7 @@ export function displayWidth(text: string): number {
   return width;
 }
 
-/** The longest start of a text that fits into `width`. */
+/** The longest prefix that fits into `width`. */
 function startOf(characters: readonly string[], width: number): string {
   let text = '';
   let remaining = width;
@@ -50,7 +50,7 @@ function startOf(characters: readonly string[], width: number): string {
   return text;
 }
 
-/** Truncates a text to a width with `…`, keeping its colour. */
+/** Truncates a string to a width with `…`, keeping its colour. */
 export function shortenTo(text: string, width: number, where: 'middle' | 'end'): string {
   if (displayWidth(text) <= width) return text;
   const [, opening = '', inner = text, closing = ''] = COLOURED.exec(text) ?? [];
@@ -60,7 +60,7 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
 }
 
-/** A text, with the positions at which it first differs from each other text. */
+/** A cell's text, with the positions at which it first differs from each other cell. */
 interface MarkedText {
   readonly row: number;
   readonly characters: readonly string[];
@@ -123,7 +123,7 @@ const ESCAPE = String.fromCharCode(27);
 const TAB_WIDTH = 8;
 
 /**
- * Truncates a text to `lineCount` terminal lines; undefined when all of it fits. Its only control characters must be
+ * Truncates a string to `lineCount` terminal lines; undefined when all of it fits. Its only control characters must be
  * line feeds, tabs and colour codes. A colour left open by the truncation is reset.
  */
 export function truncateToLines(text: string, lineCount: number, columns: number): string | undefined {
@@ -218,7 +218,7 @@ export function fitColumns<Column extends MeasuredColumn>(
   return narrowed((column) => (column.isNumeric ? column.width : clampedWidth(column, MIN_WIDTH)));
 }
 
-/** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
+/** Wraps text into lines of at most `width` characters; a longer word gets its own line. */
 export function wrappedLines(text: string, width: number): string[] {
   const lines: string[] = [];
   for (const word of text.split(' ')) {

@@ -14,7 +14,7 @@ export function isTerminalOutput(io: CommandContext): boolean {
   return io.terminal.stdout && io.terminal.stderr;
 }
 
-/** Prints a text with colours, such as a table. Names outside of a table's cells must have passed `safeLine`. */
+/** Prints coloured text, such as a table. Names outside of a table's cells must have passed `safeLine`. */
 export function printColoured(io: Pick<CommandContext, 'stdout'>, text: string): void {
   io.stdout.write(Buffer.from(safeColouredText(text)));
 }
@@ -53,7 +53,7 @@ async function prompt<T>(question: Record<string, unknown> & { readonly message:
   }
 }
 
-/** Asks for a text until it is valid. The answer is trimmed. It may only be empty if there is a default. */
+/** Prompts for a string until it is valid. The answer is trimmed. It may only be empty if there is a default. */
 export async function promptText(message: string, defaultValue?: string, validator?: AnswerValidator): Promise<string> {
   const answer = await prompt<string>({
     type: 'input',
@@ -117,8 +117,7 @@ export async function promptName(message: string, names: readonly string[], acce
     });
     return found;
   };
-  // When letters and Enter arrive together (typed ahead or pasted), inquirer chooses from the previous list. That choice is
-  // wrong.
+  // When characters and Enter arrive together (typed ahead or pasted), inquirer selects from the stale list.
   const validate = () => {
     isStaleChoice = !isRendered;
     return true;

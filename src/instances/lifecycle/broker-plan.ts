@@ -77,7 +77,8 @@ function specifiesDirectory({ name, dataDir, ephemeral, config, fileProperties }
 }
 
 /**
- * A message about the options of a broker that cannot be recovered. An existing log shows that it once had a record.
+ * A message when a broker's saved options cannot be recovered. An existing log file shows that it once had an instance
+ * record.
  */
 function lostOptionsOf(name: string, node: InstanceNode | undefined, { env }: LifecycleContext): string | undefined {
   if (node?.lastStart)

@@ -109,7 +109,7 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
     throw rejectionError(`${problem} its controller is stopped`, `First run: ottla start ${first.name}`);
 }
 
-/** Stops no working node before the start is validated. */
+/** Restarts an instance. The start is validated before any working node is stopped. */
 export async function restartInstance(
   instance: LocalInstance,
   context: LifecycleContext,

@@ -24,7 +24,10 @@ export function verifiedNode(node: RunningNode): VerifiedNode {
   return { title: `node ${nodeId}`, identity: node, lockPath: dataDir && join(dataDir, '.lock'), isStillNode };
 }
 
-/** True for a node that runs without its data. It holds its ports until its next write, which may go to its successor's directory. */
+/**
+ * True for a running node whose data directory is gone. It holds its ports until its next write, which may go to a new
+ * node's directory.
+ */
 export function hasLostData(node: InstanceNode): boolean {
   const { dataDir, clusterId = '' } = node.entry ?? {};
   return isAlive(node) && dataDir !== undefined && !containsClusterData(dataDir, clusterId);

@@ -15,7 +15,7 @@ type Options = Partial<ServeOptions>;
 
 export interface LastStart {
   readonly options: Options;
-  /** The directory at which relative paths in the properties start. */
+  /** The base directory of relative paths in the properties. */
   readonly cwd: string;
   /** False when the secrets were left out of `options`. They are kept only for `--name`, `--detach` and `-daemon`. */
   readonly hasSecrets: boolean;

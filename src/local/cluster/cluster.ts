@@ -39,7 +39,7 @@ export interface ClusterEnvironment {
   readonly command: OttlaCommand;
   /** The KAFKA_* variables, which the cluster stores for later starts. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** Throws for a port that is free, but must not be taken. */
+  /** Throws for a port that is free, but reserved. */
   readonly checkPorts?: (ports: readonly number[], directory: string) => void;
   /**
    * Formats an `ottla cluster` command that targets the cluster in a directory, for hints. The default names no
@@ -294,8 +294,8 @@ export class Cluster {
   }
 
   /**
-   * Changes the ports, the replication factor of new topics or the properties of a stopped cluster. Returns a text for each
-   * change. Throws ClusterError when the cluster runs, or when the change is impossible.
+   * Changes the ports, the default replication factor or the properties of a stopped cluster. Returns a message for
+   * each change. Throws ClusterError when the cluster is running, or when the change is impossible.
    */
   async change(plan: ClusterPlan): Promise<readonly string[]> {
     const isRunning = this.runningIds().length > 0;

@@ -403,8 +403,8 @@ export function isClusterSpec(value: unknown): value is ClusterSpec {
 }
 
 /**
- * The time of the last change of any log in some data dirs. Records, offsets, topics and configs are all stored in logs. Undefined
- * when a directory cannot be read.
+ * The newest mtime of any log segment in the data directories. Records, offsets, topics and configs are all stored in
+ * logs. Undefined when a directory cannot be read.
  */
 export function lastWriteMs(dataDirs: readonly string[]): number | undefined {
   try {

@@ -21,7 +21,7 @@ export function readTestApiPermission({ fileSystem, permissionPath }: ClusterLay
   return typeof key === 'string' ? { isForAll: isForAll === true, key } : undefined;
 }
 
-/** A running cluster keeps its key, and a permission that it has. */
+/** A running cluster keeps its key, and a permission already granted is not revoked. */
 export function writeTestApiPermission(
   layout: ClusterLayout,
   isForAll: boolean,

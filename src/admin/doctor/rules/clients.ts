@@ -18,6 +18,7 @@ const LENIENCY_HINT = "With --like-kafka (likeKafka: true in the library), ottla
 
 /** The rule for one kind of the client problems that a broker records. */
 function clientRule(kind: ClientProblemKind, checkName: string): Rule {
+  // The source `inside` is the broker's internal state.
   return { names: [kind], needs: ['inside'], checkName, find: (context) => clientFindings(kind, context) };
 }
 

@@ -1,3 +1,4 @@
+/** The doctor's rules for brokers, controllers, partitions and disks. A finding's `sentence` is its message. */
 import { internalLast, isInternalTopic } from '../../../common/base/internal-topics.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';

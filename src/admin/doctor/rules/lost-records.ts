@@ -32,7 +32,7 @@ const describeTopic = (prefix: CommandPrefix, topic: string) =>
   suggest('To see the replicas and configs of the topic', subcommandLine(prefix, 'topic', 'describe', topic));
 
 export const LOST_RECORD_RULES: readonly Rule[] = [
-  // Replicas that were missing records at startup. Only their broker knows.
+  // Replicas that were missing records at startup. Only the broker's internal state (`inside`) shows them.
   rule({
     names: ['records-lost'],
     needs: ['inside'],

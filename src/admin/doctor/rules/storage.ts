@@ -14,7 +14,10 @@ import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import type { RuleContext } from '../context.ts';
 import { type FindingDraft, rule } from '../rule.ts';
 
-/** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Damage without a loss is then left out. */
+/**
+ * A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Corruption without a loss is
+ * then omitted.
+ */
 const RECENT_MS = 24 * 3_600_000;
 
 /** The topics that the broker itself loads. It continues without the records that it cannot read. */

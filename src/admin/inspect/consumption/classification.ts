@@ -48,11 +48,11 @@ export class OffsetClassification {
   possibleSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
   lossMs: number | null = null;
   unknownCause: UnknownCause = 'history-lost';
-  /** All offsets that concern the group. */
+  /** All offsets to classify. */
   #all: OffsetRanges;
   readonly #outside: OffsetRanges;
 
-  /** @param floorOffset the offsets before it belong to earlier tests */
+  /** @param floorOffset the first offset after the last test cleanup; earlier offsets are ignored */
   constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
     this.#outside = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
     this.#all = subtract(offsetRange(startOffset, endOffset), this.#outside);

@@ -48,7 +48,10 @@ export function missedRecordsOf(partitions: readonly Pick<Entry, 'consumption'>[
   return partitions.flatMap(({ consumption }) => consumption?.missed ?? []);
 }
 
-/** Joins the drops that several leaders have seen of one group in one partition. Those before the group's last reset do not count. */
+/**
+ * Merges the dropped records that several leaders report for one group and partition. Those before the group's last
+ * offset reset do not count.
+ */
 export function mergeDroppedRecords(
   consumedRanges: readonly { readonly stateEpoch: number; readonly drops?: DroppedRecords | undefined }[],
 ): DroppedRecords | undefined {

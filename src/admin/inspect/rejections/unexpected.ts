@@ -66,11 +66,12 @@ function fencingCounts(fencings: readonly RejectionSummary[]): Map<string | null
 }
 
 function categoryOf(summary: RejectionSummary, nowMs: number): UnexpectedRejection['category'] | undefined {
+  // A run is the current streak of rejections, and a relapse is a rejection that recurs soon after a success.
   const { api, error, hasEnded, runCount, runSinceMs, lastMs } = summary;
   const tolerance = toleranceOf(summary);
   const quietMs = nowMs - lastMs;
   if (tolerance === null) {
-    // A producer waits for a disk, and gives up its records after any other of these errors.
+    // A producer retries a storage error, and drops its records after any other of these errors.
     const isLoss = api === 'Produce' && (error !== 'KAFKA_STORAGE_ERROR' || summary.circumstance === 'unanswered');
     if (isLoss) return 'lost-records';
     const isRecurring =

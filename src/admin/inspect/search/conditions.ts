@@ -13,9 +13,9 @@ export interface QueriedRecord {
   readonly keyText: string | null;
   readonly valueText: string | null;
   readonly headers: readonly RecordHeader[];
-  /** True when a text is the JSON of a key or value that was written with a schema. */
+  /** True when the key or value was decoded to JSON with a schema. */
   isDecoded(part: 'key' | 'value'): boolean;
-  /** The JSON of Protobuf with the fields that its text leaves out because they are zero or empty; undefined for other content. */
+  /** Protobuf content as JSON, including fields with default values; undefined for other content. */
   protobufJson(part: 'key' | 'value'): string | undefined;
 }
 
@@ -55,7 +55,7 @@ export function onPartition(matches: (topicPartition: TopicPartitionRef) => bool
 
 const OPTIONAL_ESCAPE = /\\(?:u([\da-fA-F]{4})|(\/)|.)/g;
 
-/** Tests a text as it is, and without the escapes that some writers of JSON use for `ü` and `/`. */
+/** Tests a string as it is, and without the optional escapes that some JSON serializers use for `ü` and `/`. */
 export function matchesRawOrUnescaped(text: string, predicate: (text: string) => boolean): boolean {
   if (predicate(text)) return true;
   if (!text.includes('\\') || !/^\s*["[{]/.test(text)) return false;

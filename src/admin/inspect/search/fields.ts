@@ -86,7 +86,7 @@ export function testPath(json: string, steps: readonly Step[], test: FieldPredic
 
 const isNull = ({ text, isQuoted }: Literal): boolean => text === 'null' && !isQuoted;
 
-/** The test after a colon, where `*` stands for any text. */
+/** The predicate for `field:pattern`, where `*` is a wildcard. */
 export function patternTest(literal: Literal): FieldPredicate {
   const fits = wildcard(literal.text);
   return ({ text, kind }) => fits(text) || (kind === 'missing' && isNull(literal));
@@ -105,7 +105,7 @@ export const isOperator = (token: string): boolean => ['=', '==', '!='].includes
 const instantOf = (text: string): ReturnType<typeof parseInstant> =>
   parseInstant(text.replace(/(?<=T\d\d:\d\d)(?=[Z+-])/, ':00'));
 
-/** Compares as numbers when both are numbers, as times when both are times with a zone, and else as texts. */
+/** Compares as numbers when both are numbers, as instants when both are timestamps with a zone, and else as strings. */
 export function comparisonTest(operator: string, literal: Literal): FieldPredicate {
   const expected = literal.text;
   const time = instantOf(expected);

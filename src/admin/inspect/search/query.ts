@@ -42,16 +42,16 @@ export class QueryError extends Error {
 }
 
 const MAX_LENGTH = 2000;
-/** Parentheses within each other. */
+/** The maximum nesting depth of parentheses. */
 const MAX_DEPTH = 50;
-/** The steps of a regular expression on one text that a broker can afford: the length of the text times the size of the pattern. */
+/** The cost limit of one regex match: the input length times the size of the compiled pattern. */
 const MAX_REGEX_WORK = 2_000_000;
 const FIELDS = /(topic|partition|offset|header|after|before):/y;
 const KEY_OR_VALUE = new RegExp(
   String.raw`(?<part>key|value)(?<path>(?:${PATH_STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`,
   'uy',
 );
-/** Logs are full of texts such as `topic=orders`, so these stay words. */
+/** Records often contain strings such as `topic=orders`, so these stay free-text terms. */
 const METADATA_FIELD = /(offset|size|(?:topic|partition)(?!=[^\s=]))(?=\s*(?:[<>=]|!=))/y;
 const OPERATOR = /\s*(<>|=[<>~]|[<>=!]=*)\s*/y;
 const HEADER_NAME = /[^\s()"'=<>!]+(?=\s+(?:[<>=]|!=)|[<>]|[!=]=|=["'])/y;
@@ -230,7 +230,7 @@ class Parser {
     if (hint !== undefined) this.#notes.push(`"${text}" (character ${at + 1}) ${meaning}: ${hint}`);
   }
 
-  /** A text in quotes, or a word. Single quotes count only in a condition, because texts have them too. */
+  /** Parses a quoted string or a word. Single quotes delimit only in a condition, because free text has apostrophes. */
   #literal(before: string): Literal {
     const start = this.#position;
     const quoted = this.#take(QUOTED)?.[1];
@@ -268,7 +268,7 @@ class Parser {
       throw new QueryError('there are no regular expressions', at);
     try {
       const compiled = RE2JS.compile(pattern, ignoresCase ? RE2JS.CASE_INSENSITIVE : 0);
-      // The time of a match grows with the size of the pattern, too: 900 repetitions and a text of a megabyte took seconds.
+      // Match time also grows with the pattern size: 900 repetitions on a megabyte of input take seconds.
       const maxLength = Math.floor(this.#maxRegexWork / compiled.programSize());
       return anyText((text) => compiled.matcher(text.slice(0, maxLength)).find());
     } catch (error) {

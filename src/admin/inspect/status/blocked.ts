@@ -1,6 +1,6 @@
 /**
  * Decides whether a group's lag is caused by an open transaction rather than by its application. That status has the
- * kind `held`.
+ * kind `held`; its `sentence` is the message, and its `place` the blocked offset.
  */
 
 import { formatCount } from '../../../common/base/text/counts.ts';

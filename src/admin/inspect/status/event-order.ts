@@ -9,9 +9,9 @@ import type { GroupEvidence } from './types.ts';
 interface EventOrder {
   /** True when a member of a classic group has not joined the last rebalance. */
   isAwaited(session: MemberSession): boolean;
-  /** True when the end of a member has started a rebalance. */
+  /** True when a member's departure triggered a rebalance. */
   hasEndedWithRebalance(session: MemberSession): boolean;
-  /** The number of rebalances since a member last joined or ended. */
+  /** The number of rebalances since a member last joined or left. */
   readonly rebalancesSinceChange: number;
   /** The current member that joined the last rebalance first. */
   readonly initiator: MemberSession | undefined;

@@ -1,6 +1,6 @@
 /**
  * The statuses of a consumer that processes records for so long that the group evicts it. The status kind `standing`
- * means stalled.
+ * means stalled; `sentence` is the message, and `place` the offset at which it is stuck.
  */
 import { formatCount } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';

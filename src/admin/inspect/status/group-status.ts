@@ -1,7 +1,7 @@
 /**
  * Derives the status of a group from its evidence: its members, offsets, and commit and fetch history. The kind
- * `standing` means stalled, and `held` means blocked by an open transaction. docs/reference/doctor.md describes the
- * rules.
+ * `standing` means stalled, and `held` blocked by an open transaction; `sentence` is the message, and `place` the
+ * offset at which the group is stuck. docs/reference/doctor.md describes the rules.
  */
 
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';

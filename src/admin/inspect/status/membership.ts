@@ -1,4 +1,8 @@
-/** The statuses that need the history of a group's members: crashing, rebalancing repeatedly, and dead. */
+/**
+ * The statuses that need a group's membership history: crash loop, rebalance storm and dead member. A consumer run
+ * lasts from an application's start to its exit. A status's `sentence` is its message, and `place` the offset
+ * concerned.
+ */
 
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
@@ -159,7 +163,7 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
   const order = eventOrderOf(evidence);
   const wasMember = (session: MemberSession, fromMs: number, toMs: number): boolean =>
     (session.joinedMs ?? 0) <= fromMs && (session.end?.timeMs ?? nowMs) > toMs;
-  // An application that comes and goes alone disturbs nobody, and a static member returns without a rebalance.
+  // A group's only member disrupts no other by restarting, and a static member rejoins without a rebalance.
   const restarts = consecutiveRuns(
     consumerRunsOf(evidence, []).filter(
       ({ session, startMs, endMs }) =>

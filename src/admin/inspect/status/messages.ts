@@ -28,7 +28,7 @@ export function stalledText(evidence: GroupEvidence, position: RecordPosition, s
   return `${groupText(evidence)} is stalled at ${positionText(position)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
 }
 
-/** One application works on all its partitions, so a record in any of them can stop them all. */
+/** Lists the other offsets that may be the cause. One bad record can block all partitions of a consumer. */
 export function otherSuspectsText(suspects: readonly LaggingPartition[], reported: LaggingPartition): string {
   const others = suspects.filter((partition) => partition !== reported).map(positionOf);
   return others.length === 0 ? '' : ` The record may also be at ${formatList(others, positionText)}.`;

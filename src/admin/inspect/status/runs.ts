@@ -40,7 +40,7 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
     const sinceMs = session?.closedMs ?? session?.end?.timeMs;
     if (session === undefined || sinceMs === undefined) return [];
     const candidates = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
-    // A new connection with its client id is its own, unless a successor has come.
+    // A new connection with its client id counts as a reconnect, unless a new member with that client id has joined.
     const mayBeBack = (): boolean =>
       (history?.reconnections ?? []).some(
         (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,

@@ -1,7 +1,7 @@
 /**
- * Decides whether a consumer is stalled (the status kind `standing`). A broker sees only fetches and commits, and a
- * slow batch or a rare commit looks like a hang for a while. So a pause is first `unknown`, and a stall only when no
- * healthy application explains it.
+ * Decides whether a consumer is stalled (the status kind `standing`, with the offset in `place`). A broker sees only
+ * fetches and commits, and a slow batch or a rare commit looks like a hang for a while. So a gap in commits is first
+ * `unknown`, and a stall only when no healthy behaviour explains it.
  */
 
 import { durationText } from '../../../common/base/text/durations.ts';
@@ -30,7 +30,7 @@ const FETCH_PAUSE_MS = 7000;
 const HEARTBEAT_PAUSE_MS = 10_000;
 /** The consumer of a retry topic pauses until its next record is due. */
 const PLANNED_PAUSE_MS = 30_000;
-/** The time that an application may take for a record when nothing is known about it. Large batches have quick records. */
+/** The assumed processing time per record when there are no commits to measure it by. It is lower for large batches. */
 const SMALL_BATCH = { count: 30, recordMs: 1200 };
 const LARGE_BATCH_RECORD_MS = 300;
 
@@ -38,7 +38,7 @@ const LARGE_BATCH_RECORD_MS = 300;
 interface Stall {
   readonly partition: LaggingPartition;
   readonly sinceMs: number;
-  /** The length of the pause, without the time in which the consumer was busy with older records. */
+  /** The time without a commit, excluding the time in which the consumer was busy with older records. */
   readonly pauseMs: number;
   /** Undefined when the consumer's connection is not known for certain. */
   readonly fetchHistory: FetchHistoryView | undefined;
@@ -134,7 +134,7 @@ function assessFetching(stall: Stall, uncommitted: number, { steps }: CommitCade
     const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
     return isOverdue && steps.length > 0 ? 'stalled' : 'consuming';
   }
-  // A cache reads from the start each time, and never commits.
+  // A consumer that fills a cache reads from the start each time, and never commits.
   if (steps.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'stalled' : 'unclear';
   // It may commit after every so many records.
   return steps.length >= 2 && steps.reduce(commonDivisor) > uncommitted ? 'unclear' : 'stalled';

@@ -14,7 +14,7 @@ import type { StatusFields } from './kinds.ts';
 
 export type { GroupStatus, RecordPosition } from './kinds.ts';
 
-/** The part of a status that differs from case to case. */
+/** The result of one status check: the fields of a status that depend on the diagnosis. `sentence` is the message. */
 export type Assessment = Pick<StatusFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
   Partial<Omit<StatusFields, 'group' | 'lag' | 'lagMs' | 'records' | 'missed' | 'summary' | 'hasHistory'>> &
   (OptionalSuggestion | { readonly command?: never; readonly commandPurpose?: never });
@@ -70,7 +70,7 @@ export interface GroupEvidence {
   readonly pendingOffsets: readonly OpenTransaction[];
   /** The coordinator's history of the group; null on an external cluster. */
   readonly history: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
-  /** Without that history: the time of the first observation. Nothing is known about earlier commits. */
+  /** Without coordinator history: the time of the first observation. Nothing is known about earlier commits. */
   readonly watchedSinceMs: number | null;
   /** True when a share group has acknowledged records in the last seconds. */
   readonly hasShareMoved: boolean;

@@ -29,7 +29,7 @@ export function commandName(
   if (env['OTTLA_COMMAND_NAME']) return shellWord(env['OTTLA_COMMAND_NAME']);
   // npm adds node_modules directories to PATH that other terminals do not have.
   const directories = (env['PATH'] ?? '').split(delimiter).filter((directory) => !directory.includes('node_modules'));
-  // A global command is a link to the launcher; on Windows it is a script beside npm's node_modules.
+  // A global command is a symlink to the launcher; on Windows it is a script beside npm's node_modules.
   const isGlobal = (directory: string): boolean =>
     isSameFile(join(directory, 'ottla'), launcher) ||
     (existsSync(join(directory, 'ottla.cmd')) && hasPackage(directory, launcher));

@@ -19,8 +19,9 @@ export function withoutContainerPort({ containerPort: _, ...node }: NodeSpec): N
 }
 
 /**
- * Gives the brokers the ports of a plan. Returns `nodes` itself when nothing changes. Throws ClusterError for a port that is in use.
- * @param brokerPort the port that the user has just chosen for the first broker; the ports for containers follow it
+ * Assigns the plan's container ports to the brokers. Returns `nodes` itself when nothing changes. Throws ClusterError
+ * for a port that is in use.
+ * @param brokerPort the first broker's newly requested port, from which the default container ports are derived
  */
 export async function withContainerPorts(
   nodes: readonly NodeSpec[],

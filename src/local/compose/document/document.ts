@@ -36,7 +36,7 @@ const SECTIONS = ['services', 'volumes', 'networks', 'secrets', 'configs', 'mode
 
 /** Writes a document as YAML, like `docker compose config`. */
 export function documentText(document: Readonly<YamlMap>): string {
-  // With the rules of YAML 1.1, texts such as 1_000 and 2001-12-14 get quotes.
+  // Under YAML 1.1, strings such as 1_000 and 2001-12-14 are quoted.
   return stringify(document, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
 }
 

@@ -2,7 +2,7 @@
 import { Interpolation, type VariableLookup } from './interpolation.ts';
 import type { ParseContext } from './parse-context.ts';
 
-/** A line that Docker rejects. The text names no value, because a value may be a password. */
+/** A line that Docker rejects. Its message includes no value, because a value may be a password. */
 export interface BadLine {
   readonly text: string;
   /** The words of the line; one of them may be the variable that it was meant to set. */

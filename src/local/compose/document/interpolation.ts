@@ -34,7 +34,7 @@ export class Interpolation {
     this.#service = service;
   }
 
-  /** Returns a copy of a YAML value with the variables of all its texts replaced. Keys stay as they are. */
+  /** Returns a copy of a YAML value with the variables in all its strings replaced. Keys are unchanged. */
   interpolateValue(value: unknown): unknown {
     if (typeof value === 'string') return this.interpolate(value);
     if (Array.isArray(value)) return value.map((item) => this.interpolateValue(item));

@@ -3,7 +3,7 @@ import { mountOf } from './mounts.ts';
 import type { KeyPath } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
 
-/** These key paths have `*` for the name of a service, network or volume. */
+/** The key paths whose values are replaced, not merged. `*` is the name of a service, network or volume. */
 const REPLACED = /^services\.\*\.(?:command|entrypoint|healthcheck\.test|ulimits\.\w+)$/;
 /** Maps and lists of `NAME=value`; both forms merge into a list. */
 const PAIRS =

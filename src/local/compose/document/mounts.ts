@@ -14,7 +14,7 @@ export interface VolumeMount {
   readonly content?: string;
 }
 
-/** A path of Windows with a drive or a server. */
+/** A Windows path with a drive letter, or a UNC path. */
 const WINDOWS_PATH = /^(?:[A-Za-z]:[\\/]|\\\\)/;
 /** A source that is a path, and not the name of a volume. */
 const PATH = /^(?:[./~\\]|[A-Za-z]:)/;

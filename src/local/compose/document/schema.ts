@@ -3,7 +3,7 @@
 /** The types that a value may have; it must have one of them. */
 export interface ValueSchema {
   readonly text?: true;
-  /** The only texts that are allowed. */
+  /** The allowed strings, like JSON Schema's `enum`. */
   readonly choices?: readonly string[];
   readonly number?: true;
   readonly boolean?: true;
@@ -24,7 +24,7 @@ const list = (items: ValueSchema): ValueSchema => ({ items });
 const byName = (values: ValueSchema): ValueSchema => ({ values });
 const oneOf = (choices: string): ValueSchema => ({ text: true, choices: choices.split(' ') });
 
-/** Each name of `groups` is a list of keys that have the same shape. */
+/** A closed map. Each key of `groups` is a space-separated list of keys that share a schema. */
 function map(groups: Readonly<Record<string, ValueSchema>>, ...required: string[]): ValueSchema {
   const keys = Object.entries(groups).flatMap(([names, shape]) => names.split(' ').map((key) => [key, shape] as const));
   return { keys: new Map(keys), required };

@@ -21,7 +21,7 @@ export function itemsOf(value: unknown): unknown[] {
   return value === undefined || value === null ? [] : Array.isArray(value) ? value : [value];
 }
 
-/** Returns a scalar as text; a map, a list and null give an empty text. */
+/** Converts a scalar to a string; a map, a list and null give an empty string. */
 export function textOf(value: unknown): string {
   return value === undefined || typeof value === 'object' ? '' : String(value);
 }

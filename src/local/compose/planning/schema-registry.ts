@@ -6,7 +6,7 @@ import type { PortAllocator } from './port-allocator.ts';
 
 const DEFAULT_REGISTRY_PORT = 8081;
 
-/** The variables for the level of compatibility. Confluent's first one is the newer name. */
+/** The variables that set the compatibility level. Of Confluent's two, the first is the newer name. */
 const LEVEL_VARIABLES = [
   'SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL',
   'SCHEMA_REGISTRY_AVRO_COMPATIBILITY_LEVEL',

@@ -55,7 +55,10 @@ function stripInvalidCharacters(name: string): string {
     .replace(/^[_-]+/, '');
 }
 
-/** Converts a text to a valid project name: lower-case letters, digits, `-` and `_`, starting with a letter or a digit. */
+/**
+ * Converts a string to a valid project name: lower-case letters, digits, `-` and `_`, starting with a letter or a
+ * digit.
+ */
 export function normalizeProjectName(name: string): string {
   return stripInvalidCharacters(name) || 'compose';
 }

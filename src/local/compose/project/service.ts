@@ -194,7 +194,7 @@ export class ServiceReader {
   }
 }
 
-/** Splits a command text into words as a shell does; a command may also be a list of words already. */
+/** Splits a command string into words as a shell does; a command may also be a list of words already. */
 function wordsOf(command: unknown): readonly string[] {
   return Array.isArray(command) ? command.map(textOf) : splitWords(textOf(command));
 }

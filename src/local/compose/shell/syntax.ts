@@ -1,6 +1,6 @@
 /**
- * The grammar of shell scripts, reduced to the parts that decide which commands run. Conditions are ordinary commands. No text is
- * an error: unexpected tokens are skipped.
+ * The grammar of shell scripts, reduced to the parts that decide which commands run. Conditions are ordinary commands.
+ * Parsing never fails: unexpected tokens are skipped.
  */
 
 export interface InputRedirect {
@@ -149,7 +149,7 @@ class Scanner {
   }
 }
 
-/** Returns the words of a text as written, with their quotes and variables. */
+/** Splits a string into unexpanded shell words, with their quotes and variables. */
 export function wordsOf(text: string): string[] {
   return new Scanner(text).tokens().flatMap((token) => ('word' in token ? [token.word] : []));
 }

@@ -129,7 +129,7 @@ function expandQuoted(fields: FieldCollector, text: string, scope: Scope): void 
 
 const VARIABLE = /\$(?:[A-Za-z_]\w*|[\d@*#?$!-])/y;
 
-/** Returns the position after a variable, a substitution, a quoted text or a character. */
+/** Returns the position after a variable, a substitution, a quoted string or a character. */
 function endOfPart(text: string, position: number): number {
   VARIABLE.lastIndex = position;
   return VARIABLE.test(text) ? VARIABLE.lastIndex : skipUnit(text, position);

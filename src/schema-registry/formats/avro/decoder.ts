@@ -19,7 +19,7 @@ export function decodeToJson(type: AvroType, payload: Buffer): string {
   return new Decoder(payload, 'plain').decode(type);
 }
 
-/** The same text, but each value of a union is `[INDEX,VALUE]`, with the index of its type in the union. */
+/** Like {@link decodeToJson}, but each union value is `[branchIndex,value]`. */
 export function decodeWithBranches(type: AvroType, payload: Buffer): string {
   return new Decoder(payload, 'indexes').decode(type);
 }
@@ -43,7 +43,7 @@ class Decoder {
   #position = 0;
   #text = '';
   #depth = 0;
-  /** Some values have no bytes, and an array can claim to have any number of them. */
+  /** Bounds the number of decoded values: some take no bytes, and an array can declare any number of them. */
   #valuesLeft: number;
 
   constructor(payload: Buffer, style: Style) {
