@@ -35,7 +35,7 @@ export type NodeChoice = 'any' | 'controller' | number;
 
 /** A call of Kafka's Admin client. It is retried until it succeeds, fails with a permanent error, or times out. */
 export interface Call<T> {
-  /** Kafka's name of the call; part of the text of a timeout. */
+  /** Kafka's call name, used in timeout messages. */
   readonly name: string;
   readonly node: NodeChoice;
   /** The timeout for all attempts together. */

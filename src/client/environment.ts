@@ -101,7 +101,7 @@ export interface ClientEnvironment {
    * visited.
    */
   readonly pool?: BufferPool;
-  /** Set when the client is a part of a broker. It then needs no security settings of its own. */
+  /** Set when the client is embedded in a broker. It then needs no security settings of its own. */
   readonly host?: HostBroker;
 }
 

@@ -7,9 +7,9 @@ import { hasBytesAt, type KeyAndValue } from '../common/base/text/lines/key-valu
 import { type ClientRecordHeader, plainBytes } from './record-json.ts';
 
 const FIRST_NOT_ASCII = 0x80;
-/** Numbers with this many digits are exact. */
+/** Integers with up to this many digits are exact as doubles. */
 const MAX_DIGITS = 15;
-/** Longer lines gain nothing here. */
+/** The fast path is no faster for longer lines. */
 const MAX_LINE_BYTES = 64 * 1024;
 /** Returned instead of a length. */
 const NO_MATCH = -2;

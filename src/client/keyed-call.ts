@@ -49,7 +49,9 @@ export async function keyedCall<K, V>(client: KafkaClient, call: KeyedCall<K, V>
   return new Map([...call.keys.keys()].map((id) => [id, driver.resultOf(id)]));
 }
 
-/** A broker that cannot be reached for so long may have lost its keys to another one. */
+/**
+ * When a broker is unreachable for this long, its keys are looked up again: the leader or coordinator may have moved.
+ */
 const UNREACHABLE_MS = 500;
 const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
 

@@ -85,7 +85,7 @@ export function jsonField(name: 'key' | 'value', bytes: Buffer | null): Record<s
   return { [name]: bytes.toString(BASE64), [`${name}Encoding`]: BASE64 };
 }
 
-/** An error for a text that is not a record; the message describes the problem. */
+/** Thrown for input that is not a valid record; the message describes the problem. */
 export class RecordFormatError extends Error {}
 
 /** An error for an object that has no field `value`, and so may be no record at all. */
@@ -143,7 +143,7 @@ export function recordFromJson(
   return recordFromValidJson(text, onUnknownField, readTime);
 }
 
-/** The same as {@link recordFromJson}, for a text that is known to be JSON. */
+/** The same as {@link recordFromJson}, for a string that is known to be valid JSON. */
 export function recordFromValidJson(
   text: string,
   onUnknownField: OnUnknownField,
@@ -254,7 +254,10 @@ function bytesOf(members: Members, name: 'key' | 'value'): Buffer | null {
   return bytes;
 }
 
-/** The text that JSON gives to a key, value or header: a string without its quotes, and other JSON as it is written, without blanks. */
+/**
+ * The content of a key, value or header given as JSON: a string without its quotes, and other JSON as written, without
+ * whitespace.
+ */
 export function contentOfJson(json: string): string | null {
   return json === 'null' ? null : json.startsWith('"') ? unquoted(json) : compactJson(json);
 }

@@ -5,7 +5,7 @@
 
 type Entries = Iterable<readonly [string, string]>;
 
-/** Kafka's defaults for the times that depend on each other. */
+/** Kafka's defaults for the timeouts and intervals that depend on each other. */
 const KAFKA_DEFAULTS_MS = {
   'request.timeout.ms': 30_000,
   'default.api.timeout.ms': 60_000,

@@ -41,7 +41,10 @@ export function guidOf({ text, references, metadata, ruleSet }: SchemaContent): 
   return guidText(hash.digest());
 }
 
-/** Adds texts. Keys of objects and members of sets are sorted, as in Java's TreeMap and TreeSet. Other values do not count. */
+/**
+ * Hashes the strings in a value. Object keys and set members are sorted, as in Java's TreeMap and TreeSet. Other values
+ * are ignored.
+ */
 function addSorted(hash: Hash, value: unknown, depth = 0): void {
   if (typeof value === 'string') hash.update(value);
   else if (Array.isArray(value)) for (const item of value.filter(isText).sort()) hash.update(item);

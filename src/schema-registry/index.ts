@@ -34,7 +34,7 @@ export interface RegistryResponse {
 }
 
 export interface SchemaRegistryOptions {
-  /** The settings of clients by Kafka's names, with `bootstrap.servers`. */
+  /** Kafka client properties, including `bootstrap.servers`. */
   readonly clientProperties: ReadonlyMap<string, string>;
   readonly clientEnvironment: ClientEnvironment;
   /** The id of the broker in this process. Writes are forwarded when another broker leads `_schemas`. */

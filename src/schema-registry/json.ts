@@ -19,7 +19,7 @@ export function integerIn(object: JsonObject, field: string): number | undefined
   return typeof value === 'number' && (value | 0) === value ? value : undefined;
 }
 
-/** An object with content. Confluent's registry does not write empty ones. */
+/** Undefined for an empty object, which Confluent's registry does not write. */
 export function objectIn(object: JsonObject, field: string): JsonObject | undefined {
   const value = object[field];
   return isObject(value) && Object.keys(value).length > 0 ? value : undefined;

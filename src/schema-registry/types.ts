@@ -59,7 +59,7 @@ export interface ParsedSchema {
   /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
   toJsonWithDefaults?(payload: Buffer): string;
   /**
-   * Encodes JSON text in the format of `toJson`. `example`, the payload before an edit, resolves ambiguities. Throws,
+   * Encodes JSON text in the format of `toJson`. `original`, the payload before an edit, resolves ambiguities. Throws,
    * with the path of the value, when the text does not match the schema.
    */
   fromJson(text: string, example?: Buffer, options?: EncodingOptions): Buffer;

@@ -16,7 +16,7 @@ import type { CallOptions, ChangeOptions } from '../types.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;
 
-/** Types of resources that have configs, with Kafka's numbers. */
+/** Config resource types, with their protocol ids. */
 export const ConfigResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 
 export interface ConfigResource {
@@ -26,7 +26,7 @@ export interface ConfigResource {
   readonly name: string;
 }
 
-/** Sources of a config value, with Kafka's numbers (DescribeConfigs). */
+/** Config sources, with their ids in DescribeConfigs. */
 export const ConfigSource = {
   UNKNOWN: 0,
   DYNAMIC_TOPIC_CONFIG: 1,
@@ -53,7 +53,7 @@ export interface ConfigEntry {
   readonly isSensitive: boolean;
   readonly isReadOnly: boolean;
   readonly synonyms: readonly ConfigSynonym[];
-  /** Kafka's number of the type; 0 = unknown. */
+  /** The protocol id of the config type; 0 = unknown. */
   readonly type: number;
   readonly documentation: string | null;
 }

@@ -16,7 +16,7 @@ function parseIpv4(host: string): string | undefined {
   return [24, 16, 8, 0].map((shift, i) => parts[i] ?? (last >>> shift) & 255).join('.');
 }
 
-/** Splits `[protocol://][host]:port` like Kafka's client. Returns undefined for a text of another form. */
+/** Splits `[protocol://][host]:port` like Kafka's client. Returns undefined for a malformed string. */
 export function parseHostPort(url: string): { host: string; port: number } | undefined {
   const [, host, port] = HOST_PORT.exec(url.trim()) ?? [];
   if (host === undefined) return undefined;
@@ -24,8 +24,8 @@ export function parseHostPort(url: string): { host: string; port: number } | und
 }
 
 /**
- * Writes out an empty host, and restores the commas that PowerShell turns into blanks. Anything else stays as typed, also when it is
- * invalid.
+ * Replaces an empty host with localhost, and restores the commas that PowerShell turns into spaces. Anything else is
+ * left unchanged, even if invalid.
  */
 export function normalizeAddresses(list: string): string {
   const normalize = (item: string): string => {
@@ -44,7 +44,7 @@ export async function resolveHost(host: string): Promise<string[]> {
   return found.toSorted((a, b) => a.family - b.family).map(({ address }) => address);
 }
 
-/** An address as Java prints it: `localhost/127.0.0.1:9092`. The name is missing when the host was given as a number. */
+/** An address as Java prints it: `localhost/127.0.0.1:9092`. The name is omitted when the host is an IP literal. */
 export function addressText(host: string, address: string, port: number): string {
   return `${host === address ? '' : host}/${address}:${port}`;
 }

@@ -20,7 +20,7 @@ import { describeMutation } from '../read-only.ts';
 import { ApiVersionsCache } from './api-versions-cache.ts';
 import type { ReachabilityTracker } from './reachability-tracker.ts';
 
-/** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster responds. */
+/** Kafka's config for KIP-1242. With `false` a client uses whichever cluster responds. */
 export const CLUSTER_CHECK_SETTING = 'metadata.cluster.check.enable';
 export const CONTROLLER_ENDPOINT = 2;
 const FIRST_METADATA_VERSION_WITH_CLUSTER_ID = 2;
@@ -41,7 +41,10 @@ export interface GuardOptions {
   readonly nameOf?: (clusterId: string) => string | undefined;
   /** Called when the first response has pinned the cluster id. */
   readonly onIdentified?: (clusterId: string) => void;
-  /** Gets each rejected address, and each quota that has made a call time out. The work may still succeed. */
+  /**
+   * Receives a warning for each rejected address, and for each timeout caused by a quota. The operation may still
+   * succeed.
+   */
   readonly warn?: (message: string) => void;
   /**
    * Returns the process that listens on an address instead of the cluster's own node; `clusterId` is undefined for an
@@ -53,13 +56,13 @@ export interface GuardOptions {
 /** Holds the pinned cluster id of all clients that share this object. */
 export class ClusterGuard {
   clusterId: string | undefined;
-  /** The last rejection of an address, until the cluster is back there. */
+  /** The error for the last rejected address; cleared when the expected cluster responds there again. */
   lastRejection: PeerError | undefined;
   /** When set, no connection is used until this has resolved for its cluster. */
   approve: ((identity: ClusterIdentity) => Promise<void>) | undefined;
   /** When set, the cluster at the bootstrap address replaces the former one, and this is called with its description. */
   onReplaced: ((cluster: string) => void) | undefined;
-  /** Set for the clients of a command. */
+  /** Set for the clients of a CLI command. */
   readonly reachability: ReachabilityTracker | undefined;
   /** The brokers whose addresses have last led to another broker, by id. */
   readonly misrouted = new Map<number, Node>();

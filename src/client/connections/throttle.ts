@@ -36,7 +36,7 @@ export class ThrottleTracker {
     const nowMs = this.#clock.nowMs();
     const untilMs = nowMs + throttleTimeMs;
     this.#throttles.set(`${host}:${port}`, { apiName, untilMs });
-    // No call outlasts a longer throttle time.
+    // A throttle time above the maximum call timeout does not extend deadlines.
     if (throttleTimeMs > this.#config.throttledTimeoutMs || untilMs <= this.#countedUntilMs) return;
     this.#totalMs += untilMs - Math.max(nowMs, this.#countedUntilMs);
     this.#countedUntilMs = untilMs;

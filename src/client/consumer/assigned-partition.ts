@@ -15,7 +15,7 @@ export type RecordVisitor = (cursor: RecordCursor, topic: string, partition: num
 /** The position at which reading starts. */
 export type StartOffset = number | 'earliest' | 'latest';
 
-/** One chunk that is being delivered, and one that was fetched ahead. */
+/** One completed fetch that is being delivered, and one that was prefetched. */
 const MAX_CHUNKS = 2;
 
 /** An assigned partition: its position, its fetched records, and the reasons not to fetch it. */
@@ -48,7 +48,7 @@ export class AssignedPartition implements TopicPartition {
   topicId = ZERO_UUID;
   isPaused = false;
   isFetching = false;
-  /** Number of fetched chunks that were not delivered completely. */
+  /** The number of completed fetches that are not fully delivered. */
   chunkCount = 0;
   /** Increases when running requests for this partition become obsolete. */
   generation = 0;
@@ -169,7 +169,7 @@ export class FetchChunk {
   isDone = false;
   /** True when the last `deliver` ended because `visit` returned false. */
   wasStopped = false;
-  /** The reason why the next record cannot be decoded. The chunk is stale then, and the partition stays before that record. */
+  /** Why the next record cannot be decoded. This fetch is then stale, and the position stays before that record. */
   error: unknown;
   readonly records: Buffer;
   readonly #generation: number;
@@ -208,7 +208,7 @@ export class FetchChunk {
 
   /**
    * Delivers at most `limit` records from the partition's position on, until `visit` returns false. Returns their
-   * number. `isDone` tells when the chunk is used up.
+   * number. `isDone` is set when no records remain.
    */
   deliver(visit: RecordVisitor, limit: number): number {
     const { partition } = this;
@@ -307,7 +307,7 @@ function lastCompleteBatch(records: Buffer): number | undefined {
   return last;
 }
 
-/** Throws when a fetched batch of the partition `name` has an old format or is damaged. */
+/** Throws when a fetched batch of the partition `name` has an old format or is corrupt. */
 export function checkBatch(name: string, records: Buffer, at: number, checkCrcs: boolean): void {
   const size = batch.batchSizeBytes(records, at);
   const magic = batch.magic(records, at);

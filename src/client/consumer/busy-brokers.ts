@@ -32,8 +32,9 @@ export class BusyBrokers {
 }
 
 /**
- * A frozen broker keeps its connections open. So while a fetch is overdue, this asks the cluster for its live brokers, and drops the
- * connections to the others. Their partitions would otherwise stall for `request.timeout.ms`, although they have new leaders.
+ * A hung broker keeps its connections open. So while a fetch is overdue, this asks the cluster for its live brokers,
+ * and drops the connections to the others. Their partitions would otherwise stall for `request.timeout.ms`, although
+ * they have new leaders.
  */
 export function dropFencedBrokers(client: KafkaClient, busy: BusyBrokers): void {
   const { clock } = client.environment;
@@ -41,7 +42,7 @@ export function dropFencedBrokers(client: KafkaClient, busy: BusyBrokers): void 
     if (client.isClosed) return;
     const nowMs = clock.nowMs();
     if (nowMs - (busy.longestWait?.sinceMs ?? nowMs) > CHECK_MS) {
-      // The client's own connections may lead to the frozen broker, and so may its only bootstrap address.
+      // The client's own connections may lead to the hung broker, and so may its only bootstrap address.
       const probe = client.createSibling(client.knownNodes);
       await probe.fetchMetadata([], nowMs + 2 * CHECK_MS).catch(() => {});
       probe.close();

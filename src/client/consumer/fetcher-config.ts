@@ -16,7 +16,7 @@ export interface FetcherOptions {
   readonly maxUnreadBytes?: number;
   /** Gives a time at which a partition without an offset starts, in place of `auto.offset.reset`. */
   readonly startTimeOf?: (partitionName: string) => number | undefined;
-  /** True to stop waiting for a frozen broker as soon as the cluster has fenced it. */
+  /** True to stop waiting for a hung broker as soon as the cluster has fenced it. */
   readonly dropsFencedBrokers?: boolean;
   /** The only broker to take records from, whether it is the leader or a follower. */
   readonly replicaId?: number | undefined;

@@ -6,7 +6,7 @@ import { checkTopicsAllowed } from '../diagnostics/authorization-errors.ts';
 export interface RefreshListener {
   /** The partitions that are read now. */
   partitions(): readonly TopicPartition[];
-  /** True when the broker of each is known. */
+  /** True when the broker to fetch from is known for every partition. */
   isComplete(): boolean;
   failed(error: unknown): void;
   /** Called when the next refresh may start. That takes longer while partitions have no leader. */

@@ -11,7 +11,7 @@ export interface ReplicaRecords {
 
 export type ReplicaFetchLimits = Omit<FetchOnceOptions, 'mode'>;
 
-/** The time is short, because the replicas on the other brokers are compared even when one broker is down. */
+/** The timeout is short, because the replicas on the other brokers are compared even when one broker is down. */
 const CONNECT_TIMEOUT_MS = 1000;
 
 /**

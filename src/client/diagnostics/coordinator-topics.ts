@@ -12,7 +12,10 @@ import { READ_ONLY_APIS, readOnlyError, readOnlyProfile, sendRequestText } from 
 
 const OPTIONS = { timeoutMs: 2000 };
 
-/** The listings show all that the user may describe. A broker that does not respond may have more. */
+/**
+ * ListGroups and ListTransactions return everything that the user may describe. A broker that does not respond may have
+ * more.
+ */
 const KINDS = {
   GROUP: {
     topic: '__consumer_offsets',

@@ -5,7 +5,7 @@ import { RecordCursor } from '../../common/records/record-cursor.ts';
 import { OperationWait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
 
-/** The identity of an idempotent producer (KIP-98). */
+/** The producer id and epoch of an idempotent producer (KIP-98). */
 export interface ProducerIdAndEpoch {
   readonly producerId: ExactInt64;
   readonly epoch: number;
@@ -73,7 +73,7 @@ export class ProducerBatch {
   retryAtMs = 0;
   /** Sequence number of the first record; -1 until the batch is first sent. */
   baseSequence = -1;
-  /** The identity that is written in the batch. */
+  /** The producer id and epoch in the batch header. */
   identity: ProducerIdAndEpoch | undefined;
   #bytes: Buffer | undefined;
 
@@ -159,7 +159,7 @@ export class PartitionQueue {
   open: ProducerBatch | undefined;
   readonly closed: ProducerBatch[] = [];
   readonly inFlight: ProducerBatch[] = [];
-  /** The identity for the next batches; undefined without idempotence. */
+  /** The producer id and epoch for the next batches; undefined without idempotence. */
   identity: ProducerIdAndEpoch | undefined;
   /** The last errors since the last delivered batch; undefined when there were none. */
   failures: OperationWait | undefined;
@@ -184,7 +184,7 @@ export class PartitionQueue {
     return this.#nextOrder++;
   }
 
-  /** Changes the identity when no batch with the old one is in flight. Sequence numbers then start at 0 (KIP-360). */
+  /** Switches to a new producer id or epoch once no batch is in flight. Sequence numbers then start at 0 (KIP-360). */
   updateIdentity(identity: ProducerIdAndEpoch | undefined): void {
     if (this.identity === identity || this.inFlight.length > 0) return;
     this.identity = identity;
@@ -193,8 +193,8 @@ export class PartitionQueue {
 
   /**
    * True when the first closed batch may be sent. With idempotence a retried batch is sent alone, so that later batches
-   * do not arrive out of sequence. So is the very first one, because a broker takes any sequence number from a new producer.
-   * After a fallback from idempotence there is no identity, and every batch is sent alone.
+   * do not arrive out of sequence. So is the very first one, because a broker accepts any sequence number from a new
+   * producer. After a fallback from idempotence there is no producer id, and every batch is sent alone.
    */
   mayDrain(nowMs: number, isIdempotent: boolean): boolean {
     const head = this.closed[0];

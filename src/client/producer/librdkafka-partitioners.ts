@@ -2,7 +2,9 @@
 import { loadDependency } from '../../common/base/system/dependencies.ts';
 import { murmur2 } from './partitioner.ts';
 
-/** Returns a number from 0 whose remainder is the partition; undefined when any partition will do. */
+/**
+ * Returns a non-negative hash, which modulo the partition count is the partition; undefined when any partition will do.
+ */
 export type KeyHash = (key: Buffer | null) => number | undefined;
 
 const NO_KEY = Buffer.alloc(0);

@@ -50,7 +50,7 @@ export interface ProducerOptions {
   readonly topicIds?: ReadonlyMap<string, string> | undefined;
 }
 
-/** A record in whole buffers. */
+/** A record whose key and value are separate buffers. */
 export interface ProducerRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -252,7 +252,7 @@ export class Producer {
     return this.#usedBytes < this.bufferLimitBytes;
   }
 
-  /** Like {@link sendSlice}, for a record in whole buffers. */
+  /** Like {@link sendSlice}, for a key and a value in separate buffers. */
   send(topic: string, { key, value, headers, partition = -1, timestampMs = -1 }: ProducerRecord): boolean {
     const timestamp = timestampMs < 0 ? this.#nowMs() : timestampMs;
     const [keyBytes, valueBytes] = [key ?? EMPTY_BUFFER, value ?? EMPTY_BUFFER];

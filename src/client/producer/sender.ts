@@ -90,7 +90,8 @@ export class ProducerSender {
     this.#client.schedule(delayMs, () => this.pump());
   }
 
-  // Each pump calls this again for batches that are not due yet, because a timer may fire a little early by the wall clock.
+  // Called again on every send attempt for batches that are still backing off, because a timer may fire a little early
+  // by the wall clock.
   #pumpWhenDue(delayMs: number): void {
     this.#dueTimer ??= this.#client.schedule(Math.max(1, delayMs), () => {
       this.#dueTimer = undefined;
@@ -174,7 +175,7 @@ export class ProducerSender {
   #sendTo(connection: Connection, queues: readonly PartitionQueue[], nowMs: number): void {
     for (;;) {
       if (connection.inFlightCount >= this.#config.maxInFlight) {
-        // Only a response to Produce pumps again, but other requests count too.
+        // Only a Produce response triggers the next send, but other requests count as in flight too.
         if (queues.every(({ inFlight }) => inFlight.length === 0))
           this.#pumpWhenDue(this.#client.config.retryBackoffMs);
         return;

@@ -216,7 +216,7 @@ export class ProducerTransactions {
     });
   }
 
-  /** Makes attempts for max.block.ms. */
+  /** Retries for up to max.block.ms. */
   async #call(name: string, attempt: () => Promise<void>): Promise<void> {
     const { maxBlockMs } = this.#config;
     const deadlineMs = this.#client.environment.clock.nowMs() + maxBlockMs;

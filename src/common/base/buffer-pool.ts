@@ -11,7 +11,7 @@ export class BufferPool {
   /** The oldest first. */
   readonly #free: ArrayBufferLike[] = [];
 
-  /** A buffer of exactly this size, with any content. */
+  /** An uninitialized buffer of exactly this size. */
   readonly take = (sizeBytes: number): Buffer => {
     if (sizeBytes < MIN_POOLED_BYTES) return Buffer.allocUnsafe(sizeBytes);
     const at = this.#free.findLastIndex(({ byteLength }) => byteLength >= sizeBytes && byteLength <= 4 * sizeBytes);

@@ -1,6 +1,6 @@
 import { tagWithSettings } from './setting-origins.ts';
 
-/** The options of an Error. TypeScript has a type for them only with ES2022, and our users may compile for less. */
+/** Like `ErrorOptions`, which TypeScript has only from ES2022 on; users may compile for an older target. */
 export interface ErrorCause {
   readonly cause?: unknown;
 }

@@ -35,7 +35,7 @@ export class PlainText {
   }
 }
 
-/** The parts of a request that its path gives. */
+/** The values extracted from a request's path. */
 export interface RouteMatch {
   readonly parameters: readonly string[];
   /** The context of a path that begins with `/contexts/NAME`, or the default one. */

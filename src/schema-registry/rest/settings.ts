@@ -150,7 +150,7 @@ export function listContexts(call: RestCall): string[] {
   return call.paginate(call.state.contexts.filter((context) => context.startsWith(call.queryParam('contextPrefix'))));
 }
 
-/** Removes an empty context from the list. Its ids are never given again. */
+/** Removes an empty context from the list. Its ids are never reused. */
 export function deleteContext({ state, context }: RestCall): WriteResult {
   if (context === DEFAULT_CONTEXT) throw errors.notPermitted('The default context cannot be deleted');
   const scope = qualifySubject(context, '');

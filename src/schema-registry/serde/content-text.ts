@@ -56,7 +56,7 @@ export function restorePrecision(
     );
   };
   const result = restoreUnedited(text, original, { roundTripped, restoreNumbers, onNumberRestored });
-  // The restored text would hide a member that is there twice.
+  // Restoring would hide a duplicate key, so check for one.
   if (result !== text && result !== original) parseRecordJson(text);
   return result;
 }

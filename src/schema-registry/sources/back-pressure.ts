@@ -30,7 +30,7 @@ export class BackPressure {
     this.#acceptedAtMs = this.#clock.monotonicMs();
   }
 
-  /** Starts a pause for a request that was first sent at `startMs`. False when its time would run out. */
+  /** Starts a pause for a request that was first sent at `startMs`. Returns false when MAX_WAIT_MS is exceeded. */
   pause(startMs: number, retryAfterMs: number): boolean {
     const nowMs = this.#clock.monotonicMs();
     const waitedMs = nowMs - Math.max(startMs, this.#acceptedAtMs);

@@ -1,4 +1,4 @@
-/** Sends requests to a schema registry over HTTP. Its errors never have a password. */
+/** Sends requests to a schema registry over HTTP. Error messages never contain the password. */
 
 import { setMaxListeners } from 'node:events';
 import type { IncomingMessage } from 'node:http';

@@ -242,7 +242,7 @@ export class HttpSource implements SchemaSource {
     return { ...coordinates, ...content, guid, type: stringIn(object, 'schemaType') ?? 'AVRO', isDeleted: false };
   }
 
-  /** Returns undefined when the registry has no such thing. Registries before version 8 do not know the routes for GUIDs. */
+  /** Returns undefined for "not found". Registries before version 8 lack the GUID routes. */
   async #get(path: string, route?: 'may be unknown'): Promise<JsonObject | undefined> {
     const failure = this.#failures.get('') ?? this.#failures.get(path);
     if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < FAILURE_TTL_MS) throw failure.error;

@@ -21,7 +21,7 @@ export interface SchemaFileOptions {
 }
 
 export interface SchemaText {
-  /** The path for messages. */
+  /** The path as shown in error messages. */
   readonly name: string;
   /** The absolute path. */
   readonly path: string;
@@ -30,7 +30,7 @@ export interface SchemaText {
 
 /** One schema file, ready for registration, with the files that it imports. */
 export interface SchemaUnit {
-  /** The path for messages. */
+  /** The path as shown in error messages. */
   readonly file: string;
   readonly type: 'AVRO' | 'JSON' | 'PROTOBUF';
   readonly text: string;
@@ -44,7 +44,7 @@ export interface SchemaImport {
   readonly unit: SchemaUnit;
 }
 
-/** JSON, after blanks and comments. */
+/** Matches the start of JSON, after whitespace and comments. */
 export const BEGINS_AS_JSON = /^(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*["[{]/;
 export const MAX_FILE_BYTES = 2 * MAX_TEXT_LENGTH;
 const MAX_LISTED = 20;

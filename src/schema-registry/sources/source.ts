@@ -61,7 +61,7 @@ export interface FileSchema {
   toJson(payload: Buffer, onUnknownFields?: () => void): string;
   /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
   toJsonWithDefaults?(payload: Buffer): string;
-  /** `example` is the payload before an edit, and must match the schema. It resolves ambiguities in the JSON text. */
+  /** `original` is the payload before an edit, and must match the schema. It resolves ambiguities in the JSON text. */
   fromJson(text: string, example: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
   /** The size in bytes of the message indexes between the schema id and the payload. `rest` starts with them. */
   messageIndexesLength(rest: Buffer): number;

@@ -30,7 +30,7 @@ import type { SchemasRecord } from './records.ts';
 import { SchemaState } from './state.ts';
 
 export interface SchemasTopicOptions {
-  /** The settings of the client, by Kafka's names: `bootstrap.servers`, and others when the cluster needs them. */
+  /** Kafka client properties, including `bootstrap.servers`. */
   readonly properties: ReadonlyMap<string, string>;
   readonly environment: Partial<ClientEnvironment>;
   /** A recent response about the topic. With it, both clients connect to its leader at once. */

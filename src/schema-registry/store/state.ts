@@ -31,7 +31,7 @@ export interface StoredSchema extends SchemaContent {
 class Context {
   readonly byId = new Map<number, Set<StoredSchema>>();
   readonly idOfGuid = new Map<string, number>();
-  /** `highestId` is the highest id that was ever given; `savedId` is the one in the NOOP record, which survives compaction. */
+  /** The highest id ever assigned. `persistedHighestId` is the one in the NOOP record, which survives compaction. */
   highestId = 0;
   savedId = 0;
   hasContextRecord = false;

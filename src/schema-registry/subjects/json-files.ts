@@ -19,7 +19,7 @@ import { InvalidSchemaError, type ReferencedSchema } from '../types.ts';
 
 /** The values of these keywords are data, in which `$ref` means nothing. */
 const DATA_KEYWORDS = new Set(['const', 'default', 'enum', 'examples']);
-/** The members of these keywords have names of the user's choice. */
+/** The keys under these keywords are user-defined names, not keywords. */
 const MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'definitions', '$defs', 'dependentSchemas']);
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 

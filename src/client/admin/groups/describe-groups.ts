@@ -51,7 +51,7 @@ export interface GroupDescription {
   readonly members: readonly MemberDescription[];
   readonly groupEpoch: number | undefined;
   readonly targetAssignmentEpoch: number | undefined;
-  /** The bits of the operations that the user may do (KIP-430). Only `includeAuthorizedOperations` sets it. */
+  /** The bit field of authorized operations (KIP-430). Only `includeAuthorizedOperations` sets it. */
   readonly authorizedOperations?: number;
 }
 

@@ -28,7 +28,7 @@ interface ListGroupsOptions extends CallOptions {
   readonly states?: readonly string[];
   readonly types?: readonly string[];
   readonly protocolTypes?: readonly string[];
-  /** The name in the text of a timeout; default: `listGroups`. */
+  /** The call name in timeout messages; default: `listGroups`. */
   readonly callName?: string;
 }
 

@@ -13,7 +13,7 @@ import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, ChangeOptions, Results } from '../../types.ts';
 import { sendToController } from '../controller-call.ts';
 
-/** SCRAM mechanisms with Kafka's numbers. */
+/** SCRAM mechanisms, with their protocol ids. */
 export const ScramMechanism = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const;
 
 export interface ScramCredentialInfo {

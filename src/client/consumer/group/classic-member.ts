@@ -256,7 +256,7 @@ export class ClassicMember implements Membership {
         const refreshing = this.#refresh().then((isChanged) => {
           this.#hasNewMetadata ||= isChanged;
         });
-        // The request may go to a frozen broker, and must not cost this member its session.
+        // The request may go to a hung broker, and must not delay heartbeats until the session expires.
         await withTimeout(clock, heartbeatIntervalMs, refreshing);
       }
       if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;

@@ -31,7 +31,7 @@ export class TopicSubscription {
     return this.#topics;
   }
 
-  /** True when a topic with a given name does not exist yet. */
+  /** True when a subscribed topic does not exist yet. */
   get isIncomplete(): boolean {
     return this.#topics.some((topic) => this.isMissing(topic));
   }

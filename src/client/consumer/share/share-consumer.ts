@@ -79,7 +79,7 @@ export class ShareConsumer {
   readonly #sessions = new Map<number, ShareSessionHandler>();
   readonly #wakeup: InterruptibleSleep;
   #assigned: readonly TopicPartition[] = [];
-  /** The records whose current one is being visited and has no acknowledgement yet. */
+  /** The fetch whose current record is being delivered and is not acknowledged yet. */
   #visited: ShareCompletedFetch | undefined;
   #isRefreshing = false;
   #failure: { readonly error: unknown } | undefined;

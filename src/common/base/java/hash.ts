@@ -49,7 +49,7 @@ export function inBucketOrder<T>(items: readonly T[], hashOf: (item: T) => numbe
   return sorted;
 }
 
-/** Calls {@link inHashOrder} for items with text keys. Pass `hashOf` when Kafka's key is not a String. */
+/** Calls {@link inHashOrder} for items with string keys. Pass `hashOf` when Kafka's key is not a String. */
 export function inHashMapOrder<T>(
   items: readonly T[],
   keyOf: (item: T) => string,

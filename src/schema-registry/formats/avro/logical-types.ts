@@ -5,7 +5,7 @@ export interface LogicalType {
   readonly name: string;
   /** The number of digits after the point; 0 for all types but decimal. */
   readonly scale: number;
-  /** The highest number of digits of a decimal. */
+  /** The maximum number of digits of a decimal. */
   readonly precision?: number;
 }
 

@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000n;
 /** The range of JavaScript's dates: 100 million days around 1970. */
 const MAX_DATE_MS = 100_000_000n * DAY_MS;
 
-/** The digits of a second that each unit of time has. */
+/** The fractional-second digits of each time unit. */
 const UNIT_DIGITS: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 };
 
 /** The value as JSON text, or undefined when it has to be written like the underlying type, e.g. because it is out of range. */

@@ -35,7 +35,7 @@ const ORDERS = ['ascending', 'descending', 'ignore'] as const;
 const MAX_NAMESPACE_LENGTH = 1000;
 const MAX_FIXED_SIZE = 2 ** 31 - 1;
 
-/** Receives a type, at once or when the name that the schema uses is defined. */
+/** Receives a type: immediately, or for a forward reference once it is resolved. */
 type Assign = (type: AvroType) => void;
 
 /** The placeholder for a forward reference. */

@@ -18,7 +18,7 @@ const TYPE_KEYWORDS = 'record enum array map union fixed string bytes int long f
 
 const INTEGER = /^-?\d+$/;
 
-/** The text can be nested deeper than what was parsed, because a type is written where its name comes first. */
+/** The output can be nested deeper than the input, because a named type is inlined at its first use. */
 const MAX_DEPTH = 500;
 
 /** Writes JSON as Apache Avro does: integers keep their digits, other numbers are doubles. */

@@ -5,7 +5,7 @@ import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const;
 export type Primitive = (typeof PRIMITIVES)[number];
 
-/** The attributes that Avro does not know; logical types are among them. */
+/** Custom attributes, including those of logical types. */
 export type AvroProperties = ReadonlyMap<string, LosslessJson>;
 
 interface PrimitiveType {

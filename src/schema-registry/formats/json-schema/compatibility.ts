@@ -160,7 +160,7 @@ class Comparison {
   }
 }
 
-/** Reports whether the new combination can allow all that the old one did, apart from its parts. */
+/** Whether the new combinator (allOf, anyOf, oneOf) can accept all that the old one did, ignoring the subschemas. */
 function canReplaceCriterion(before: CombinedNode, after: CombinedNode): boolean {
   if (before.criterion === after.criterion || after.criterion === 'anyOf') return true;
   const [isOldSingle, isNewSingle] = [before.subschemas.length === 1, after.subschemas.length === 1];
@@ -201,7 +201,7 @@ function compile(pattern: string): RE2JS | undefined {
   }
 }
 
-/** The number of parts that a comparison looks at in a schema itself. */
+/** The cost of comparing a node without its subschemas, in budget steps. */
 function sizeOf(node: SchemaNode): number {
   if (node.kind === 'enum') return node.values.size / 4;
   if (node.kind === 'array') return 2 + node.prefixItems.length;

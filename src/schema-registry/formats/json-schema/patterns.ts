@@ -4,12 +4,12 @@ import type { RE2JS } from 're2js';
 import { RegexBudget } from '../../../common/base/system/bounded-regex.ts';
 import { loadRe2js } from '../../../common/base/system/dependencies.ts';
 
-/** The time for all patterns of one value that RE2 cannot run. */
+/** The time budget, per validated value, for the patterns that RE2 cannot run. */
 const MAX_BACKTRACKING_MS = 1000;
 
 const SPACES = '\\t-\\r \\x{a0}\\x{1680}\\x{2000}-\\x{200a}\\x{2028}\\x{2029}\\x{202f}\\x{205f}\\x{3000}\\x{feff}';
 const TOKENS = /\\u[\da-fA-F]{4}|\\.|\[\^?\]|\[:|./gsu;
-/** Escapes that mean the same in both languages. */
+/** Escapes that mean the same in JavaScript and RE2. */
 const SHARED_ESCAPE = /^\\(?:[dDwWtnrfvx]|[ -/:-@[-`{-~])$/;
 
 /** Translates to RE2, which runs in linear time. Undefined for a pattern that may mean something else there. */
@@ -34,7 +34,7 @@ function compile(pattern: string): RE2JS | RegExp {
   const translated = toRe2(pattern);
   const attempts = [
     () => (translated === undefined ? undefined : RE2JS.compile(translated)),
-    // Without the flag, \p{L} would be plain letters.
+    // Without the flag, \p{L} would match literally.
     () => new RegExp(pattern, 'u'),
     () => (/\\[pPAZzQh]/.test(pattern) ? undefined : new RegExp(pattern)),
     // Schemas that were written for Java have \A, \z or \p{Alpha}.

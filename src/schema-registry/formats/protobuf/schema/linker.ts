@@ -48,14 +48,14 @@ export class LinkedFile {
   /** Types that were found already, by scope and name. */
   readonly #resolved = new Map<string, Map<string, TypeDeclaration | undefined>>();
 
-  /** References come with the paths by which they are imported. */
+  /** `references` is keyed by import path. */
   constructor(file: ProtoFile, references: ReadonlyMap<string, ProtoFile>) {
     this.file = file;
     this.imports = collectImports(file, references);
     for (const one of [...this.imports.map((imported) => imported.file), file]) this.#declareAll(one);
   }
 
-  /** The type that a name means within a scope, e.g. within the message `shop.Order`. */
+  /** Resolves a type name within a scope, e.g. within the message `shop.Order`. */
   findType(name: string, scope: string): TypeDeclaration | undefined {
     if (name.startsWith('.')) return this.#types.get(name.slice(1));
     const found = getOrInsert(this.#resolved, scope, () => new Map());

@@ -114,7 +114,7 @@ export interface Import {
 }
 
 export interface ProtoFile {
-  /** Undefined when the file does not say it, which means proto2. */
+  /** Undefined without a `syntax` statement, which means proto2. */
   readonly syntax: 'proto2' | 'proto3' | undefined;
   /** The year of an edition, e.g. `2023`; such a file has no syntax. */
   readonly edition: string | undefined;
@@ -167,6 +167,7 @@ export function isMapEntry(message: Message): boolean {
   return isOptionTrue(message.options, 'map_entry');
 }
 
+/** Decodes a byte string (one character per byte) as UTF-8. */
 export function textOfBytes(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
 }

@@ -1,6 +1,7 @@
 /**
- * Brings a schema into the form that `normalize=true` asks for: equivalent schemas become the same text. The rules are those of
- * Confluent's registry: sorted imports, options, fields and values, full names of types, and maps instead of written out entries.
+ * Normalizes a schema for `normalize=true`, so that equivalent schemas have the same text. The rules are those of
+ * Confluent's registry: sorted imports, options, fields and values, fully qualified type names, and map fields instead
+ * of explicit entry messages.
  */
 
 import { allFields, type LinkedFile, qualify } from './linker.ts';

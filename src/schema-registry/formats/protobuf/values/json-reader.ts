@@ -1,4 +1,4 @@
-/** Reads messages in Protobuf's JSON mapping; the inverse of {@link JsonPrinter}. */
+/** Reads messages in Protobuf's JSON mapping; the inverse of {@link ProtoJsonPrinter}. */
 
 import { closestName } from '../../../../common/base/text/closest.ts';
 import { isNumber, scaledInteger } from '../../../../common/base/text/decimal.ts';

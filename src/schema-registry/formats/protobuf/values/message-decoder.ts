@@ -1,4 +1,4 @@
-/** Decodes messages. Nothing is allocated before its bytes were seen, and the depth is limited. */
+/** Decodes Protobuf messages. Lengths are checked before allocating, and the nesting depth is limited. */
 
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { decodeUtf8Strict } from '../../mismatch.ts';
@@ -92,7 +92,7 @@ class Decoder {
     end: number,
     depth: number,
   ): void {
-    // Messages have two forms: with their length in front, and as groups.
+    // A message is either length-prefixed or delimited by group tags.
     const isGroup = field.isMessage && wireType === START_GROUP;
     const expected = field.isMessage ? BYTES : (SCALAR_WIRE_TYPES[field.type] ?? VARINT);
     if (field.isRepeated && wireType === BYTES && expected !== BYTES) {
@@ -142,7 +142,7 @@ class Decoder {
     return start;
   }
 
-  /** Gives the end of the bytes that follow. */
+  /** Reads a length prefix, and returns the end position of the field. */
   #readLength(end: number): number {
     const length = Number(this.#readVarint(end));
     if (length > end - this.#position) throw new Error(`A field has ${length} bytes, but the message ends before`);

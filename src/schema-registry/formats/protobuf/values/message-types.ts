@@ -26,7 +26,7 @@ export interface FieldType {
   readonly hasPresence: boolean;
   /** The name of the oneof that the field belongs to. */
   readonly oneof: string | undefined;
-  /** True for an enum that has no other numbers than those that it lists. */
+  /** True for an enum that rejects undeclared numbers. */
   readonly isClosedEnum: boolean;
 }
 
@@ -45,7 +45,7 @@ export class MessageTypes {
     this.#linked = linked;
   }
 
-  /** The name is full, without a leading dot. */
+  /** Takes a fully qualified name without the leading dot. */
   find(fullName: string): ProtoMessageType | undefined {
     const cached = this.#types.get(fullName);
     if (cached) return cached;
