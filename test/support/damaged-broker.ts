@@ -1,4 +1,4 @@
-/** A broker in this process whose files a test damages between two runs. */
+/** A broker in this process whose files a test corrupts between two runs. */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -41,7 +41,7 @@ export class DamagedBroker {
     this.broker = await startBroker({ dataDir: this.path(), page: true, config: this.#properties, ...options });
   }
 
-  /** A kill continues with a copy of the files as they are now. */
+  /** `kill` simulates a crash: the next start uses a copy of the files, taken before the clean shutdown. */
   async stop(mode: 'stop' | 'kill'): Promise<void> {
     const previousDir = this.directory;
     if (mode === 'kill') {

@@ -12,7 +12,7 @@ export async function linesOf(command: string, args: string[]): Promise<string[]
   return stdout.trim().split('\n');
 }
 
-/** Short runs need neither the second compiler nor a parallel collector. */
+/** Short runs need neither the C2 compiler nor a parallel garbage collector. */
 export const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 
 /** The options of `java` for a program with the libraries of Apache Kafka. They are there once its script has run. */

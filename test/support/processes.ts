@@ -97,7 +97,7 @@ async function requestBrokerStop(pid: number | undefined, env: NodeJS.ProcessEnv
   return node !== undefined;
 }
 
-/** Only the speed of the machine decides whether a stop prints this line. */
+/** The progress line of a slow shutdown. It is filtered out, because it depends on the speed of the machine. */
 const SLOW_STOP = /^waiting for .*; (?:Ctrl-C again|another SIG\w+) ends this at once\n/m;
 
 export class BackgroundProcess {

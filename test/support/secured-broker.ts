@@ -86,7 +86,7 @@ export class SecuredBroker {
     return path;
   }
 
-  /** Runs a tool as a user. `line` has the arguments, separated by blanks. */
+  /** Runs a tool as a user. `line` has the arguments, separated by spaces. */
   run(tool: Runnable, user: string, line: string, options: CapturedOptions = {}): Promise<ToolResult> {
     const connectionArgs = [
       '--bootstrap-server',

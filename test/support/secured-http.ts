@@ -116,7 +116,7 @@ export interface HttpOptions {
   /** A body that is sent as it is. */
   readonly body?: string | Buffer;
   readonly certificate?: CertifiedKey;
-  /** The authority to trust; default: {@link AUTHORITY}. */
+  /** The CA to trust; default: {@link TEST_CA}. */
   readonly ca?: string | undefined;
 }
 

@@ -15,7 +15,7 @@ export function isolatedInstancesEnv(
   return { ...tempDirEnv(directory), XDG_DATA_HOME: directory, LOCALAPPDATA: directory };
 }
 
-/** A path, or a text with paths, with `/` between the names on every system. */
+/** Normalizes the path separators in a string to `/`. */
 export function withSlashes(text: string): string {
   return IS_WINDOWS ? text.replaceAll('\\', '/') : text;
 }

@@ -195,7 +195,7 @@ export function configText(value: ParsedConfigValue | null, type: ConfigType, ra
   return formatConfigValue(value, type);
 }
 
-/** Checks that a text is one of the given values, with the message of Kafka's ValidString. */
+/** Checks that a string is one of the given values, with the message of Kafka's ValidString. */
 export function oneOf(...valid: readonly string[]): ConfigCheck {
   return (name, value) => {
     if (typeof value !== 'string' || !valid.includes(value)) {

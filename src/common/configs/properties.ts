@@ -73,8 +73,8 @@ function propertiesOf(entries: readonly Entry[], file: string): Properties {
 }
 
 /**
- * Parses a text like java.util.Properties: comments, escapes, continuation lines, and `=`, `:` or spaces after a name.
- * Throws TextError where Java throws.
+ * Parses a string like java.util.Properties: comments, escapes, continuation lines, and `=`, `:` or spaces after a
+ * name. Throws TextError where Java throws.
  */
 export function parseProperties(text: string, file = 'The properties file'): Properties {
   return propertiesOf(entriesOf(text), file);

@@ -27,7 +27,10 @@ export function brokerVariablesIn(env: Readonly<Record<string, string | undefine
   return Object.fromEntries(names.map((name) => [name, env[name] ?? '']));
 }
 
-/** Those that a cluster stores in its directory. Other KAFKA_* variables may be the secrets of an application. */
+/**
+ * The broker variables that a cluster stores in its directory. Other KAFKA_* variables may be the secrets of an
+ * application.
+ */
 export function clusterVariablesIn(env: Readonly<Record<string, string | undefined>>): Record<string, string> {
   const others = [...variablesOfProperties(env)].flatMap(([property, name]) =>
     isBrokerProperty(property) ? [] : name,

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 
-/** The memory that a larger frame gets at first. It gets more only after this much has arrived. */
+/** The initial allocation for a large frame. It grows only after this many bytes have arrived. */
 const MAX_INITIAL_BYTES = 16 * 1024 * 1024;
 
 /**

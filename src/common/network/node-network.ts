@@ -22,7 +22,7 @@ export interface NodeRoute {
   readonly saslConfig?: SettingsReader | undefined;
 }
 
-/** The routes to the inter-broker listener and to the controller listener. */
+/** The security settings for the inter-broker listener and for the controller listener. */
 export type NodeRoutes = Readonly<Record<'broker' | 'controller', NodeRoute>>;
 
 export interface NodeNetworkOptions {
@@ -71,8 +71,8 @@ export class NodeNetwork {
   };
 
   /**
-   * Creates a link to one broker, whose address may change. The first request opens the connection. The other side
-   * handles the requests of a link one by one, so requests that must not wait for each other need separate links.
+   * Creates a channel to one broker, whose address may change. The first request opens the connection. The other side
+   * handles the requests of a channel one by one, so requests that must not wait for each other need separate channels.
    * @param destination the current address of the node; undefined while it is not known
    * @param reusesMemory true when responses are valid only until `done` returns
    */
@@ -85,7 +85,7 @@ export class NodeNetwork {
     return this.#options.routes?.broker ?? {};
   }
 
-  /** Creates a link to one controller, like {@link link}. */
+  /** Creates a channel to one controller, like {@link brokerChannel}. */
   controllerLink(clientId: string, destination: () => NodeListenerAddress | undefined): NodeLink {
     return this.#link(this.#options.routes?.controller ?? {}, { clientId, destination, reusesMemory: false });
   }
@@ -103,7 +103,7 @@ export class NodeNetwork {
     return link;
   }
 
-  // All links to a node try again and again, so only a change is logged.
+  // All channels to a node keep retrying, so only a change is logged.
   #logAuthentication(
     { host, port }: NodeListenerAddress,
     { saslConfig }: NodeRoute,
@@ -167,7 +167,7 @@ interface NodeLinkOptions {
   readonly onClosed: () => void;
 }
 
-/** A link to one node. It opens a connection when one is needed, and a new one when the old one has broken. */
+/** A request channel to one node. It connects on demand, and reconnects after a failure. */
 export class NodeLink {
   readonly #options: NodeLinkOptions;
   #connection: PeerConnection | undefined;

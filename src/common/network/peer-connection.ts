@@ -161,7 +161,7 @@ function isAuthenticationFailure({ errorName }: KafkaError): boolean {
   return errorName.includes('SASL') || errorName === 'INVALID_CONFIG';
 }
 
-/** Replaces the errors of clients by those that nodes use. A node whose authentication has failed tries again, as after a lost connection. */
+/** Maps client errors to inter-node errors. A failed authentication is retried like a lost connection. */
 function nodeError(error: KafkaError): KafkaError {
   if (error.errorName !== 'NETWORK_EXCEPTION' && !isAuthenticationFailure(error)) return error;
   const isTimeout = error instanceof PeerError && error.kind === 'silent';

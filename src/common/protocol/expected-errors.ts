@@ -64,7 +64,10 @@ export const REJECTION_RETENTION_MS = 300_000;
 export const UNLIMITED_TOLERANCE: Tolerance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
 /** The tolerance for an interactive command. It does not apply to an application, which stays connected or has its library's client id. */
 export const INTERACTIVE_COMMAND_TOLERANCE: Tolerance = { times: 4, forMs: 0 };
-/** The tolerance for the errors of a failover. Their retries usually succeed on another broker, so only dense retries count. */
+/**
+ * The tolerance for the errors of a failover. Their retries usually succeed on another broker, so only frequent retries
+ * count.
+ */
 export const FAILOVER_TOLERANCE: Tolerance = { times: 5, forMs: 30_000 };
 const seconds = (count: number): Tolerance => ({ times: 2, forMs: count * 1000 });
 

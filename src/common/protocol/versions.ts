@@ -9,7 +9,7 @@ export interface VersionRange {
 /** The highest version number in the protocol. */
 const MAX_VERSION = 32767;
 
-// Thousands of fields use the same few dozen texts.
+// Thousands of fields use the same few dozen version strings.
 const rangesByText = new Map<string, VersionRange>();
 
 /** Reads `3-5`, `3+`, `3` or `none`. Throws RangeError for anything else. */

@@ -178,7 +178,7 @@ export class BatchBuilder {
     this.#copy(buffer, countStart, end);
   }
 
-  // Writes a record up to its key length. `tailBytes` is the size of everything behind the value.
+  // Writes a record up to its key length. `tailBytes` is the size of everything after the value.
   #begin(offsetDelta: number, timestamp: number, keyLength: number, valueLength: number, tailBytes: number): void {
     const keyBytes = Math.max(keyLength, 0);
     const valueBytes = Math.max(valueLength, 0);

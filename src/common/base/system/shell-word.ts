@@ -39,8 +39,9 @@ function quoted(text: string, shell: Shell): string {
 }
 
 /**
- * False for a text that a shell cannot pass to a program unchanged. No argument has a NUL. On Windows every command of npm may
- * pass through cmd, which has no way to quote a control character or a variable, and PowerShell passes quotes on unescaped.
+ * False for a string that a shell cannot pass to a program unchanged. No argument can contain a NUL. On Windows every
+ * npm command may pass through cmd, which cannot quote a control character or a variable, and PowerShell passes quotes
+ * on unescaped.
  */
 export function canBeShellWord(text: string, shell: Shell = userShell()): boolean {
   if (shell === 'sh') return !text.includes('\0');
@@ -48,7 +49,7 @@ export function canBeShellWord(text: string, shell: Shell = userShell()): boolea
   return shell === 'cmd' || !/[&|<>^]/.test(text) || (text.includes(' ') && !text.includes('"'));
 }
 
-/** Quotes a text, if it needs quotes. For a text that a client chose, use `suggestedCommand`. */
+/** Quotes a string if necessary. For a client-supplied string, use `suggestedCommand`. */
 export function shellWord(text: string, shell: Shell = userShell()): string {
   // zsh replaces a word that begins with = by the path of a program.
   const plain = shell === 'sh' ? /^(?!=)[\w@%+=:,./-]+$/ : /^[\w+=:./\\-]+$/;

@@ -22,7 +22,10 @@ function kindOf(name: string): typeof DURATION | undefined {
   return name.endsWith('.ms') ? DURATION : name.endsWith('.bytes') ? SIZE : undefined;
 }
 
-/** The value for Kafka. A text that is no duration, size or list stays as it is; {@link validateConfigValue} explains it. */
+/**
+ * Converts a value to the form that Kafka expects. A string that is not a duration, size or list is unchanged;
+ * {@link validateConfigValue} reports it.
+ */
 export function normalizeConfigValue(name: string, text: string): string {
   const value = kindOf(name)?.parse(text);
   return value === undefined ? normalizeListValue(name, text) : String(Math.round(value));

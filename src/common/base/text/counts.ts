@@ -18,7 +18,7 @@ export function pluralize(value: number, noun: string, format: (value: number) =
   return `${format(value)} ${plural(value, noun)}`;
 }
 
-/** The word before a number that is an estimate, with its space; else empty. */
+/** `about ` before an estimated number; else empty. */
 export function approxPrefix(isEstimate: boolean | undefined): string {
   return isEstimate ? 'about ' : '';
 }

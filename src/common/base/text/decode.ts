@@ -8,7 +8,7 @@ import { type FileSystem, nodeFileSystem } from '../system/files/file-system.ts'
 import { firstNarrowLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Text } from './utf16.ts';
 
 const MIB = 1024 * 1024;
-/** The limit for a file whose reader states no other. */
+/** The default size limit of a file. */
 const MAX_TEXT_FILE_BYTES = 16 * MIB;
 
 export type TextEncoding = 'UTF-8' | Utf16 | 'Latin-1';
@@ -61,7 +61,7 @@ interface Detected {
 }
 
 const SAMPLE_BYTES = 512;
-/** A text without ASCII may show its first NUL byte only at the end of a line. */
+/** UTF-16 without ASCII characters may have its first NUL byte only at the end of a line. */
 const LINES_SAMPLE_BYTES = 64 * 1024;
 const LINE_FEED = 0x0a;
 const EMPTY: Buffer = Buffer.alloc(0);

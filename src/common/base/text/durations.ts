@@ -13,9 +13,9 @@ const UNITS = [
 const MAX_READABLE_COUNT = 120;
 
 /**
- * A duration in one unit. A rounded one has the largest unit that it holds twice.
- * @param style `rounded` (`3 hours`) and `short` (`3 h`) are for elapsed times and go down to seconds. `exact` (`10081 minutes`) and
- *   `readable` (`90 minutes`, but `7 days`) are for settings and go down to `250 ms`.
+ * Formats a duration in one unit. Rounding uses the largest unit in which the value is at least 2.
+ * @param style `rounded` (`3 hours`) and `short` (`3 h`) are for elapsed times and go down to seconds. `exact` (`10081
+ *   minutes`) and `readable` (`90 minutes`, but `7 days`) are for settings and go down to `250 ms`.
  */
 export function durationText(
   durationMs: number,
@@ -49,7 +49,7 @@ export function fullDurationText(durationMs: number): string {
   return [...terms, ...(restMs === 0 ? [] : [`${restMs} ms`])].join(' ');
 }
 
-/** The length of a wait, for a message. Tests count short ones in ms, and so does the text. */
+/** Formats a wait time for a message; in ms below a minute, as tests specify it. */
 export function waitText(durationMs: number): string {
   return durationMs < 60_000 ? `${durationMs} ms` : fullDurationText(durationMs);
 }

@@ -166,7 +166,7 @@ export class JsonReader {
     return true;
   }
 
-  /** Skips blanks and comments, and returns the code of the next character. */
+  /** Skips whitespace and comments, and returns the code of the next character. */
   #peek(): number {
     for (const text = this.#text; ; this.#position++) {
       const code = text.charCodeAt(this.#position);
@@ -202,7 +202,7 @@ function endOfString(text: string, start: number): number {
 /** The position after the string or the single character at `at`. */
 const after = (text: string, at: number): number => (text.charCodeAt(at) === QUOTE ? endOfString(text, at) : at + 1);
 
-/** Removes the blanks and line ends between the tokens of valid JSON. Numbers, escapes and the order of members stay. */
+/** Removes the whitespace between the tokens of valid JSON. Numbers, escapes and the order of members are preserved. */
 export function compactJson(text: string): string {
   let result = '';
   let start = 0;
@@ -214,7 +214,7 @@ export function compactJson(text: string): string {
   return result + text.slice(start);
 }
 
-/** The highest number of arrays and objects around a value of valid JSON. */
+/** The maximum nesting depth of valid JSON. */
 export function depthOfJson(text: string): number {
   let [depth, deepest] = [0, 0];
   for (let at = 0; at < text.length; at = after(text, at)) {

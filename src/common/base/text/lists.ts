@@ -6,18 +6,21 @@
 export const QUOTES_HINT =
   "In PowerShell, put a value with commas in quotes, as in 'a,b': otherwise they become blanks.";
 
-/** Blanks beside `:`, `=` or a bracket are padding, as in the replica assignment `1 : 2`. */
+/** Spaces beside `:`, `=` or a bracket are padding, as in the replica assignment `1 : 2`. */
 const SEPARATING_BLANKS = /(?<=[^\s:=[]) +(?=[^\s:=\]])/g;
-/** The configs whose values are lists of items that never have a blank. Paths and rules may have one. */
+/** The list configs whose items never contain a space. Paths and rules may contain one. */
 const LIST_CONFIG =
   /(?:^|\.)(?:cleanup\.policy|throttled\.replicas|listeners|listener\.names|protocol\.map|process\.roles|quorum\.voters|quorum\.bootstrap\.servers|enabled\.mechanisms|(?:enabled|rebalance)\.protocols|cipher\.suites|assignors|assignment\.strategy|per\.ip\.overrides)$/;
 
-/** Turns `a b` into `a,b`, for a list whose items cannot have blanks. A text that still has a comma has not lost any. */
+/**
+ * Turns `a b` into `a,b`, for a list whose items cannot contain spaces. A string that still has a comma has not lost
+ * any.
+ */
 export function restoreCommas(text: string): string {
   return text.includes(',') ? text : text.replace(SEPARATING_BLANKS, ',');
 }
 
-/** The items of a list, which cannot have blanks. */
+/** Splits a list whose items cannot contain spaces. */
 export function splitList(text: string): string[] {
   return restoreCommas(text)
     .split(',')

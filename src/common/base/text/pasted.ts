@@ -37,7 +37,7 @@ export function normalizeTypography(text: string, invisible = ''): string {
   return text.replace(DASHES, '-').replace(SPACES, ' ').replace(INVISIBLE, invisible).replace(QUOTES, '');
 }
 
-/** Names the first of these characters in a text, as in `an en dash (U+2013)`. */
+/** Names the first of these characters in a string, as in `an en dash (U+2013)`. */
 export function pastedCharacterIn(text: string): string | undefined {
   for (const character of isAscii(text) ? '' : text) {
     const [, kind] = KINDS.find(([characters]) => character.search(characters) === 0) ?? [];

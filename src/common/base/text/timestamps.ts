@@ -12,7 +12,7 @@ const ZONE = /^ ?(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)
 const EPOCH_MS = /^\d{11,16}$/;
 /** Such as 202612170600: a date without separators. As ms it would be in 1976, or in 2612. */
 const DIGITS_OF_DATE = /^(?:19|20)(?:\d{10}|\d{12})$/;
-/** rpk and `date` write seconds since 1970 so. */
+/** Epoch seconds, as rpk and `date` write them. */
 const EPOCH_SECONDS = /^@(\d{1,10}(?:\.\d+)?)$/;
 const PAST = /^(?:now\s*)?-(.+)$|^(.+)\sago$/is;
 const FUTURE = /^(?:(?:now\s*)?\+|in\s)(.+)$/is;
@@ -29,7 +29,7 @@ export type DefaultZone = 'local' | 'utc';
 
 export interface ParsedTimestamp {
   readonly timeMs: number;
-  /** The distance from now, if the text gave one. The past is negative. */
+  /** The offset from now, if the input was relative. The past is negative. */
   readonly relativeMs?: number;
   /** The time for output, with its zone: `2026-12-17 06:00:00 +09:00`, and maybe `(6 minutes ago)`. */
   readonly displayText: string;
@@ -38,8 +38,8 @@ export interface ParsedTimestamp {
 }
 
 /**
- * Reads a time that a person typed: a distance from now (`10m`, `-10m`, `10m ago`, `+5m`, `now`), a date with or without a time, ms since
- * 1970, or `@` and seconds. Undefined when the text has none of these forms, and when there is no such day or time.
+ * Parses a user-entered time: relative (`10m`, `-10m`, `10m ago`, `+5m`, `now`), a date with or without a time, epoch
+ * ms, or `@` and epoch seconds. Undefined for any other form, and for a nonexistent date or time.
  */
 export function parseTimestampInput(
   input: string,
@@ -73,7 +73,7 @@ export function parseTimestampInput(
   };
 }
 
-/** The time at a distance from now. The past is negative. */
+/** A timestamp relative to now. The past is negative. */
 export function timestampFromNow(relativeMs: number, nowMs: number, zone: DefaultZone = 'local'): ParsedTimestamp {
   const timeMs = nowMs + relativeMs;
   const length = fullDurationText(Math.abs(relativeMs));

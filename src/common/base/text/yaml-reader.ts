@@ -7,7 +7,7 @@ import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, type ParsedYaml, parseYaml, to
 
 const VALUES_PER_STEP = 1000;
 
-/** The value of an anchor, and all that a copy of it costs. */
+/** The value of an anchor, and the size that each alias of it counts against the limits. */
 interface Anchored {
   readonly tree: DocumentTree;
   readonly values: number;

@@ -35,7 +35,7 @@ export function documentationOf(kind: ConfigKind, name: string): string | null {
   return loaded[kind].get(withoutListenerPrefix(name) ?? name) ?? null;
 }
 
-/** Reads lines that have a name, a space and a text. */
+/** Parses lines of the form `NAME DESCRIPTION`. */
 function parse(lines: string): Map<string, string> {
   return new Map([...lines.matchAll(/^(\S+) (.+)$/gm)].map(([, name = '', text = '']) => [name, text]));
 }

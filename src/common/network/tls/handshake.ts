@@ -83,7 +83,7 @@ export function startTls(
 }
 
 /**
- * The failed handshake behind the end of a new connection, if there is one. With TLS 1.3 a client finishes its handshake
+ * The handshake failure that closed a new connection, if there is one. With TLS 1.3 a client finishes its handshake
  * before the broker has checked its certificate.
  */
 export function lateHandshakeError({ cause }: Error): ClientError | undefined {

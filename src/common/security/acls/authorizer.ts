@@ -22,7 +22,7 @@ export interface Permissions {
   allowsAny(operation: Operation, resourceType: ResourceType): boolean;
 }
 
-/** The bit of an operation in {@link Permissions.on} and in the field `authorizedOperations` of responses. */
+/** The bit of an operation in {@link Permissions.authorizedOperations} and in the response field of the same name. */
 export function operationBit(operation: Operation): number {
   return 1 << AclOperation[operation];
 }
@@ -61,7 +61,7 @@ export class Authorizer {
   readonly #byCaller = new Map<string, Permissions>();
   /** All requests of a connection have the same principal object. Finding it here is faster than making a key of its name. */
   #byPrincipal = new WeakMap<KafkaPrincipal, { readonly address: string; readonly permissions: Permissions }>();
-  /** The cached results of {@link Permissions.on}, for all callers. */
+  /** The cached results of {@link Permissions.authorizedOperations}, for all callers. */
   readonly #decisions = new Set<Map<string, number>>();
   #cacheSize = 0;
 

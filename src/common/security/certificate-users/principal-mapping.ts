@@ -67,7 +67,8 @@ function ruleOf(pattern: Pattern, replacement: string, flag: string): PrincipalM
   };
 }
 
-// Java takes as many digits as name a group. Kafka keeps a reference to a missing group as text.
+// Java consumes the longest run of digits that is a valid group number. Kafka keeps a reference to a missing group
+// literally.
 function expand(replacement: string, match: Match): string {
   return replacement.replaceAll(
     /\\(.)|\$(\d+)|\$\{(\w+)\}/g,

@@ -31,7 +31,7 @@ export interface CertificateFiles {
   readonly keyStoreFile: string;
 }
 
-/** A broker must be able to run for this long after its start. */
+/** The minimum remaining validity of a certificate at startup. */
 const MIN_DAYS_LEFT = 180;
 const SERVER_SUBJECT = 'CN=ottla';
 

@@ -23,7 +23,7 @@ function withPort(address: string): string {
   return isBareHost ? `${address}:${DEFAULT_PORT}` : address;
 }
 
-/** A list of addresses in Kafka's form. librdkafka also takes blanks between them. */
+/** Normalizes an address list to Kafka's form. librdkafka also accepts whitespace as a separator. */
 export function addressList(text: string): string {
   return text
     .split(/[\s,]+/)
@@ -32,7 +32,7 @@ export function addressList(text: string): string {
     .join();
 }
 
-/** The addresses of the brokers; an empty text when the setting is there but empty. */
+/** The bootstrap servers; an empty string when the setting is present but empty. */
 export function bootstrapServersIn(properties: ReadonlyMap<string, string>): string | undefined {
   const text = BOOTSTRAP_PROPERTY_NAMES.map((name) => properties.get(name)).find((value) => value !== undefined);
   return text === undefined ? undefined : addressList(text);
@@ -49,11 +49,11 @@ const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\
 const ADDRESS_IN_VALUE = /[\s,;](?:bootstrap\.servers|metadata\.broker\.list|brokers)\s*=/;
 const TYPO_CANDIDATES = [...BOOTSTRAP_PROPERTY_NAMES, 'bootstrap', 'broker.list'];
 
-/** Two typos change at most this many letters. */
+/** Two typos change at most this many characters. */
 const MAX_DIFFERENT_LETTERS = 4;
 const NUMBER_SETTING = /(?:ms|seconds|bytes|size|memory|records|messages|retries|level|count|cnt)$/;
 
-/** True when a name has nearly the letters of a long name, in any order. */
+/** True when a name has nearly the same characters as a long known name, in any order. */
 function isNearAnagram(normalized: string, known: string): boolean {
   const missing = [...normalizeName(known)];
   if (missing.length < 3 * MAX_DIFFERENT_LETTERS) return false;

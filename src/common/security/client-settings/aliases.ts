@@ -142,8 +142,9 @@ function resolveValueAliases(name: string, value: string): string {
 }
 
 /**
- * Reads a number as librdkafka does, with C's `strtol`, or `strtod` for `linger.ms`. Both ignore what follows the number.
- * @returns undefined for a text that is no number
+ * Reads a number as librdkafka does, with C's `strtol`, or `strtod` for `linger.ms`. Both ignore what follows the
+ * number.
+ * @returns undefined for a non-numeric string
  */
 function parseCNumber(name: string, text: string): { readonly value: string; readonly rest: string } | undefined {
   const decimal = name === 'linger.ms' ? /^\+?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i : /^[+-]?\d+/;
@@ -209,7 +210,7 @@ export function settingsOf(layer: SettingsLayer): Setting[] {
       name,
       isThirdParty ? translateThirdPartyValue(originalName, name, rawValue) : rawValue,
     );
-    // A topic of librdkafka with this value takes the general codec.
+    // In librdkafka's topic config, `inherit` selects the global codec.
     return isThirdParty && name === 'compression.type' && value === 'inherit'
       ? []
       : [{ layer, originalName, name, value }];

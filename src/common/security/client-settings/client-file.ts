@@ -5,7 +5,10 @@ import { isJavaStoreName, isLibrdkafkaName } from './aliases.ts';
 /** A file with such a property uses Java's syntax. kcat accepts a JAAS line only in order to read such files. */
 const isJavaOnlyProperty = (name: string): boolean => name === 'sasl.jaas.config' || isJavaStoreName(name);
 
-/** Reads lines as kcat does: blanks around a value are dropped, and a backslash escapes only `:` and `=`. Undefined for another form. */
+/**
+ * Parses lines as kcat does: whitespace around a value is trimmed, and a backslash escapes only `:` and `=`. Undefined
+ * for any other syntax.
+ */
 function parseKcatConfig(text: string): Properties | undefined {
   const properties: Properties = new Map();
   for (const line of text.split(/\r\n|\n|\r/).map((it) => it.trim())) {

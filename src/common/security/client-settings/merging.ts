@@ -99,7 +99,7 @@ export function mergeLayers(layers: readonly SettingsLayer[]): MergedSettings {
   return { settings, overridden };
 }
 
-/** The security protocol in capitals. */
+/** The security protocol in upper case. */
 export function protocolOf(settings: ReadonlyMap<string, Setting>): string {
   return settings.get('security.protocol')?.value.trim().toUpperCase() ?? 'PLAINTEXT';
 }

@@ -7,7 +7,10 @@ interface PemBlock {
   readonly der: Buffer;
 }
 
-/** The blocks of a text. Any white space may stand for a line break, because a properties file joins the lines of a value. */
+/**
+ * Splits PEM into its blocks. Any whitespace may stand for a line break, because a properties file joins the lines of a
+ * value.
+ */
 function pemBlocks(text: string): PemBlock[] {
   return text
     .split('-----BEGIN')
@@ -31,7 +34,7 @@ export function readPemTrustStore(text: string): StoreContent {
   return { keys: [], trusted: certificatesOf(text) };
 }
 
-/** Reads a key and its chain. A file has both in one text. */
+/** Reads a key and its chain. For a file, both arguments are its content. */
 export function readPemKeyStore(keyText: string, chainText: string): StoreContent {
   const blocks = pemBlocks(keyText).filter(({ label }) => label.endsWith('PRIVATE KEY'));
   if (blocks.length > 1) throw storeError(`has ${blocks.length} private keys, and PEM allows one`);

@@ -28,7 +28,7 @@ export const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginMo
 export const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 export const OAUTH_BEARER_MODULE = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule';
 
-/** The tokens of Java's StreamTokenizer: a comment, a text in quotes, a word, a number, or any other character. */
+/** The tokens of Java's StreamTokenizer: a comment, a quoted string, a word, a number, or any other character. */
 const TOKEN =
   /\/\*[\s\S]*?(?:\*\/|$)|\/[^\r\n]*|(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)\1?|([a-zA-Z_$*\u00a0-\uffff-][\w$*.\u00a0-\uffff-]*)|[\d.]+|\S/g;
 /** Characters from web pages and word processors. Java makes them part of a name or a password. */

@@ -33,7 +33,7 @@ export function unsecuredValidator(options: Options, clock: Clock): TokenValidat
     if (typeof exp !== 'number' || typeof iat !== 'number') return new InvalidToken('has no number in exp or iat');
     if (iat * 1000 > clock.nowMs() + skewMs) return new InvalidToken('was issued in the future');
     if (exp * 1000 <= clock.nowMs() - skewMs || exp <= iat) return new InvalidToken('has expired');
-    // Kafka does not split a text at its spaces.
+    // Kafka does not split a string claim at spaces.
     const scopes = [scope].flat().map((item) => (typeof item === 'string' ? item.trim() : ''));
     if (!requiredScope.every((item) => scopes.includes(item))) {
       return new InvalidToken(`lacks a scope of ${requiredScope.join(' ')}`, requiredScope);

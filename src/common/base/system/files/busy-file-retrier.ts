@@ -3,7 +3,7 @@ import { systemErrorOf } from './disk-error.ts';
 
 /** The pauses between the attempts of one call. */
 const PAUSES_MS = [0, 1, 2, 4, 8, 16, 32, 64];
-/** All calls together pause for this time at most within one window. Nothing else runs in a pause. */
+/** The total backoff of all calls within one window. A backoff blocks the event loop. */
 const MAX_PAUSED_MS = 250;
 const WINDOW_MS = 2000;
 
@@ -29,7 +29,7 @@ export class BusyFileRetrier {
     this.#pause = pause;
   }
 
-  /** Retries `change` while another process has the file open. Throws its error when that takes too long. */
+  /** Retries `operation` while another process has the file open. Throws its error when that takes too long. */
   retry(change: () => void): void {
     for (let attempt = 0; ; attempt++) {
       try {

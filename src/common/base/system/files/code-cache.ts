@@ -38,8 +38,9 @@ export function cacheDirectory(env: Environment, platform: NodeJS.Platform = pro
 }
 
 /**
- * One file of compiled code. V8 runs damaged code, or that of another build of Node, and crashes. So the file ends with a checksum
- * of the code, of the bundle's digest and of the Node program. No method throws: without the file, the code is compiled again.
+ * One file of compiled code. V8 crashes on corrupt code, or that of another build of Node. So the file ends with a
+ * checksum of the code, of the bundle's digest and of the Node binary's identity. No method throws: without the file,
+ * the code is compiled again.
  */
 export class CodeCache {
   readonly #path: string;

@@ -6,7 +6,7 @@ import { systemErrorOf } from './disk-error.ts';
 const WINDOWS_LIMIT = 8192;
 /** This many descriptors are kept free, because Node silently resets a connection for which it has none. */
 const RESERVE = 16;
-/** No usable limit is close to a lower descriptor, so the limit is not looked up for it. */
+/** Lower descriptors are far from any usable limit, so they do not trigger the lookup of the limit. */
 const FIRST_HIGH_DESCRIPTOR = 64;
 
 /** The number of files and sockets that this process may have open; infinite when unknown. */

@@ -92,7 +92,7 @@ export function prepareLocks(): void {
 /** Takes the lock that a JVM's FileChannel.tryLock respects: fcntl on Linux, flock on macOS, LockFileEx on Windows. */
 function tryLockBySystem(descriptor: number): boolean {
   binding ??= loadBinding();
-  // Windows does not let other processes read locked bytes. So only one byte far behind the text is locked.
+  // Windows does not let other processes read locked bytes. So only one byte far past the end of the file is locked.
   const [offset, length] = process.platform === 'win32' ? [2 ** 40, 1] : [0, 0];
   binding.tryLock(descriptor, offset, length, true);
   return true;

@@ -290,7 +290,7 @@ export function watchFile(path: string, onChange: () => void): { close(): void }
     });
     return watcher.on('error', () => watcher.close());
   } catch {
-    // The user may have no watches left.
+    // The inotify watch limit may be reached.
     return undefined;
   }
 }

@@ -54,7 +54,7 @@ class Cursor {
   }
 }
 
-/** The values of the records in a segment or snapshot. Throws RangeError where the file is damaged. */
+/** The values of the records in a segment or snapshot. Throws RangeError where the file is corrupt. */
 function* valuesIn(file: Buffer): Generator<Cursor> {
   for (let at = 0; at + BATCH.recordsAt <= file.length; ) {
     const batch = file.subarray(at, at + BATCH.lengthEnd + file.readUInt32BE(at + BATCH.lengthAt));
@@ -113,7 +113,7 @@ export function ownPartitionFilter(
   const inMetadata = new Set(
     [...topics.values()].flatMap(({ name, partitions }) => [...partitions].map((partition) => `${name}-${partition}`)),
   );
-  // The checkpoints list the logs that the broker had open. They help when the metadata log is damaged or gone.
+  // The checkpoints list the logs that the broker had open. They help when the metadata log is corrupt or missing.
   const checkpointed = new Set(
     ['recovery-point', 'replication']
       .flatMap((kind) => textOf(fileSystem, join(dataDir, `${kind}-offset-checkpoint`)).split('\n'))

@@ -53,7 +53,7 @@ export function startDetached(
   }
 }
 
-/** Waits until the standard input ends, then kills the process $0 if its start is known and is still the same. */
+/** Waits for EOF on stdin, then kills the process $0 if its start time is known and unchanged. */
 const GUARD_SCRIPT = `start() {
   if read -r stat < "/proc/$0/stat"; then set -- \${stat##*) }; echo "\${20}"; else ps -o lstart= -p "$0"; fi
 }
@@ -62,8 +62,8 @@ while read -r _; do :; done
 [ -n "$started" ] && [ "$started" = "$(start)" ] && kill -KILL "$0"`;
 
 /**
- * Kills a frozen process when this process ends, even after `kill -9`: a frozen process cannot notice that itself. Returns the
- * function that ends the guard.
+ * Starts a watchdog that kills a suspended (SIGSTOP) process when this process exits, even after `kill -9`: a suspended
+ * process cannot notice that itself. Returns the function that stops the watchdog.
  */
 export function guardFrozenProcess({ pid }: ProcessIdentity): () => void {
   const { child } = startDetached('sh', ['-c', GUARD_SCRIPT, String(pid)], { stdin: 'pipe' });

@@ -84,7 +84,7 @@ export const findSocketOwners: FindOwners = async (sockets) => {
   return process.platform === 'darwin' ? ownersByLsof(sockets) : new Map();
 };
 
-/** A text that is the same for all processes that share their process ids and their loopback address. */
+/** A key that is the same for all processes that share their process ids and their loopback address. */
 export async function machineKey(): Promise<string> {
   const { hostname } = await import('node:os');
   return `${hostname()} ${networkNamespace()}`;

@@ -10,7 +10,10 @@ export interface InputSettings {
   /** The name of the input in errors about its encoding. */
   readonly name?: string;
   readonly encoding: InputEncoding;
-  /** `lines`, or JSON values, where an array at the top is one `value` or a list of `items`. `records` are items that may have comments and trailing commas. */
+  /**
+   * `lines`: one entry per line. The others read JSON values: `value` keeps a top-level array as one entry, `items`
+   * splits it into its elements, and `records` also allows comments and trailing commas.
+   */
   readonly entries: 'lines' | 'value' | 'items' | 'records';
   readonly maxBytes: number;
   /** Is called once, with the first line that is not UTF-8. */
@@ -95,7 +98,9 @@ export class RecordInput {
     }
   }
 
-  /** In the first line, the last byte may be the first half of CRLF. It stays, and is a blank for JSON. */
+  /**
+   * Replaces CR with LF. In the first line, a final CR may be half of a CRLF; it is kept, and is whitespace for JSON.
+   */
   #withLineFeeds(bytes: Buffer): Buffer {
     if (!bytes.includes(CARRIAGE_RETURN)) return bytes;
     const copy = Buffer.from(bytes);
@@ -126,7 +131,7 @@ export class RecordInput {
   }
 }
 
-/** Windows has these letters where Latin-1 has control characters, and its programs call both the same. */
+/** Windows-1252 has these characters where Latin-1 has control characters, and is often labeled Latin-1. */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 
 export function fromLatin1(bytes: Buffer): Buffer {

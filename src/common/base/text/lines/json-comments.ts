@@ -4,7 +4,7 @@ import { LineError } from './line-scanner.ts';
 const STAR = 0x2a;
 const SLASH = 0x2f;
 
-/** Overwrites the comments in lines of JSON with blanks, so that each value keeps its line and column. */
+/** Overwrites the comments in lines of JSON with spaces, so that each value keeps its line and column. */
 export class JsonComments {
   /** The first line of the comment that is open. */
   #openLine: number | undefined;

@@ -33,11 +33,11 @@ export class JsonSplitter {
   #sizeBytes = 0;
   #firstLine = 0;
   #depth = 0;
-  /** The last byte outside of strings that is not a blank. */
+  /** The last non-whitespace byte outside of strings. */
   #last: number | undefined;
   /** The first line of the array whose items are the values; undefined outside of it. */
   #arrayLine: number | undefined;
-  /** Set when comments and trailing commas are allowed. Both are overwritten with blanks. */
+  /** Set when comments and trailing commas are allowed. Both are overwritten with spaces. */
   readonly #comments: JsonComments | undefined;
   /** The position of the last comma, if it follows a value. */
   #commaLine: Buffer | undefined;

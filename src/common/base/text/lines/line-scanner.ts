@@ -37,10 +37,10 @@ export class LineError extends Error {
 }
 
 /**
- * Splits a byte stream into lines like Java's BufferedReader does for UTF-8. `\n`, `\r\n` and `\r` end a line, the last line
- * needs no end, and invalid UTF-8 becomes U+FFFD. Lines are passed on without a copy; only a line that spans several chunks is
- * joined.
- * An exact scanner keeps every byte: only `\n` ends a line, and invalid UTF-8 stays.
+ * Splits a byte stream into lines like Java's BufferedReader does for UTF-8. `\n`, `\r\n` and `\r` end a line, the last
+ * line needs no terminator, and invalid UTF-8 becomes U+FFFD. Lines are emitted without a copy, unless they span
+ * several chunks.
+ * A raw scanner keeps every byte: only `\n` ends a line, and invalid UTF-8 is preserved.
  */
 export class LineScanner {
   readonly #onLine: LineHandler;
