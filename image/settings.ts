@@ -91,7 +91,7 @@ function checkIsOnlyBroker(container: Container, properties: Properties): void {
     return;
   }
   const [sign, name] = factor === undefined ? [`the id ${id}`, 'KAFKA_BROKER_ID'] : [`a ${factor} above 1`, 'that'];
-  throw container.files.failure(
+  throw container.files.startupError(
     `it names a ZooKeeper, which is not used, and has ${sign}, so it seems to be one of several. ${remedy}. ` +
       `If it is the only one, set ${name} to 1`,
   );

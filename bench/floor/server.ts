@@ -112,8 +112,8 @@ function readerOf(socket: Socket): ByteReader {
   socket.on('error', () => {});
   return {
     // A read ends with its request, so that little of the next one has to be moved.
-    target: () => received.subarray(filled, filled < 4 ? FIRST_READ_BYTES : frameEnd()),
-    received: (count) => {
+    nextReadBuffer: () => received.subarray(filled, filled < 4 ? FIRST_READ_BYTES : frameEnd()),
+    onBytesRead: (count) => {
       filled += count;
       for (let end = frameEnd(); end <= filled; end = frameEnd()) {
         const reader = new Reader(received.subarray(4, end));
@@ -136,18 +136,18 @@ function serve(accepted: Socket): void {
   const reader = readerOf(socket);
   let isFirst = true;
   direct?.readInto?.({
-    target: reader.target,
-    received: (count) => {
+    nextReadBuffer: reader.nextReadBuffer,
+    onBytesRead: (count) => {
       // The socket has chosen the buffer of its first read before it got this reader.
-      if (isFirst) receiveBuffer.copy(reader.target(), 0, 0, count);
+      if (isFirst) receiveBuffer.copy(reader.nextReadBuffer(), 0, 0, count);
       isFirst = false;
-      reader.received(count);
+      reader.onBytesRead(count);
     },
   });
   socket.on('data', (chunk: Buffer) => {
     for (let at = 0, count = 0; at < chunk.length; at += count) {
-      count = chunk.copy(reader.target(), 0, at);
-      reader.received(count);
+      count = chunk.copy(reader.nextReadBuffer(), 0, at);
+      reader.onBytesRead(count);
     }
   });
   socket.resume();

@@ -34,7 +34,12 @@ export const BROKER_REGIONS = {
   leniencies: () =>
     table(
       ['id', 'ottla', 'Kafka, and ottla with `--like-kafka`', 'who notices'],
-      Object.entries(LENIENCIES).map(([id, { here, kafka, noticedBy }]) => [code(id), here, kafka, noticedBy]),
+      Object.entries(LENIENCIES).map(([id, { here, kafka, affectedClients }]) => [
+        code(id),
+        here,
+        kafka,
+        affectedClients,
+      ]),
     ),
   'configs-without-effect': () =>
     table(

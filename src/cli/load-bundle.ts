@@ -29,7 +29,7 @@ export interface LoadedBundle {
  */
 export function loadBundle(filename: string, digest: string, cacheName: string, require: NodeJS.Require): LoadedBundle {
   const cache = CodeCache.open(cacheName, digest, process.env);
-  const script = new Script(readAsFunction(filename), { filename, cachedData: cache?.read() });
+  const script = new Script(readWithModuleWrapper(filename), { filename, cachedData: cache?.read() });
   // V8 rejects code that it has compiled with other flags.
   const flushCompileCache =
     cache === undefined || script.cachedDataRejected === false ? () => {} : scheduleCacheWrite(cache, script);
@@ -39,7 +39,7 @@ export function loadBundle(filename: string, digest: string, cacheName: string, 
 }
 
 /** Reads the file into a CommonJS module wrapper. Concatenating strings would leave two copies in V8's heap. */
-function readAsFunction(filename: string): string {
+function readWithModuleWrapper(filename: string): string {
   const [head, tail] = ['(function (exports, require, module, __filename, __dirname) {', '\n})'];
   const descriptor = openSync(filename, 'r');
   const { size } = fstatSync(descriptor);

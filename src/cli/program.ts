@@ -9,11 +9,11 @@ import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
 import { examplesText } from './framework/examples.ts';
 import { KAFKA_VERSION } from './java/kafka-version.ts';
-import { checkCommandLine, checkLeadingOptions } from './runner/command-line-checks.ts';
+import { checkCommandLine, checkGlobalOptions } from './runner/command-line-checks.ts';
 import { CommandParser } from './runner/parser.ts';
 import { ROOT, SHORT_HELP } from './runner/root.ts';
 import { contextFor, reportError, runAction } from './runner/run-command.ts';
-import { findPastedArg } from './runner/stray-args.ts';
+import { findUnicodeMangledArg } from './runner/stray-args.ts';
 import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
 import { wrappedLines } from './terminal/table-width.ts';
 
@@ -47,7 +47,7 @@ async function runDeclared(parser: CommandParser, argv: readonly string[], io: C
   });
   try {
     await parser.parseAsync(argv, { from: 'user' }).catch((error: unknown) => {
-      const pasted = findPastedArg(argv);
+      const pasted = findUnicodeMangledArg(argv);
       throw error instanceof CommandError && pasted !== undefined
         ? error.with({ hint: `Note that ${pasted}.` })
         : error;
@@ -128,7 +128,7 @@ export async function runProgram(argv: readonly string[], io: CommandContext): P
   const root = await new CommandParser('ottla').apply(ROOT, io);
   try {
     root.parse(argv, { from: 'user' });
-    checkLeadingOptions(root, argv.slice(0, argv.length - root.args.length), io);
+    checkGlobalOptions(root, argv.slice(0, argv.length - root.args.length), io);
     if (root.args[0] === 'version' || root.opts()['version'] === true) {
       io.stdout.write(`ottla ${packageVersion()}, as Apache Kafka ${KAFKA_VERSION}\n`);
       return 0;

@@ -28,7 +28,7 @@ import { readOnlyProfile } from './read-only.ts';
 import { ClientTimers } from './timers.ts';
 import { type OperationWait, type WaitSubject, WaitTracker } from './waits.ts';
 
-const NO_NODE = 'Timed out waiting for a node assignment. Call: ';
+const NODE_ASSIGNMENT_TIMEOUT_PREFIX = 'Timed out waiting for a node assignment. Call: ';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
 export type NodeChoice = 'any' | 'controller' | number;
@@ -165,7 +165,7 @@ export class KafkaClient {
   }
 
   /** The settings for `pollUntil` with pauses that reject when the client is closed. */
-  polling(timeoutMs: number, pauseMs: PollOptions['pauseMs']): PollOptions {
+  pollOptions(timeoutMs: number, pauseMs: PollOptions['pauseMs']): PollOptions {
     return { clock: this.environment.clock, timeoutMs, pauseMs, sleep: (delayMs) => this.sleep(delayMs) };
   }
 
@@ -211,7 +211,7 @@ export class KafkaClient {
           );
         if (!isRetriable(error) && !isNotController(error) && !this.#canFallBackToBootstrap(call.node, error))
           throw error;
-        this.#checkPeers(false);
+        this.#throwIfBootstrapFailed(false);
         await this.sleep(Math.min(backoffMs, Math.max(0, deadlineMs - nowMs)));
         if (isNotController(error) || isStaleMetadata(error)) await this.#tryRefresh(deadlineMs);
       }
@@ -227,7 +227,7 @@ export class KafkaClient {
     return (
       typeof choice !== 'number' &&
       hasReason(error, 'other-cluster', 'advertised-unreachable') &&
-      this.#nodes().some(isUsable)
+      this.#candidateNodes().some(isUsable)
     );
   }
 
@@ -241,8 +241,13 @@ export class KafkaClient {
     return this.call({
       ...call,
       attempt: async (connection, timeoutMs) => {
-        const bounds = { timeoutMs, minVersion, maxVersion };
-        const decoded = await connection.send(request, response, (version: number) => body(timeoutMs, version), bounds);
+        const sendOptions = { timeoutMs, minVersion, maxVersion };
+        const decoded = await connection.send(
+          request,
+          response,
+          (version: number) => body(timeoutMs, version),
+          sendOptions,
+        );
         call.check?.(decoded);
         return decoded;
       },
@@ -267,8 +272,8 @@ export class KafkaClient {
       );
     const { clock } = this.environment;
     const limitMs = Math.max(deadlineMs, wait.sinceMs + this.config.throttledTimeoutMs);
-    const postponed = this.network.throttle.deadline(deadlineMs - clock.nowMs());
-    const deadline = (): number => Math.min(postponed(), limitMs);
+    const throttleAdjustedDeadline = this.network.throttle.deadline(deadlineMs - clock.nowMs());
+    const deadline = (): number => Math.min(throttleAdjustedDeadline(), limitMs);
     for (;;) {
       if (this.#isClosed) throw closedError();
       const node = await this.#chooseNode(choice, deadline());
@@ -284,14 +289,14 @@ export class KafkaClient {
         }
       }
       const remainingMs = deadline() - clock.nowMs();
-      this.#checkPeers(remainingMs <= 0);
-      if (remainingMs <= 0) throw this.waits.timeout(wait, NO_NODE + callName, lastError);
+      this.#throwIfBootstrapFailed(remainingMs <= 0);
+      if (remainingMs <= 0) throw this.waits.timeout(wait, NODE_ASSIGNMENT_TIMEOUT_PREFIX + callName, lastError);
       await this.sleep(Math.min(Math.max(waitMs, 1), remainingMs));
     }
   }
 
   /** Throws when no broker is known and every bootstrap address has failed fatally. */
-  #checkPeers(isExpired: boolean): void {
+  #throwIfBootstrapFailed(isExpired: boolean): void {
     if (this.metadata.isReady || this.#isClosed) return;
     const errors = this.#bootstrap.map((node) => this.network.fatalErrorOf(node, isExpired));
     if (errors[0] !== undefined && !errors.includes(undefined)) throw errors[0];
@@ -334,11 +339,11 @@ export class KafkaClient {
       const controller = this.metadata.brokers.get(this.metadata.controllerId);
       if (controller !== undefined && this.#canTry(controller)) return controller;
     }
-    return this.network.leastLoaded(this.#nodes());
+    return this.network.leastLoaded(this.#candidateNodes());
   }
 
   /** The known brokers; the bootstrap addresses when no broker is known or none can be reached (KIP-899). */
-  #nodes(): readonly Node[] {
+  #candidateNodes(): readonly Node[] {
     const brokers = [...this.metadata.brokers.values()];
     const isRebootstrapDisabled =
       brokers.length > 0 && this.config.values.string('metadata.recovery.strategy') === 'none';
@@ -383,13 +388,13 @@ export class KafkaClient {
 
   async #anyConnection(deadlineMs: number, wait: OperationWait): Promise<Connection> {
     for (;;) {
-      const nodes = this.#nodes();
+      const nodes = this.#candidateNodes();
       const node = this.network.leastLoaded(nodes);
       const connection = node === undefined ? undefined : await this.#tryConnect(node, deadlineMs, wait);
       if (connection !== undefined) return connection;
       const remainingMs = deadlineMs - this.environment.clock.nowMs();
-      this.#checkPeers(remainingMs <= 0);
-      if (remainingMs <= 0) throw this.waits.timeout(wait, `${NO_NODE}fetchMetadata`);
+      this.#throwIfBootstrapFailed(remainingMs <= 0);
+      if (remainingMs <= 0) throw this.waits.timeout(wait, `${NODE_ASSIGNMENT_TIMEOUT_PREFIX}fetchMetadata`);
       const backoffMs = Math.min(...nodes.map((candidate) => this.network.backoffMs(candidate)));
       await this.sleep(Math.min(Math.max(backoffMs, 1), remainingMs));
     }
@@ -431,7 +436,8 @@ export class KafkaClient {
   adoptBootstrapConnections(): void {
     for (const bootstrap of this.#bootstrap) {
       for (const node of this.metadata.brokers.values()) {
-        if (node.host === bootstrap.host && node.port === bootstrap.port) this.network.adopt(bootstrap, node);
+        if (node.host === bootstrap.host && node.port === bootstrap.port)
+          this.network.adoptBootstrapConnection(bootstrap, node);
       }
     }
   }

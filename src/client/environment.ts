@@ -5,7 +5,7 @@ import type { KafkaError } from '../common/base/kafka-error.ts';
 import { type Logger, silentLogger } from '../common/base/logger.ts';
 import { type Random, systemRandom } from '../common/base/random.ts';
 import type { Connector } from '../common/network/connector.ts';
-import type { NodeRoute } from '../common/network/node-network.ts';
+import type { NodeConnectOptions } from '../common/network/node-network.ts';
 import type { KafkaClient } from './client.ts';
 import type { ClientKind } from './client-config.ts';
 import type { ClusterGuard } from './connections/cluster-guard.ts';
@@ -111,7 +111,7 @@ interface HostBroker {
   /** Connects to this broker, which also stands for the bootstrap address. */
   connect(): Duplex;
   /** The security settings of this broker's inter-broker connections. */
-  readonly route: NodeRoute;
+  readonly connectOptions: NodeConnectOptions;
 }
 
 export interface NodeAddress {

@@ -66,7 +66,7 @@ export class FastRecordParser implements KeyAndValue {
   #at = 0;
   #end = 0;
   /** The end of the used part of `bytes`. */
-  #filled = 0;
+  #outputLength = 0;
   #isAscii = true;
   /** Most lines name the topic of the line before them. */
   #lastTopic = { name: '', bytes: EMPTY_BUFFER };
@@ -78,7 +78,7 @@ export class FastRecordParser implements KeyAndValue {
     this.#source = source;
     this.#at = start;
     this.#end = end;
-    this.#filled = 0;
+    this.#outputLength = 0;
     this.#isAscii = true;
     this.topic = undefined;
     this.partition = this.timestampMs = this.keyLength = -1;
@@ -131,22 +131,22 @@ export class FastRecordParser implements KeyAndValue {
       case 'headers':
         return this.#readHeaders();
       case 'key':
-        this.keyStart = this.#filled;
+        this.keyStart = this.#outputLength;
         this.keyLength = this.#copyContent();
         return this.keyLength !== NO_MATCH;
       default:
-        this.valueStart = this.#filled;
+        this.valueStart = this.#outputLength;
         this.valueLength = this.#copyContent();
         return this.valueLength !== NO_MATCH;
     }
   }
 
   #readTopic(): boolean {
-    const start = this.#filled;
-    if (!this.#copyString() || this.#filled === start) return false;
+    const start = this.#outputLength;
+    if (!this.#copyString() || this.#outputLength === start) return false;
     const { bytes } = this.#lastTopic;
-    if (bytes.length !== this.#filled - start || !hasBytesAt(this.bytes, start, this.#filled, bytes)) {
-      const copy = Buffer.from(this.bytes.subarray(start, this.#filled));
+    if (bytes.length !== this.#outputLength - start || !hasBytesAt(this.bytes, start, this.#outputLength, bytes)) {
+      const copy = Buffer.from(this.bytes.subarray(start, this.#outputLength));
       this.#lastTopic = { name: copy.toString(), bytes: copy };
     }
     this.topic = this.#lastTopic.name;
@@ -158,9 +158,9 @@ export class FastRecordParser implements KeyAndValue {
     if (this.#trySkip(LIST_END)) return true;
     const headers: ClientRecordHeader[] = [];
     do {
-      const start = this.#filled;
+      const start = this.#outputLength;
       if (!this.#trySkip(BEGIN) || !this.#trySkip(KEY_NAME) || !this.#copyString()) return false;
-      const middle = this.#filled;
+      const middle = this.#outputLength;
       const length = this.#trySkipComma() && this.#trySkip(VALUE_NAME) ? this.#copyContent() : NO_MATCH;
       if (length === NO_MATCH || !this.#trySkip(END)) return false;
       const value = length < 0 ? null : this.bytes.subarray(middle, middle + length);
@@ -172,14 +172,14 @@ export class FastRecordParser implements KeyAndValue {
 
   /** Copies a key or value to `bytes`. Returns its length, -1 for null, or NO_MATCH. */
   #copyContent(): number {
-    const start = this.#filled;
-    if (this.#copyString()) return this.#filled - start;
+    const start = this.#outputLength;
+    if (this.#copyString()) return this.#outputLength - start;
     if (this.#trySkip(NULL)) return -1;
     const rest = this.#source.toString('utf8', this.#at, this.#end);
     const text = attempt(() => new JsonReader(rest).uncheckedValue()) ?? '';
     const content = rest.startsWith(text) && isJson(text) ? attempt(() => plainBytes('value', text)) : undefined;
     if (!content || rest.includes('\ufffd')) return NO_MATCH;
-    this.#filled += content.copy(this.bytes, start);
+    this.#outputLength += content.copy(this.bytes, start);
     this.#moveTo(this.#at + Buffer.byteLength(text));
     return content.length;
   }
@@ -190,7 +190,7 @@ export class FastRecordParser implements KeyAndValue {
     const end = this.#end;
     const { bytes } = this;
     if (source[this.#at] !== QUOTE) return false;
-    let filled = this.#filled;
+    let filled = this.#outputLength;
     let allBits = 0;
     for (let at = this.#at + 1; at < end; at++) {
       let byte = source[at] as number;
@@ -201,7 +201,7 @@ export class FastRecordParser implements KeyAndValue {
         if (byte < SPACE) return false;
         if (byte === QUOTE) {
           if (allBits >= FIRST_NOT_ASCII) this.#isAscii = false;
-          this.#filled = filled;
+          this.#outputLength = filled;
           this.#moveTo(at + 1);
           return true;
         }

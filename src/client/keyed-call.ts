@@ -52,7 +52,7 @@ export async function keyedCall<K, V>(client: KafkaClient, call: KeyedCall<K, V>
 /**
  * When a broker is unreachable for this long, its keys are looked up again: the leader or coordinator may have moved.
  */
-const UNREACHABLE_MS = 500;
+const BROKER_CONNECT_TIMEOUT_MS = 500;
 const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
 
 class KeyedCallDriver<K, V> {
@@ -161,7 +161,7 @@ class KeyedCallDriver<K, V> {
   async #sendToBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
     const { name, api, attempt } = this.#call;
     for (const id of keys.keys()) this.#lastBrokerIds.set(id, brokerId);
-    const untilMs = Math.min(this.#deadline(), this.#client.environment.clock.nowMs() + UNREACHABLE_MS);
+    const untilMs = Math.min(this.#deadline(), this.#client.environment.clock.nowMs() + BROKER_CONNECT_TIMEOUT_MS);
     const connection = await this.#assignOrFail(brokerId, `${name}(api=${api})`, keys, untilMs);
     if (connection === undefined) return;
     try {

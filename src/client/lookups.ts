@@ -40,7 +40,7 @@ export function callLeaders<P extends TopicPartition, V>(
     subjectOf: ({ topic, partition }) => ({ topic, partition }),
     keys: new Map(partitions.map((item) => [nameOfPartition(item), item])),
     cachedBrokerId:
-      brokerId === undefined && (isSnapshotMode(client) || client.metadata.isWatched)
+      brokerId === undefined && (isSnapshotMode(client) || client.metadata.isRefreshedExternally)
         ? ({ topic, partition }) => client.metadata.leader(topic, partition)?.id
         : undefined,
     lookup:
@@ -67,7 +67,7 @@ export async function callCoordinators<V>(
   return keyedCall<string, V>(client, {
     ...call,
     lookupApi: 'FIND_COORDINATOR',
-    subjectOf: (id) => coordinatedSubject(CoordinatorType[type], id),
+    subjectOf: (id) => coordinatorWaitSubject(CoordinatorType[type], id),
     keys: new Map(ids.map((id) => [id, id])),
     cachedBrokerId: (id) => coordinatorCache?.get(id),
     lookup: lookUpCoordinators(CoordinatorType[type], coordinatorCache),
@@ -76,7 +76,7 @@ export async function callCoordinators<V>(
 }
 
 /** Identifies the group or transactional id whose coordinator a call waits for, to diagnose a timeout. */
-export function coordinatedSubject(keyType: number, id: string): WaitSubject {
+export function coordinatorWaitSubject(keyType: number, id: string): WaitSubject {
   return { coordinatorKey: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
 }
 

@@ -46,7 +46,7 @@ export class ClusterMetadata {
   controllerId = -1;
   brokers: ReadonlyMap<number, Node> = new Map();
   /** True when the client's owner keeps the topics up to date. Calls then try the known leaders first. */
-  isWatched = false;
+  isRefreshedExternally = false;
   readonly topics = new Map<string, TopicMetadata>();
   readonly #namesById = new Map<Uuid, string>();
 

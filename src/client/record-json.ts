@@ -128,26 +128,26 @@ type OnUnknownField = (name: string) => void;
  * Parses the JSON of {@link recordToJson}, and hand-written JSON. Only `value` is required, headers may be an object,
  * and a value may be any JSON, which is sent as written, without whitespace. Throws RecordFormatError, also for a
  * likely misspelling of a known field. Other unknown fields are reported and skipped.
- * @param readTime converts a timestamp that is a string; without it, such a timestamp is rejected
+ * @param parseTimestamp converts a timestamp that is a string; without it, such a timestamp is rejected
  */
 export function recordFromJson(
   text: string,
   onUnknownField: OnUnknownField = () => {},
-  readTime?: (text: string) => number | undefined,
+  parseTimestamp?: (text: string) => number | undefined,
 ): RecordFromJson {
   try {
     JSON.parse(text);
   } catch (error) {
     throw new RecordFormatError(`it is not valid JSON: ${messageOf(error)}`);
   }
-  return recordFromValidJson(text, onUnknownField, readTime);
+  return recordFromValidJson(text, onUnknownField, parseTimestamp);
 }
 
 /** The same as {@link recordFromJson}, for a string that is known to be valid JSON. */
 export function recordFromValidJson(
   text: string,
   onUnknownField: OnUnknownField,
-  readTime?: (text: string) => number | undefined,
+  parseTimestamp?: (text: string) => number | undefined,
 ): RecordFromJson {
   if (!text.trimStart().startsWith('{')) throw new RecordFormatError('it is not a JSON object');
   const members = membersOf(text);
@@ -157,11 +157,11 @@ export function recordFromValidJson(
   checkNames(members, RECORD, onUnknownField);
   const time = members.get('timestamp');
   return {
-    topic: optionalText(members, 'topic'),
+    topic: optionalString(members, 'topic'),
     partition: optionalNumber(members, 'partition', 'a number from 0'),
     timestampMs:
-      readTime && time?.startsWith('"')
-        ? readTime(unquoted(time))
+      parseTimestamp && time?.startsWith('"')
+        ? parseTimestamp(unquoted(time))
         : optionalNumber(members, 'timestamp', 'a number of ms since 1970'),
     headers: headersOf(members.get('headers'), onUnknownField),
     key: bytesOf(members, 'key'),
@@ -188,11 +188,11 @@ function membersOf(object: string): Members {
 
 function suggestField(name: string, { used }: Fields): string | undefined {
   const plain = normalizeName(name);
-  const letters = (word: string): string => [...word.toLowerCase()].sort().join('');
+  const sortedCharacters = (word: string): string => [...word.toLowerCase()].sort().join('');
   return (
     // A schema object may also have fields of other tools, such as `name` or `format`.
     (used === SCHEMA.used ? undefined : resolveAlias(name, used)) ??
-    used.find((known) => known.length === plain.length && letters(known) === letters(plain)) ??
+    used.find((known) => known.length === plain.length && sortedCharacters(known) === sortedCharacters(plain)) ??
     similarName(plain, used)
   );
 }
@@ -209,7 +209,7 @@ function checkNames(members: Members, fields: Fields, onUnknownField: OnUnknownF
   }
 }
 
-function optionalText(members: Members, name: string): string | undefined {
+function optionalString(members: Members, name: string): string | undefined {
   const text = members.get(name) ?? 'null';
   if (text === 'null') return undefined;
   if (text.startsWith('"') && text !== '""') return unquoted(text);
@@ -303,14 +303,14 @@ function encodingInfoOf(
   const original = base64Bytes(schemaMembers.get('original') ?? '');
   if (schemaMembers.has('original') && !original)
     throw new RecordFormatError(`"${fields.schema}.original" is not valid base64`);
-  const guid = optionalText(schemaMembers, 'guid');
+  const guid = optionalString(schemaMembers, 'guid');
   if (guid !== undefined && !GUID.test(guid)) throw new RecordFormatError(`"${fields.schema}.guid" is not a GUID`);
   return {
     form,
     guid,
     schemaId: optionalNumber(schemaMembers, 'id', 'the id of a schema'),
-    type: optionalText(schemaMembers, 'type'),
-    message: optionalText(schemaMembers, 'message'),
+    type: optionalString(schemaMembers, 'type'),
+    message: optionalString(schemaMembers, 'message'),
     original,
     decoded: members.get(fields.decoded),
   };

@@ -6,7 +6,7 @@ import type { HttpCredentials } from '../common/security/sasl/mechanism.ts';
 import { HttpError } from './route.ts';
 
 /** Valid credentials are checked again after this time, so that a removed user or a changed password takes effect. */
-export const RECHECK_MS = 5000;
+export const REAUTH_INTERVAL_MS = 5000;
 /** After wrong credentials, the response and the address's next attempt are delayed by this time. */
 export const FAILURE_DELAY_MS = 250;
 /** The limits on queued attempts, per address and in total. */
@@ -52,7 +52,7 @@ export class HttpAuthenticator {
   readonly #hashKey: Buffer;
   /** The credentials that were valid at their last check, oldest check first. */
   readonly #cache = new Map<string, { readonly principal: KafkaPrincipal; readonly checkedMs: number }>();
-  readonly #running = new Map<string, Promise<KafkaPrincipal | undefined>>();
+  readonly #inFlightChecks = new Map<string, Promise<KafkaPrincipal | undefined>>();
   readonly #queues = new Map<string, AttemptQueue>();
   /** The credentials with which a connection has authenticated. */
   readonly #keyOfConnection = new WeakMap<AuthPeer, string>();
@@ -63,37 +63,41 @@ export class HttpAuthenticator {
   }
 
   /** The user with these credentials; undefined when they are wrong. Throws HttpError 429 when too many attempts wait. */
-  async userOf(peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
+  async authenticate(peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
     const text = JSON.stringify([peer.listener.name, credentials]);
     const key = createHmac('sha256', this.#hashKey).update(text).digest('base64');
     // Cached credentials are rejected too. Otherwise their fast response would allow unthrottled guessing.
     const isOverloaded =
       (this.#queues.get(peer.remoteAddress)?.count ?? 0) >= MAX_WAITING_PER_ADDRESS ||
-      this.#running.size >= MAX_WAITING;
+      this.#inFlightChecks.size >= MAX_WAITING;
     if (isOverloaded && this.#keyOfConnection.get(peer) !== key) {
       throw new HttpError(429, 'Too many authentication attempts are pending. Try again in a moment.');
     }
-    const principal = await this.#find(key, peer, credentials);
+    const principal = await this.#resolvePrincipal(key, peer, credentials);
     if (principal !== undefined) this.#keyOfConnection.set(peer, key);
     return principal;
   }
 
-  async #find(key: string, peer: AuthPeer, credentials: HttpCredentials): Promise<KafkaPrincipal | undefined> {
+  async #resolvePrincipal(
+    key: string,
+    peer: AuthPeer,
+    credentials: HttpCredentials,
+  ): Promise<KafkaPrincipal | undefined> {
     const { clock, check } = this.#options;
     const cached = this.#cache.get(key);
-    if (cached !== undefined && clock.monotonicMs() - cached.checkedMs < RECHECK_MS) return cached.principal;
-    const running = this.#running.get(key);
+    if (cached !== undefined && clock.monotonicMs() - cached.checkedMs < REAUTH_INTERVAL_MS) return cached.principal;
+    const running = this.#inFlightChecks.get(key);
     if (running !== undefined) return running;
     const checkNow = () => check(peer, credentials);
     // A user who has authenticated before skips the queue.
     const result = cached === undefined ? this.#enqueue(peer.remoteAddress, checkNow) : checkNow();
-    this.#running.set(key, result);
+    this.#inFlightChecks.set(key, result);
     try {
       const principal = await result;
       this.#updateCache(key, principal);
       return principal;
     } finally {
-      this.#running.delete(key);
+      this.#inFlightChecks.delete(key);
     }
   }
 

@@ -7,15 +7,15 @@ import type { Clock } from '../common/base/clock.ts';
 import { isLoopback } from '../common/base/hosts.ts';
 import { connectError } from '../common/network/addresses.ts';
 import { type Connector, tcpConnector } from '../common/network/connector.ts';
-import type { NodeRoute } from '../common/network/node-network.ts';
+import type { NodeConnectOptions } from '../common/network/node-network.ts';
 import type { SettingsReader } from '../common/network/settings.ts';
 import { tlsWhenConnected } from '../common/network/tls/pending-stream.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../common/network/tunnels.ts';
 import { type HttpRejectionKind, REJECTION_HEADER } from './route.ts';
 
-const MAX_BYTES = 32 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
 
-interface HttpRoute extends NodeRoute {
+interface HttpConnectOptions extends NodeConnectOptions {
   /** The name of a read-only profile. Only calls that change nothing are sent then. */
   readonly readOnlyProfile?: string;
   readonly tunnels?: readonly Tunnel[];
@@ -26,7 +26,7 @@ interface HttpRoute extends NodeRoute {
 /** A broker's HTTP endpoint, with the TLS settings and credentials that its listener requires. */
 export interface HttpTarget {
   readonly address: NodeAddress;
-  readonly route: HttpRoute;
+  readonly route: HttpConnectOptions;
   readonly clock: Clock;
   /** The JVM options, which may name a JAAS file. */
   readonly javaOptions?: string | undefined;
@@ -54,29 +54,29 @@ export interface HttpResponse {
 export class HttpTimeout extends Error {}
 
 /** The TLS settings, credentials and read-only profile of a client. */
-export async function routeOf({
+export async function httpConnectOptionsOf({
   config,
   environment,
-}: Pick<KafkaClient, 'config'> & Partial<Pick<KafkaClient, 'environment'>>): Promise<HttpRoute> {
+}: Pick<KafkaClient, 'config'> & Partial<Pick<KafkaClient, 'environment'>>): Promise<HttpConnectOptions> {
   const { securityProtocol, values, tunnels } = config;
   const profile = readOnlyProfile(config);
   const plain = {
     tunnels,
     checkOwner(address: NodeAddress): void {
-      const rejection = environment?.guard?.checkOwner(tunnelTo(tunnels, address) ?? address);
+      const rejection = environment?.guard?.checkPortOwner(tunnelTo(tunnels, address) ?? address);
       if (rejection !== undefined) throw rejection;
     },
     ...(securityProtocol.startsWith('SASL') && { saslConfig: values }),
     ...(profile !== undefined && { readOnlyProfile: profile }),
   };
   if (!securityProtocol.endsWith('SSL')) return plain;
-  const { connectOver, tlsOptions } = await import('../common/network/tls/handshake.ts');
+  const { upgradeToTls, tlsOptions } = await import('../common/network/tls/handshake.ts');
   return {
     ...plain,
     withTls: (connector) => (host, port) => {
       const options = tlsOptions(values);
       const socket = connector(host, port);
-      return tlsWhenConnected(socket, () => connectOver(socket, serverNameOf(tunnels, { host, port }), options));
+      return tlsWhenConnected(socket, () => upgradeToTls(socket, serverNameOf(tunnels, { host, port }), options));
     },
   };
 }
@@ -117,7 +117,7 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
     for await (const chunk of socket) {
       chunks.push(chunk);
       sizeBytes += chunk.length;
-      if (sizeBytes > MAX_BYTES) throw new Error(`the response has more than ${MAX_BYTES} bytes`);
+      if (sizeBytes > MAX_RESPONSE_BYTES) throw new Error(`the response has more than ${MAX_RESPONSE_BYTES} bytes`);
     }
     return parseResponse(Buffer.concat(chunks));
   } catch (error) {

@@ -3,12 +3,12 @@ import type { Clock, Timer } from '../common/base/clock.ts';
 import type { EventStream } from './route.ts';
 
 /** Events are dropped while more than this is buffered for a slow browser. */
-const MAX_UNREAD_BYTES = 1024 * 1024;
+const MAX_BUFFERED_BYTES = 1024 * 1024;
 /** Lets the server notice a browser that is gone, and keeps the connection from being idle. */
 const KEEP_ALIVE_MS = 15_000;
 
 /** Server-sent events in a response. */
-export class ResponseEvents implements EventStream {
+export class ServerSentEventStream implements EventStream {
   readonly #response: ServerResponse;
   readonly #clock: Clock;
   #keepAlive: Timer | undefined;
@@ -32,7 +32,7 @@ export class ResponseEvents implements EventStream {
   }
 
   send(event: string, data: unknown): boolean {
-    if (this.isClosed || this.#response.writableLength > MAX_UNREAD_BYTES) return false;
+    if (this.isClosed || this.#response.writableLength > MAX_BUFFERED_BYTES) return false;
     this.#response.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
     return true;
   }

@@ -1,6 +1,6 @@
 import type { Logger } from '../common/base/logger.ts';
 import { operationBit, type Permissions } from '../common/security/acls/authorizer.ts';
-import { type KafkaPrincipal, principalText } from '../common/security/principal.ts';
+import { formatPrincipal, type KafkaPrincipal } from '../common/security/principal.ts';
 import type { HttpCredentials } from '../common/security/sasl/mechanism.ts';
 import type { BrokerView } from '../server/broker/broker-view.ts';
 import type { HttpGateway } from '../server/broker/http-gateway.ts';
@@ -50,12 +50,12 @@ export class HttpGuard {
     const user = usesSasl ? await this.#authenticate(request, access, peer) : peer.principal;
     const permissions = this.#broker.view.permissionsOf(user, peer.remoteAddress);
     if (permissions === undefined) return undefined;
-    const principal = principalText(user);
+    const principal = formatPrincipal(user);
     const denial = access.denialOf(request, {
       name: principal,
       missingPermissions: (resourceType, name, ...operations) =>
         operations
-          .filter((operation) => (permissions.on(resourceType, name) & operationBit(operation)) === 0)
+          .filter((operation) => (permissions.authorizedOperations(resourceType, name) & operationBit(operation)) === 0)
           .map((operation) => ({ principal, operation, resourceType, name })),
       aclHint: (...options) =>
         `An administrator allows it with: ${this.#commandLine('acls', '--add', '--allow-principal', principal, ...options)}`,
@@ -80,7 +80,7 @@ export class HttpGuard {
         CHALLENGE,
       );
     }
-    const principal = await this.#authenticator.userOf(peer, credentials);
+    const principal = await this.#authenticator.authenticate(peer, credentials);
     if (principal !== undefined) return principal;
     const text = 'token' in credentials ? 'The token is not accepted.' : 'The user name or the password is wrong.';
     throw new HttpError(401, text, CHALLENGE);

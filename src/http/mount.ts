@@ -4,7 +4,7 @@ import type { CheckedRequest, HttpResult, RequestHead } from './route.ts';
 
 /** A set of URL paths with an access rule and a handler. `MOUNTS` lists those of a broker. */
 export interface Mount {
-  owns(request: RequestHead): boolean;
+  matches(request: RequestHead): boolean;
   readonly access: AccessRule | 'everybody';
   /** A `Router` or any other handler. It returns undefined for 404. */
   readonly handler: { handle(request: CheckedRequest): HttpResult | undefined | Promise<HttpResult | undefined> };
@@ -20,7 +20,7 @@ export interface AccessRule {
   /** True when this request is denied to a peer with a {@link Peer.restriction}. */
   isRestricted?(request: RequestHead, peer: Peer): boolean;
   /** Returns undefined when the user may send the request. */
-  denialOf(request: RequestHead, user: LimitedUser): Denial | undefined;
+  denialOf(request: RequestHead, user: NonSuperUser): Denial | undefined;
 }
 
 /** The client of a broker's listener. */
@@ -33,7 +33,7 @@ export interface Peer extends Pick<ConnectionView, 'listener' | 'principal' | 'r
 }
 
 /** A user other than a super user, on a broker with an authorizer. */
-interface LimitedUser {
+interface NonSuperUser {
   /** The principal, such as `User:bob`. */
   readonly name: string;
   /** The operations on a resource that the user may not do. */

@@ -2,9 +2,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../common/base/clock.ts';
 import type { Logger } from '../common/base/logger.ts';
-import { RECHECK_MS } from './authenticator.ts';
+import { REAUTH_INTERVAL_MS } from './authenticator.ts';
 import { crossSiteRejection, SECURITY_HEADERS } from './cross-site.ts';
-import { ResponseEvents } from './event-stream.ts';
+import { ServerSentEventStream } from './event-stream.ts';
 import type { HttpGuard } from './guard.ts';
 import type { Mount, Peer } from './mount.ts';
 import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './route.ts';
@@ -15,12 +15,12 @@ import { sendFile, sendJsonChunks } from './streamed-responses.ts';
 const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 32 * 1024;
-const TOO_LONG_TEXT = `the URL and the headers of a request are limited to ${MAX_HEADER_BYTES} bytes together\n`;
-const TOO_LONG = `HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain\r\nContent-Length: ${TOO_LONG_TEXT.length}\r\nConnection: close\r\n\r\n${TOO_LONG_TEXT}`;
+const HEADERS_TOO_LARGE_MESSAGE = `the URL and the headers of a request are limited to ${MAX_HEADER_BYTES} bytes together\n`;
+const HEADERS_TOO_LARGE_RESPONSE = `HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain\r\nContent-Length: ${HEADERS_TOO_LARGE_MESSAGE.length}\r\nConnection: close\r\n\r\n${HEADERS_TOO_LARGE_MESSAGE}`;
 const MAX_CONNECTIONS = 256;
 const MAX_EVENT_STREAMS = 64;
 /** Node.js starts all pipelined requests at once, and each takes kilobytes. */
-const MAX_OPEN_REQUESTS = 16;
+const MAX_PIPELINED_REQUESTS = 16;
 
 export interface HttpServerOptions {
   readonly clock: Clock;
@@ -44,7 +44,7 @@ export class HttpServer {
   /** The timers of the connections that have not sent a request yet. */
   readonly #firstRequestTimers = new WeakMap<Duplex, Timer>();
   /** The number of requests of each connection whose response has not ended. */
-  readonly #openRequests = new WeakMap<Duplex, number>();
+  readonly #inFlightRequests = new WeakMap<Duplex, number>();
   #eventStreams = 0;
 
   constructor(options: HttpServerOptions) {
@@ -52,12 +52,13 @@ export class HttpServer {
     this.#server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
       const { socket } = request;
       response.once('close', () => this.#countRequests(socket, -1));
-      if (this.#countRequests(socket, 1) > MAX_OPEN_REQUESTS) socket.pause().destroy();
+      if (this.#countRequests(socket, 1) > MAX_PIPELINED_REQUESTS) socket.pause().destroy();
       else this.#serve(request, response).catch((error: unknown) => this.#fail(request, response, error));
     });
     this.#server.on('clientError', (error, socket) => {
       const isTooLong = 'code' in error && error.code === 'HPE_HEADER_OVERFLOW';
-      if (socket.writable) socket.end(isTooLong ? TOO_LONG : 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
+      if (socket.writable)
+        socket.end(isTooLong ? HEADERS_TOO_LARGE_RESPONSE : 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
     });
   }
@@ -83,8 +84,8 @@ export class HttpServer {
   }
 
   #countRequests(connection: Duplex, change: number): number {
-    const count = (this.#openRequests.get(connection) ?? 0) + change;
-    this.#openRequests.set(connection, count);
+    const count = (this.#inFlightRequests.get(connection) ?? 0) + change;
+    this.#inFlightRequests.set(connection, count);
     return count;
   }
 
@@ -151,7 +152,7 @@ export class HttpServer {
       if (!response.destroyed && !response.writableEnded) schedule();
     };
     const schedule = (): void => {
-      timer = clock.schedule(RECHECK_MS, () => void check().catch(() => response.destroy()), true);
+      timer = clock.schedule(REAUTH_INTERVAL_MS, () => void check().catch(() => response.destroy()), true);
     };
     schedule();
     response.once('close', () => timer?.cancel());
@@ -164,7 +165,7 @@ export class HttpServer {
       }
       this.#eventStreams++;
       response.once('close', () => this.#eventStreams--);
-      await result.events(new ResponseEvents(response, this.#options.clock));
+      await result.events(new ServerSentEventStream(response, this.#options.clock));
     } else if ('fileName' in result) await sendFile(result, response);
     else if ('jsonChunks' in result) await sendJsonChunks(result, response, isHead);
     else {

@@ -16,7 +16,7 @@ import {
 } from './instance.ts';
 import {
   canonicalDirectory,
-  damagedRecords,
+  corruptRecordFiles,
   digestOf,
   INSTANCE_NAME,
   readInstanceRecords,
@@ -124,7 +124,7 @@ export function directoryOfCluster(
   const existing = instances.find((instance) => instance.name === name && isManagedCluster(instance));
   if (existing === undefined) checkNewName(name, 'cluster', instances, explicitDir !== undefined, env);
   if (explicitDir) checkDirectory(name, canonicalDirectory(explicitDir, readInstanceRecords(env)), instances, env);
-  else if (existing === undefined) for (const text of damagedRecordsText(env)) warn(text);
+  else if (existing === undefined) for (const text of corruptRecordWarnings(env)) warn(text);
   const defaultDir = (): string =>
     name === DEFAULT_CLUSTER
       ? requireDefaultDirectory('cluster', env)
@@ -133,8 +133,8 @@ export function directoryOfCluster(
 }
 
 /** Warnings about unreadable instance records. An instance outside ottla's data home is only known by its record. */
-export function damagedRecordsText(env: NodeJS.ProcessEnv): string[] {
-  return damagedRecords(env).map((file) =>
+export function corruptRecordWarnings(env: NodeJS.ProcessEnv): string[] {
+  return corruptRecordFiles(env).map((file) =>
     safeLine(
       `The instance record ${file} is damaged. Start its instance with --name, --data-dir and all its options, or delete the file.`,
     ),

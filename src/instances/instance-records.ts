@@ -70,7 +70,7 @@ const jsonFiles = (env: NodeJS.ProcessEnv): string[] =>
   listDirectory(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
 
 /** The record files that are truncated or otherwise unreadable. */
-export function damagedRecords(env: NodeJS.ProcessEnv): string[] {
+export function corruptRecordFiles(env: NodeJS.ProcessEnv): string[] {
   return jsonFiles(env).filter((file) => readRecord(file) === undefined && existsSync(file));
 }
 

@@ -147,11 +147,11 @@ function syncCluster(
   const legacyNodes = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
   const variables = clusterVariablesIn(variablesOf(legacyNodes) ?? {});
   // Earlier releases stored neither of these in cluster.json.
-  const added = {
+  const backfilled = {
     ...(!stored?.variables && Object.keys(variables).length > 0 && { variables }),
     ...(!stored?.name && kind === 'cluster' && name !== nameOfDirectory(layout.directory, env) && { name }),
   };
-  const spec = stored && Object.keys(added).length > 0 ? { ...stored, ...added } : stored;
+  const spec = stored && Object.keys(backfilled).length > 0 ? { ...stored, ...backfilled } : stored;
   // A purge removes the data first, and is not undone here.
   if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
     attempt(() => {

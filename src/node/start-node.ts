@@ -117,14 +117,14 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const { clock, random, logger } = environment;
   const path =
     dataDirectory?.path ?? (dataDirectory && !options.properties.has('log.dirs') ? makeBrokerDirectory() : undefined);
-  const hasQuickGroups = options.isForTests === true && environment.leniencies.has('quick-groups');
-  const defaults = hasQuickGroups ? quickGroupDefaults(options.properties) : new Map<string, string>();
+  const usesShortHeartbeats = options.isForTests === true && environment.leniencies.has('quick-groups');
+  const defaults = usesShortHeartbeats ? quickGroupDefaults(options.properties) : new Map<string, string>();
   if (path !== undefined)
     defaults.set('log.dirs', logDirsText(dataDirectory?.path === undefined ? [path] : resolveLogDirsOption(path, '.')));
   const properties = new Map([...defaults, ...configured]);
   const ephemeral = dataDirectory?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Fully ephemeral data needs no fsync.
-  const isAllRemoved =
+  const isFullyEphemeral =
     ephemeral && properties.get('log.dirs') === defaults.get('log.dirs') && !properties.has('metadata.log.dir');
   const allowsControl = options.allowsControl === true || ephemeral !== undefined;
   let server: BrokerServer | undefined;
@@ -140,10 +140,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       ...options,
       properties,
       ...secured?.options,
-      onConfigured: options.dryRun ? secured?.check : undefined,
+      onConfigured: options.dryRun ? secured?.checkDowngrade : undefined,
       faults: faultsOptions(options, allowsControl),
       userChanges: secured?.options.userChanges ?? options.userChanges,
-      environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
+      environment: isFullyEphemeral ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
       onOpened(opened) {
         if (ephemeral !== undefined) ephemeral.broker = opened;
         const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl, containers };

@@ -38,7 +38,7 @@ export function guidOf({ text, references, metadata, ruleSet }: SchemaContent): 
     }
     addSorted(hash, ruleSet['enableAt']);
   }
-  return guidText(hash.digest());
+  return formatGuid(hash.digest());
 }
 
 /**
@@ -47,7 +47,7 @@ export function guidOf({ text, references, metadata, ruleSet }: SchemaContent): 
  */
 function addSorted(hash: Hash, value: unknown, depth = 0): void {
   if (typeof value === 'string') hash.update(value);
-  else if (Array.isArray(value)) for (const item of value.filter(isText).sort()) hash.update(item);
+  else if (Array.isArray(value)) for (const item of value.filter(isString).sort()) hash.update(item);
   else if (isObject(value) && depth < MAX_DEPTH) {
     for (const key of Object.keys(value).sort()) {
       hash.update(key);
@@ -56,7 +56,7 @@ function addSorted(hash: Hash, value: unknown, depth = 0): void {
   }
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string';
+const isString = (value: unknown): value is string => typeof value === 'string';
 
 function addRule(hash: Hash, rule: unknown): void {
   if (!isObject(rule)) return;
@@ -67,6 +67,6 @@ function addRule(hash: Hash, rule: unknown): void {
 }
 
 /** Formats 16 bytes as a UUID of Java: `8-4-4-4-12` hexadecimal digits. */
-export function guidText(bytes: Buffer): string {
+export function formatGuid(bytes: Buffer): string {
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

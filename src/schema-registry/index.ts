@@ -108,7 +108,9 @@ export class SchemaRegistry {
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
     try {
       const { route, ...match } = findRoute(request);
-      return 'decide' in route ? await this.#write(request, match, route) : await this.#read(request, match, route);
+      return 'prepareWrite' in route
+        ? await this.#write(request, match, route)
+        : await this.#read(request, match, route);
     } catch (error) {
       const { status, code, message } = this.#toRegistryError(error, request);
       // Serializers often hide the reason for an incompatible schema, so it is logged.
@@ -157,9 +159,9 @@ export class SchemaRegistry {
     return new errors.RegistryError(500, 500, 'Internal Server Error');
   }
 
-  #call(request: RegistryRequest, match: RouteMatch, results = new Map<string, unknown>()): RestCall {
+  #createCall(request: RegistryRequest, match: RouteMatch, memoCache = new Map<string, unknown>()): RestCall {
     const { state, clusterId } = this.#topic;
-    return new RestCall(request, match, results, {
+    return new RestCall(request, match, memoCache, {
       state,
       clusterId,
       schemas: this.#schemas,
@@ -170,18 +172,18 @@ export class SchemaRegistry {
 
   async #read(request: RegistryRequest, match: RouteMatch, route: ReadRoute): Promise<RegistryResponse> {
     const caughtUp = this.#catchUp();
-    if (route.isImmutable === true && !(await this.#succeedsSoon(caughtUp))) {
+    if (route.isImmutable === true && !(await this.#resolvesWithinTimeout(caughtUp))) {
       try {
-        return respond(await route.read(this.#call(request, match)));
+        return respond(await route.read(this.#createCall(request, match)));
       } catch (error) {
         if (!(error instanceof errors.RegistryError)) throw error;
       }
     }
     await caughtUp;
-    return respond(await route.read(this.#call(request, match)));
+    return respond(await route.read(this.#createCall(request, match)));
   }
 
-  async #succeedsSoon(promise: Promise<unknown>): Promise<boolean> {
+  async #resolvesWithinTimeout(promise: Promise<unknown>): Promise<boolean> {
     const outcome = promise.then(
       () => true,
       () => false,
@@ -217,19 +219,19 @@ export class SchemaRegistry {
     // A forwarded request means that another node considers this one the leader, and its metadata may be newer.
     if (this.#topic.leaderId === undefined || originalRequest.isForwarded || route.resolveVersion !== undefined)
       await this.#catchUpOrCreate();
-    const pinned = route.resolveVersion?.(this.#call(originalRequest, originalMatch));
+    const pinned = route.resolveVersion?.(this.#createCall(originalRequest, originalMatch));
     const request =
       pinned === undefined
         ? originalRequest
         : { ...originalRequest, path: originalRequest.path.replace(/(?<![^/])[^/]+\/?$/, pinned) };
     const match = pinned === undefined ? originalMatch : findRoute(request);
-    const results = new Map<string, unknown>();
+    const memoCache = new Map<string, unknown>();
     let isLocal = true;
     const finalResponse = await this.#retryWrite(async () => {
       const { leaderId } = this.#topic;
       isLocal = forwardRequest === undefined || leaderId === nodeId;
       const response = isLocal
-        ? await this.#commit(() => this.#prepareWrite(route, () => this.#call(request, match, results)))
+        ? await this.#commit(() => this.#prepareWrite(route, () => this.#createCall(request, match, memoCache)))
         : await this.#forwardToLeader(leaderId, request);
       if (response === undefined && request.isForwarded) throw errors.unknownLeader();
       return response;
@@ -248,7 +250,7 @@ export class SchemaRegistry {
     await this.#catchUpOrCreate();
     const offset = this.#topic.nextOffset;
     const call = callOf();
-    const { records, body } = await route.decide(call);
+    const { records, body } = await route.prepareWrite(call);
     return {
       offset,
       body,

@@ -8,19 +8,19 @@ export function isDeeperThan(value: unknown, levels: number): boolean {
   return levels === 0 || Object.values(value).some((member) => isDeeperThan(member, levels - 1));
 }
 
-export function stringIn(object: JsonObject, field: string): string | undefined {
+export function getStringField(object: JsonObject, field: string): string | undefined {
   const value = object[field];
   return typeof value === 'string' ? value : undefined;
 }
 
 /** A 32-bit integer. */
-export function integerIn(object: JsonObject, field: string): number | undefined {
+export function getIntField(object: JsonObject, field: string): number | undefined {
   const value = object[field];
   return typeof value === 'number' && (value | 0) === value ? value : undefined;
 }
 
 /** Undefined for an empty object, which Confluent's registry does not write. */
-export function objectIn(object: JsonObject, field: string): JsonObject | undefined {
+export function getObjectField(object: JsonObject, field: string): JsonObject | undefined {
   const value = object[field];
   return isObject(value) && Object.keys(value).length > 0 ? value : undefined;
 }

@@ -62,7 +62,7 @@ export interface ParsedSchema {
    * Encodes JSON text in the format of `toJson`. `original`, the payload before an edit, resolves ambiguities. Throws,
    * with the path of the value, when the text does not match the schema.
    */
-  fromJson(text: string, example?: Buffer, options?: EncodingOptions): Buffer;
+  fromJson(text: string, original?: Buffer, options?: EncodingOptions): Buffer;
   /** The same as `toJson`, in the form of Confluent's console consumers. */
   toConsoleJson(payload: Buffer, options: ConsoleOptions): string;
   /** Encodes a line of Confluent's console producers. Null is a tombstone. */

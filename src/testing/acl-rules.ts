@@ -77,7 +77,7 @@ export async function createAclRules(helpers: SuiteHelpers, rules: SecurityOptio
     for (const { id: node } of (await describeCluster(client)).nodes) {
       for (const acl of acls) {
         const isKnown = async () => (await describeAcls(client, acl, { node })).length > 0;
-        if (!(await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), isKnown)))
+        if (!(await pollUntil(client.pollOptions(TIMEOUT_MS, POLL_MS), isKnown)))
           throw new KafkaError('REQUEST_TIMED_OUT', `broker ${node} does not get the ACLs`);
       }
     }

@@ -14,7 +14,7 @@ import { warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
 import type { TopicDefinition } from './topics.ts';
 
-const NODE_CALLS = ['kill', 'stop', 'start', 'restart', 'pause', 'resume', 'partition', 'heal'];
+const NODE_CONTROL_METHODS = ['kill', 'stop', 'start', 'restart', 'pause', 'resume', 'partition', 'heal'];
 
 /** Returns an object with the members of a `Broker` or a `RunningCluster`. Throws KafkaError. */
 export async function useExternalCluster(
@@ -53,7 +53,7 @@ export async function useExternalCluster(
   const kindSpecific =
     kind === 'broker'
       ? { nodeId, ...parseHostPort(external.address.split(',')[0] ?? ''), fail: throwUnsupported('fail') }
-      : Object.fromEntries(NODE_CALLS.map((name) => [name, () => Promise.reject(unsupportedError(name))]));
+      : Object.fromEntries(NODE_CONTROL_METHODS.map((name) => [name, () => Promise.reject(unsupportedError(name))]));
   const getters = ['url', 'containers', ...(kind === 'broker' ? [] : ['nodes', 'controllerBootstrapServers'])];
   const common = {
     clusterId,

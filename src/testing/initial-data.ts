@@ -40,6 +40,6 @@ export async function writeInitialData(
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
     (await import('../services/test-api/seeds/initial-topics.ts')).storeInitialTopics(session.target, definitions);
   if (seed === undefined) return;
-  const { seedAtStart } = await import('../services/test-api/seeds/seed.ts');
-  for (const warning of await seedAtStart(session, seed).catch(rethrowAsConfigError)) warnProcess(warning);
+  const { seedAtStartup } = await import('../services/test-api/seeds/seed.ts');
+  for (const warning of await seedAtStartup(session, seed).catch(rethrowAsConfigError)) warnProcess(warning);
 }

@@ -33,7 +33,7 @@ export function warnProcess(text: string): void {
 
 const isFunction = (value: unknown): boolean => typeof value === 'function';
 const isPlainObject = (value: unknown): boolean => Object.prototype.toString.call(value) === '[object Object]';
-const USERS = "an object with the passwords by name, such as { alice: 'secret' }";
+const USERS_EXPECTATION = "an object with the passwords by name, such as { alice: 'secret' }";
 
 function usersOf(passwords: object): User[] {
   const users = Object.entries(passwords).map(([name, password]) => ({ name, password }));
@@ -83,7 +83,7 @@ const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
   properties: mapField('', v.pipe(v.unknown(), v.transform(String))),
   topics: v.array(topic, 'a list of names or of { name, partitions, … }'),
   seed: v.unknown(),
-  users: v.pipe(v.custom<object>(isPlainObject, USERS), v.transform(usersOf)),
+  users: v.pipe(v.custom<object>(isPlainObject, USERS_EXPECTATION), v.transform(usersOf)),
   acls: v.pipe(v.union([v.boolean(), v.array(v.unknown())], 'true, false or a list'), v.transform(parseAclsOption)),
   logger: v.custom(
     (value) => ['info', 'warn', 'error'].every((name) => isFunction(Object(value)[name])),
@@ -97,7 +97,7 @@ function warnOfUnknownNames(entryPoint: StartFunction, input: Readonly<Record<st
   const { config, topics } = input;
   const properties = Object.keys(config ?? {}).filter((name) => !isBrokerProperty(name));
   const definitions = Array.isArray(topics) ? topics.filter((it) => typeof it === 'object' && it) : [];
-  const texts = [
+  const warnings = [
     ...unknownOptionMessages(
       entryPoint,
       input,
@@ -109,7 +109,7 @@ function warnOfUnknownNames(entryPoint: StartFunction, input: Readonly<Record<st
     }),
     ...definitions.flatMap((it) => unknownOptionMessages('a topic', it, Object.keys(TOPIC_FIELDS))),
   ];
-  for (const text of new Set(texts)) warnProcess(`ignored: ${text}`);
+  for (const text of new Set(warnings)) warnProcess(`ignored: ${text}`);
 }
 
 function throwInvalidConfig(problem: string): never {

@@ -157,7 +157,7 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
     options.page === false
       ? undefined
       : { allowsRemote: false, isDiagnosticsOnly: true, allowedHosts: [], command: () => 'ottla' };
-  const hasShortFetch = !keepAlive && lenienciesOf(options.likeKafka).has('short-fetch');
+  const capsFetchWait = !keepAlive && lenienciesOf(options.likeKafka).has('short-fetch');
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
   return nodeOptionsOf(options, {
     properties,
@@ -166,7 +166,7 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
     http: hasHttp ? { allowsRemote: true, allowedHosts: extraHostsOf(options), command } : cliOnlyHttp,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
-    environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
+    environment: { logger, ...(capsFetchWait && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
     onFatal: options.onFatal ?? ((error) => warnProcess(`the broker has failed: ${messageOf(error)}`)),
   });
 }

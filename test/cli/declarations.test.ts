@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { COMMANDS } from '../../src/cli/commands.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
 import type { ParsingTool, Tool } from '../../src/cli/framework/tool.ts';
-import { addedOptionsOf } from '../../src/cli/kafka/parsers/added-options.ts';
+import { extensionOptionsOf } from '../../src/cli/kafka/parsers/added-options.ts';
 import { runByName } from '../../src/cli/main.ts';
 import type { CommandParser } from '../../src/cli/runner/parser.ts';
 import type { Clock } from '../../src/common/base/clock.ts';
@@ -209,7 +209,7 @@ describe("Kafka's tools", () => {
   test.each(parsing.map((tool) => [tool.name, tool] as const))('the examples of %s parse', (_, tool) => {
     expect(examplesOf(tool)).not.toEqual([]);
     const isInvalid = ([, ...argv]: string[]): boolean =>
-      tool.parse(argv, addedOptionsOf(tool, false), new TestIo()).isInvalid;
+      tool.parse(argv, extensionOptionsOf(tool, false), new TestIo()).isInvalid;
     expect(examplesOf(tool).filter(isInvalid)).toEqual([]);
     expect(isInvalid([...(examplesOf(tool)[0] ?? []), '--no-such-option'])).toBe(true);
   });

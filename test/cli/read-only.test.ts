@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../support/ottla.ts';
 import { ToolFixture } from '../support/tool-fixture.ts';
-import { TestIo, type ToolResult, TypingIo } from '../support/tool-io.ts';
+import { InteractiveIo, TestIo, type ToolResult } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 let bench: ToolFixture;
@@ -108,7 +108,7 @@ async function everything(): Promise<string[]> {
 test.each(CHANGES)('%s is refused', async (line) => {
   const before = await everything();
   // Nobody types at this terminal, so a command that waits for its input would hang.
-  for (const io of [new TestIo(), new TypingIo()]) {
+  for (const io of [new TestIo(), new InteractiveIo()]) {
     const { code, stdout, stderr } = await run(line, io);
     expect(stderr.trimEnd().split('\n').at(-1)).toMatch(SENTENCE);
     expect((stdout + stderr).match(/read-only|Exception/g)).toEqual(['read-only']);

@@ -66,7 +66,7 @@ function lineOf(random: Random): Buffer {
 /** Reads a line like `ottla produce --input json` does without the shortcut. */
 function generalRecords(line: Buffer): unknown[] {
   const records: unknown[] = [];
-  const settings = { encoding: 'binary', entries: 'records', maxBytes: 1e6, onNotUtf8: undefined } as const;
+  const settings = { encoding: 'binary', inputFormat: 'records', maxBytes: 1e6, onNotUtf8: undefined } as const;
   const input = new RecordInput(settings, (entry) => {
     const { keyEncodingInfo, valueEncodingInfo, ...record } = recordFromJson(entry.toString(), (name) =>
       records.push(name),

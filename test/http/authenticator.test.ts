@@ -6,7 +6,7 @@ import {
   credentialsOf,
   FAILURE_DELAY_MS,
   HttpAuthenticator,
-  RECHECK_MS,
+  REAUTH_INTERVAL_MS,
 } from '../../src/http/authenticator.ts';
 import { ManualClock } from '../support/clock.ts';
 
@@ -33,19 +33,19 @@ function setUp() {
 
 test('a good password is checked once for many requests, and again after some seconds', async () => {
   const { clock, state, logins } = setUp();
-  const ask = () => logins.userOf(from('10.0.0.1'), guess('secret'));
+  const ask = () => logins.authenticate(from('10.0.0.1'), guess('secret'));
   expect(await Promise.all(Array.from({ length: 100 }, ask))).toEqual(Array(100).fill(ALICE));
   state.password = 'changed';
   expect(await ask()).toEqual(ALICE);
   expect(state.checks).toBe(1);
-  clock.advance(RECHECK_MS);
+  clock.advance(REAUTH_INTERVAL_MS);
   expect(await ask()).toBeUndefined();
 });
 
 test('a password of one listener is not remembered for another one', async () => {
   const { clock, logins } = setUp();
-  await logins.userOf(from('10.0.0.1'), guess('secret'));
-  const other = logins.userOf(from('10.0.0.1', 'ADMINS'), guess('secret'));
+  await logins.authenticate(from('10.0.0.1'), guess('secret'));
+  const other = logins.authenticate(from('10.0.0.1', 'ADMINS'), guess('secret'));
   await settle();
   clock.advance(FAILURE_DELAY_MS);
   expect(await other).toBeUndefined();
@@ -54,10 +54,10 @@ test('a password of one listener is not remembered for another one', async () =>
 test('an address gets one guess after another, and other addresses do not wait for it', async () => {
   const { clock, state, logins } = setUp();
   let answered = 0;
-  for (let i = 0; i < 10; i++) void logins.userOf(from('10.0.0.66'), guess(`${i}`)).then(() => answered++);
+  for (let i = 0; i < 10; i++) void logins.authenticate(from('10.0.0.66'), guess(`${i}`)).then(() => answered++);
   await settle();
   expect([state.checks, answered]).toEqual([1, 0]);
-  expect(await logins.userOf(from('10.0.0.1'), guess('secret'))).toEqual(ALICE);
+  expect(await logins.authenticate(from('10.0.0.1'), guess('secret'))).toEqual(ALICE);
   clock.advance(FAILURE_DELAY_MS);
   await settle();
   expect([state.checks, answered]).toEqual([3, 1]);
@@ -66,7 +66,7 @@ test('an address gets one guess after another, and other addresses do not wait f
 test('only so many guesses from many addresses may wait', async () => {
   const { state, logins } = setUp();
   let refused = 0;
-  for (let i = 0; i < 1000; i++) logins.userOf(from(`fe80::${i}`), guess(`${i}`)).catch(() => refused++);
+  for (let i = 0; i < 1000; i++) logins.authenticate(from(`fe80::${i}`), guess(`${i}`)).catch(() => refused++);
   await settle();
   expect({ refused, checks: state.checks }).toEqual({ refused: 744, checks: 256 });
 });
@@ -74,11 +74,11 @@ test('only so many guesses from many addresses may wait', async () => {
 test('a flood of guesses does not learn which password is remembered, and does not end a login', async () => {
   const { logins } = setUp();
   const tab = from('127.0.0.1');
-  await logins.userOf(tab, guess('secret'));
-  for (let i = 0; i < 16; i++) void logins.userOf(from('127.0.0.1'), guess(`${i}`));
-  await expect(logins.userOf(from('127.0.0.1'), guess('wrong'))).rejects.toMatchObject({ status: 429 });
-  await expect(logins.userOf(from('127.0.0.1'), guess('secret'))).rejects.toMatchObject({ status: 429 });
-  expect(await logins.userOf(tab, guess('secret'))).toEqual(ALICE);
+  await logins.authenticate(tab, guess('secret'));
+  for (let i = 0; i < 16; i++) void logins.authenticate(from('127.0.0.1'), guess(`${i}`));
+  await expect(logins.authenticate(from('127.0.0.1'), guess('wrong'))).rejects.toMatchObject({ status: 429 });
+  await expect(logins.authenticate(from('127.0.0.1'), guess('secret'))).rejects.toMatchObject({ status: 429 });
+  expect(await logins.authenticate(tab, guess('secret'))).toEqual(ALICE);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
-import { RECHECK_MS } from '../../src/http/authenticator.ts';
+import { REAUTH_INTERVAL_MS } from '../../src/http/authenticator.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import type { ClientsEvent, ServerInfoJson } from '../../src/services/web-ui/api.ts';
 import { brokers } from '../server/broker/harness.ts';
@@ -22,7 +22,7 @@ import {
   plainUsers,
   SECURED,
   saslSettingsOf,
-  TRUST,
+  TRUST_STORE,
 } from '../support/secured-http.ts';
 import { until } from '../support/wait.ts';
 
@@ -162,7 +162,7 @@ test('on an SSL listener the client certificate names the user', async () => {
     'ssl.client.auth': 'requested',
     'super.users': 'User:CN=admin',
     ...keyStore(certificateOf('CN=broker')),
-    ...TRUST,
+    ...TRUST_STORE,
     ...AUTHORIZER,
   };
   const url = `https://${(await start({ page: true, config })).bootstrapServers}/_/doctor`;
@@ -202,7 +202,9 @@ describe('a listener with SCRAM and OAUTHBEARER beside one without logins', () =
     expect(await statusWith(1000)).toBe(401);
   });
 
-  test('the open event stream of a user ends when the user is removed', { timeout: 12 * RECHECK_MS }, async () => {
+  test('the open event stream of a user ends when the user is removed', {
+    timeout: 12 * REAUTH_INTERVAL_MS,
+  }, async () => {
     const admin = await clientOf(broker.bootstrapServers, {});
     await alterUserScramCredentials(admin, [{ user: 'dora', mechanism: 1, iterations: 4096, password: 'pw' }], []);
     const url = `http://localhost:${port}/_/clients/live`;

@@ -6,7 +6,7 @@ import { userTemporaryDirectory } from '../../src/common/base/system/files/user-
 import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';
-import { damagedRecords, writeInstanceRecord } from '../../src/instances/instance-records.ts';
+import { corruptRecordFiles, writeInstanceRecord } from '../../src/instances/instance-records.ts';
 import { restartInstance, startInstance } from '../../src/instances/lifecycle/start.ts';
 import { startCluster } from '../../src/instances/lifecycle/start-cluster.ts';
 import { logFilesOf, statusOf } from '../../src/instances/lifecycle/status.ts';
@@ -30,7 +30,7 @@ test('a truncated record is reported, and hides no other instance', () => {
   const home = new DataHome();
   home.addBroker('other');
   const file = write(home.addBroker('shop').file, '{"name":"sh');
-  expect([damagedRecords(home.env), home.names()]).toEqual([[file], ['other']]);
+  expect([corruptRecordFiles(home.env), home.names()]).toEqual([[file], ['other']]);
 });
 
 test.for([remove, write])('a lost cluster.json is restored with its last change, in private files (%#)', (damage) => {

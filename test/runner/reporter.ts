@@ -1,7 +1,7 @@
 /** vitest's default reporter, with progress instead of a line for each passed file, and with the command that repeats a failure. */
 import type { TestCase, TestModule, TestSpecification } from 'vitest/node';
 import { DefaultReporter } from 'vitest/reporters';
-import { REPEAT_PREFIX, repeatCommand } from '../support/repeat.ts';
+import { REPRO_PREFIX, reproCommand } from '../support/repeat.ts';
 
 const PROGRESS_LINES = 10;
 
@@ -45,6 +45,6 @@ export default class ProgressReporter extends DefaultReporter {
     const file = this.relative(moduleId);
     if (this.#failedFiles.has(file)) return;
     this.#failedFiles.add(file);
-    this.log(`FAILED: ${file} > ${cause.slice(0, 300)}\n${REPEAT_PREFIX}${repeatCommand([file], process.env)}`);
+    this.log(`FAILED: ${file} > ${cause.slice(0, 300)}\n${REPRO_PREFIX}${reproCommand([file], process.env)}`);
   }
 }

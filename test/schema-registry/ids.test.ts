@@ -126,8 +126,8 @@ describe('ids', () => {
       });
       expect(warn.mock.calls).toEqual([[expect.stringContaining('version 1 of payments')]]);
       for (const state of statesAfterCompaction(await recordsOf(broker), true)) {
-        expect(state.withId(2)).toMatchObject([{ text: ORDER, isDeleted }]);
-        expect(state.withId(3)).toMatchObject([{ text: PAYMENT }]);
+        expect(state.findById(2)).toMatchObject([{ text: ORDER, isDeleted }]);
+        expect(state.findById(3)).toMatchObject([{ text: PAYMENT }]);
       }
     },
   );

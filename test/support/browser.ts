@@ -50,8 +50,8 @@ export async function openPage(
  * Waits until the summary metrics at the top of a screen match. Their text is `Label value`, with no separator between
  * metrics.
  */
-export function untilSummary(page: Page, figures: RegExp): Promise<void> {
-  return page.getByRole('region', { name: 'Summary' }).locator('dl').filter({ hasText: figures }).waitFor();
+export function untilSummary(page: Page, metricsPattern: RegExp): Promise<void> {
+  return page.getByRole('region', { name: 'Summary' }).locator('dl').filter({ hasText: metricsPattern }).waitFor();
 }
 
 /** The reason that a disabled button shows when it has the focus. */

@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { apacheKafka, repository, run } from './processes.ts';
-import { untilSettled } from './settled.ts';
+import { untilMetadataPropagated } from './settled.ts';
 import { startStreamsFixtures } from './streams-fixtures.ts';
 
 /** The result of a set of cases. */
@@ -45,7 +45,7 @@ const KIT_TIMEOUT_MS = 3_000_000;
 async function startSettleServer(brokers: string): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => {});
-    untilSettled(brokers).then(
+    untilMetadataPropagated(brokers).then(
       () => socket.end(),
       (error: unknown) => socket.end(String(error)),
     );

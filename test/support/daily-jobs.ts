@@ -27,7 +27,8 @@ export function commandLinesOf(tool: (typeof COLUMNS)[number]): [job: string, li
 
 export type Runner = (args: readonly string[], input: string, address: string, cwd: string) => Promise<ProcessResult>;
 
-export const inThisProcess: Runner = (args, stdin, defaultAddress, cwd) => ottla(args, { stdin, defaultAddress, cwd });
+export const inProcessRunner: Runner = (args, stdin, defaultAddress, cwd) =>
+  ottla(args, { stdin, defaultAddress, cwd });
 
 const OLD = Date.UTC(2024, 5, 1);
 const NEW = Date.UTC(2025, 5, 1);
@@ -39,8 +40,15 @@ const RECORDS = [
   { partition: 1, key: 'kd', value: 'dates', timestamp: NEW },
   { partition: 1, key: 'ke', value: 'eggs', timestamp: NEW },
 ];
-const ENDS = { version: 1, partitions: [0, 1].map((partition) => ({ topic: 'orders', partition, offset: -1 })) };
-const FILES = { 'lines.txt': 'tea\nmilk\n', 'pairs.txt': 'anna:tea\nbob:milk\n', 'ends.json': JSON.stringify(ENDS) };
+const DELETE_ALL_OFFSETS = {
+  version: 1,
+  partitions: [0, 1].map((partition) => ({ topic: 'orders', partition, offset: -1 })),
+};
+const FILES = {
+  'lines.txt': 'tea\nmilk\n',
+  'pairs.txt': 'anna:tea\nbob:milk\n',
+  'ends.json': JSON.stringify(DELETE_ALL_OFFSETS),
+};
 
 /** The state after a command has run. */
 class JobResult {

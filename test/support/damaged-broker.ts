@@ -19,14 +19,14 @@ const PROPERTIES = {
   'replica.high.watermark.checkpoint.interval.ms': String(NEVER_MS),
 };
 
-export class DamagedBroker {
+export class CorruptibleBroker {
   /** The directory above `data`. */
   directory = createTempDir();
   broker!: Broker;
   #properties = PROPERTIES;
 
-  static async start(topics: NonNullable<StartBrokerOptions['topics']>, properties = {}): Promise<DamagedBroker> {
-    const it = new DamagedBroker();
+  static async start(topics: NonNullable<StartBrokerOptions['topics']>, properties = {}): Promise<CorruptibleBroker> {
+    const it = new CorruptibleBroker();
     it.#properties = { ...PROPERTIES, ...properties };
     await it.start({ topics });
     onTestFinished(() => it.broker.close().then(() => removeTempDir(it.directory)));
@@ -52,9 +52,9 @@ export class DamagedBroker {
     if (mode === 'kill') removeTempDir(previousDir);
   }
 
-  async restart(mode: 'stop' | 'kill' = 'stop', damage?: () => void): Promise<void> {
+  async restart(mode: 'stop' | 'kill' = 'stop', corrupt?: () => void): Promise<void> {
     await this.stop(mode);
-    damage?.();
+    corrupt?.();
     await this.start();
   }
 
@@ -73,7 +73,7 @@ export class DamagedBroker {
    * Flips a bit in a batch of a partition's first segment, or truncates the file before it. A negative index counts
    * from the end.
    */
-  damage(mode: 'flip' | 'cut', directory: string, index: number): void {
+  corrupt(mode: 'flip' | 'cut', directory: string, index: number): void {
     const [path = ''] = this.files(directory);
     const bytes = readFileSync(path);
     const start = batchPositions(bytes).at(index) ?? Number.NaN;

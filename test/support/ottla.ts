@@ -18,7 +18,7 @@ export interface OttlaOptions
   readonly stdin?: string | Iterable<Buffer> | undefined;
   /** The streams that are a terminal; `true` means all three. By default they are pipes. */
   readonly terminal?: boolean | Partial<TerminalFlags>;
-  /** Used instead of a new `TestIo`, such as a `TypingIo`. The other options are assigned to it. */
+  /** Used instead of a new `TestIo`, such as a `InteractiveIo`. The other options are assigned to it. */
   readonly io?: TestIo;
 }
 

@@ -218,7 +218,7 @@ const PORTS_PER_GROUP = 4;
  * `ottla cluster` gives its controllers the ports this far above those of its brokers. These, too, are below the ports that
  * systems use for outgoing connections and for port 0.
  */
-const CONTROLLER_PORT_DISTANCE = 10_000;
+const CONTROLLER_PORT_OFFSET = 10_000;
 
 function isPortFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
@@ -250,7 +250,7 @@ export async function freePort(): Promise<number> {
     if (!(await reserve(index))) continue;
     const port = FIRST_PORT + PORTS_PER_GROUP * index;
     const group = Array.from({ length: PORTS_PER_GROUP }, (_, i) => port + i);
-    const needed = [...group, ...group.map((member) => member + CONTROLLER_PORT_DISTANCE)];
+    const needed = [...group, ...group.map((member) => member + CONTROLLER_PORT_OFFSET)];
     if ((await Promise.all(needed.map(isPortFree))).every(Boolean)) return port;
   }
   throw new Error('there are no free ports');

@@ -64,7 +64,7 @@ export class RawProducer {
     return { transactionalId: this.transactionalId, producerId: this.producerId, producerEpoch: this.producerEpoch };
   }
 
-  #adopt<R extends { producerId: ExactInt64; producerEpoch: number }>(response: R): R {
+  #updateIdAndEpoch<R extends { producerId: ExactInt64; producerEpoch: number }>(response: R): R {
     if (Number(response.producerId) < 0) return response;
     this.producerId = Number(response.producerId);
     this.producerEpoch = response.producerEpoch;
@@ -74,7 +74,7 @@ export class RawProducer {
 
   async init(version = 5, body: Body = {}): Promise<InitProducerIdResponse> {
     const request = { ...this.identity, transactionTimeoutMs: 900_000, ...body };
-    return this.#adopt(await send<InitProducerIdResponse>(this.address, [22, version, request]));
+    return this.#updateIdAndEpoch(await send<InitProducerIdResponse>(this.address, [22, version, request]));
   }
 
   add(name: string, partitions: readonly number[], version = 3, verifyOnly = false): Promise<unknown> {
@@ -124,12 +124,14 @@ export class RawProducer {
   /** Commits or aborts, and waits for the markers. */
   async end(committed: boolean, version = 5): Promise<EndTxnResponse> {
     const response = await this.sendEndTxn(committed, version);
-    await this.settled();
+    await this.untilMarkersWritten();
     return response;
   }
 
   async sendEndTxn(committed: boolean, version = 5): Promise<EndTxnResponse> {
-    return this.#adopt(await send<EndTxnResponse>(this.address, [26, version, { ...this.identity, committed }]));
+    return this.#updateIdAndEpoch(
+      await send<EndTxnResponse>(this.address, [26, version, { ...this.identity, committed }]),
+    );
   }
 
   /** Writes a marker to partition 0, as a coordinator or an administrator does. */
@@ -144,7 +146,7 @@ export class RawProducer {
   }
 
   /** The description, when the coordinator is loaded and no marker is missing. */
-  settled() {
+  untilMarkersWritten() {
     return until(`${this.transactionalId} is not ending`, async () => {
       const state = await this.describe();
       return state && !errorInfo(state.errorCode).retriable && !state.transactionState.startsWith('Prepare') && state;

@@ -3,10 +3,10 @@
  * these lines.
  */
 
-export const REPEAT_PREFIX = 'To repeat it: ';
+export const REPRO_PREFIX = 'To repeat it: ';
 
 /** The command that runs test files with the same cases. It takes whole files, because their tests may share one generator. */
-export function repeatCommand(files: readonly string[], env: NodeJS.ProcessEnv): string {
+export function reproCommand(files: readonly string[], env: NodeJS.ProcessEnv): string {
   const variables = Object.keys(env).filter((name) => /^OTTLA_(?:FULL|[A-Z]+_SEEDS?)$/.test(name));
   return [...variables.map((name) => `${name}=${env[name]}`), 'npx vitest run', ...files].join(' ');
 }

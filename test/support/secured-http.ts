@@ -24,10 +24,10 @@ import {
 } from '../../src/common/security/certificates/certificates.ts';
 
 const certificateDefaults = { nowMs: Date.now(), random: systemRandom };
-export const AUTHORITY = createCa({ subject: 'CN=authority of tests', ...certificateDefaults });
+export const TEST_CA = createCa({ subject: 'CN=authority of tests', ...certificateDefaults });
 
 export function certificateOf(subject: string, options: Partial<CertificateOptions> = {}): CertifiedKey {
-  return issueCertificate(AUTHORITY, {
+  return issueCertificate(TEST_CA, {
     subject,
     hosts: ['localhost', '127.0.0.1'],
     ...certificateDefaults,
@@ -35,7 +35,7 @@ export function certificateOf(subject: string, options: Partial<CertificateOptio
   });
 }
 
-export const TRUST = { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': AUTHORITY.certificate };
+export const TRUST_STORE = { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': TEST_CA.certificate };
 
 export function keyStore({ key, certificate }: CertifiedKey): Record<string, string> {
   return { 'ssl.keystore.type': 'PEM', 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': certificate };
@@ -59,7 +59,7 @@ export function saslSettingsOf(
   password = `${user}-secret`,
 ): Record<string, string> {
   const jaas = `${PLAIN_MODULE} username="${user}" password="${password}";`;
-  return { 'security.protocol': protocol, 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas, ...TRUST };
+  return { 'security.protocol': protocol, 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas, ...TRUST_STORE };
 }
 
 /** A broker whose only client listener has TLS, SASL and ACLs. `node` and `admin` are super users. */
@@ -72,7 +72,7 @@ export const SECURED = {
   'super.users': 'User:node;User:admin',
   ...plainUsers('CLIENTS'),
   ...keyStore(certificateOf('CN=broker')),
-  ...TRUST,
+  ...TRUST_STORE,
   ...AUTHORIZER,
 };
 
@@ -127,7 +127,7 @@ export function open(
 ) {
   const auth = user === undefined ? null : user.includes(':') ? user : `${user}:${user}-secret`;
   const tls = {
-    ca: ca ?? AUTHORITY.certificate,
+    ca: ca ?? TEST_CA.certificate,
     servername: 'localhost',
     cert: certificate?.certificate,
     key: certificate?.key,

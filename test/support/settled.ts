@@ -16,7 +16,7 @@ const MARKER = { name: 'share.auto.offset.reset', value: 'earliest' };
  * change.
  * @param bootstrap `host:port,...` of all brokers to wait for
  */
-export async function untilSettled(bootstrap: string): Promise<void> {
+export async function untilMetadataPropagated(bootstrap: string): Promise<void> {
   const addresses = bootstrap.split(',');
   const resource = { resourceType: GROUP_RESOURCE, resourceName: `mark-${randomUUID()}` };
   const hasMarker = async (address: string): Promise<boolean | undefined> => {
@@ -35,11 +35,11 @@ export async function untilSettled(bootstrap: string): Promise<void> {
 
 /** Waits until all replicas are in sync. All brokers must run; one that is behind could show the state before a fault. */
 export async function untilInSync(cluster: TestCluster, timeoutMs?: number): Promise<void> {
-  await untilSettled(cluster.bootstrap);
+  await untilMetadataPropagated(cluster.bootstrap);
   await until(
     'all replicas are in sync',
     () => cluster.status().then(({ underReplicated, withoutLeader }) => underReplicated + withoutLeader === 0),
     timeoutMs,
   );
-  await untilSettled(cluster.bootstrap);
+  await untilMetadataPropagated(cluster.bootstrap);
 }

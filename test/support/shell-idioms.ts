@@ -58,55 +58,58 @@ const FUNCTIONS = `
 
 interface Idiom {
   readonly script: string;
-  readonly prints: string;
+  readonly expectedOutput: string;
   /** The tools for which Apache Kafka gives another output. */
-  readonly except?: Partial<Record<ToolName, string>>;
+  readonly outputByTool?: Partial<Record<ToolName, string>>;
   /** The output of ottla's server where it differs. Since the first release, a broker exits with 0 after a clean shutdown. */
-  readonly ottlaServer?: string;
+  readonly ottlaServerOutput?: string;
 }
 
 const IN_BACKGROUND = '$TOOL $RUNS <$INPUT >out 2>&1 & pid=$!; ready';
 
 // Without job control, a shell starts a background job with SIGINT and SIGQUIT ignored.
-const endsBy = (signal: string, prints: string, ottlaServer = '0'): Idiom => ({
+const exitsOnSignal = (signal: string, expectedOutput: string, ottlaServerOutput = '0'): Idiom => ({
   script: `set -m; ${IN_BACKGROUND}; kill -${signal} $pid; await ended; wait $pid; echo $?`,
-  prints,
-  ottlaServer,
+  expectedOutput,
+  ottlaServerOutput,
 });
 const survives = (start: string): Idiom => ({
   script: `${start}; works && echo works; kill $pid; wait $pid; echo $?`,
-  prints: 'works 143',
-  ottlaServer: 'works 0',
+  expectedOutput: 'works 143',
+  ottlaServerOutput: 'works 0',
 });
 
 const IDIOMS: Readonly<Record<string, Idiom>> = {
-  'through sh, with stdin closed': { script: 'job sh "$(command -v $TOOL)" <&-; echo $?', prints: '0' },
+  'through sh, with stdin closed': { script: 'job sh "$(command -v $TOOL)" <&-; echo $?', expectedOutput: '0' },
   'through bash from PATH, under set -euo pipefail': {
     script: '(set -euo pipefail; job bash $TOOL; echo passed; $TOOL $FAILS | cat >out; echo continued); echo $?',
-    prints: 'passed 1',
+    expectedOutput: 'passed 1',
   },
   'inside while read': {
     script: 'seq 2 | while read -r n; do job $TOOL && echo $n; done',
-    prints: '1 2',
-    except: { 'kafka-console-producer': '1' },
+    expectedOutput: '1 2',
+    outputByTool: { 'kafka-console-producer': '1' },
   },
   // SIGALRM makes the timeout expire.
-  'under timeout': { script: `timeout 100 ${IN_BACKGROUND}; kill -ALRM $pid; wait $pid; echo $?`, prints: '124' },
-  SIGHUP: endsBy('HUP', '129'),
-  SIGINT: endsBy('INT', '130'),
-  SIGTERM: endsBy('TERM', '143'),
-  SIGKILL: endsBy('KILL', '137', '137'),
+  'under timeout': {
+    script: `timeout 100 ${IN_BACKGROUND}; kill -ALRM $pid; wait $pid; echo $?`,
+    expectedOutput: '124',
+  },
+  SIGHUP: exitsOnSignal('HUP', '129'),
+  SIGINT: exitsOnSignal('INT', '130'),
+  SIGTERM: exitsOnSignal('TERM', '143'),
+  SIGKILL: exitsOnSignal('KILL', '137', '137'),
   'SIGQUIT, SIGPIPE, SIGSTOP and SIGCONT': survives(
     `set -m; ${IN_BACKGROUND}; set +m; for signal in QUIT PIPE STOP CONT; do kill -$signal $pid; done`,
   ),
   'SIGHUP under nohup': survives(`nohup ${IN_BACKGROUND}; kill -HUP $pid`),
   'under nohup in a terminal that closes': {
     script: `in_closing_terminal 'nohup $TOOL $RUNS <$INPUT >out 2>&1 &' screen; works && ! ended && echo works`,
-    prints: 'works',
+    expectedOutput: 'works',
   },
   'in the foreground of a terminal that closes': {
     script: `in_closing_terminal '$TOOL $RUNS <$INPUT >out 2>&1' screen; await ended; echo ended`,
-    prints: 'ended',
+    expectedOutput: 'ended',
   },
 };
 
@@ -139,8 +142,10 @@ export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string):
       };
       const script = [FUNCTIONS, TOOLS[tool], idiom.script].join('\n');
       const { stdout, stderr } = await run('bash', ['--norc', '-c', script], { cwd, env, timeoutMs: 140_000 });
-      const ottlaOutput = product === 'ottla' && tool === 'kafka-server-start' ? idiom.ottlaServer : undefined;
-      expect(stdout.trim().replaceAll('\n', ' '), stderr).toBe(ottlaOutput ?? idiom.except?.[tool] ?? idiom.prints);
+      const ottlaOutput = product === 'ottla' && tool === 'kafka-server-start' ? idiom.ottlaServerOutput : undefined;
+      expect(stdout.trim().replaceAll('\n', ' '), stderr).toBe(
+        ottlaOutput ?? idiom.outputByTool?.[tool] ?? idiom.expectedOutput,
+      );
     });
   });
 }

@@ -10,7 +10,7 @@ import { type Heartbeat, StreamThread, wordCount } from './streams.ts';
 import { until } from './wait.ts';
 
 const GROUP_RESOURCE = 32;
-const LINES = 'app-lines';
+const SOURCE_TOPIC = 'app-lines';
 
 /** One streams group at its coordinator. */
 export class RemoteGroup {
@@ -59,16 +59,18 @@ export class RemoteGroup {
   }
 }
 
-async function fillLines(group: RemoteGroup): Promise<void> {
-  await group.createTopics(LINES);
+async function fillSourceTopic(group: RemoteGroup): Promise<void> {
+  await group.createTopics(SOURCE_TOPIC);
   const { brokers, topics } = (await sendRawRequest(group.coordinator, [
     3,
     9,
-    { topics: [{ name: LINES }] },
+    { topics: [{ name: SOURCE_TOPIC }] },
   ])) as MetadataResponse;
   for (const { partitionIndex: index, leaderId } of topics[0]?.partitions ?? []) {
     const leader = brokers.find(({ nodeId }) => nodeId === leaderId);
-    const topicData = [{ name: LINES, partitionData: [{ index, records: batchOf([...'abcde'], {}, Date.now()) }] }];
+    const topicData = [
+      { name: SOURCE_TOPIC, partitionData: [{ index, records: batchOf([...'abcde'], {}, Date.now()) }] },
+    ];
     await sendUntilSuccess(`${leader?.host}:${leader?.port}`, [
       0,
       9,
@@ -78,12 +80,12 @@ async function fillLines(group: RemoteGroup): Promise<void> {
 }
 
 /** A word count with two members that has read one record of partition 0 and two of partition 1. */
-async function startApplication(bootstrap: string, groupId: string, source = LINES) {
+async function startApplication(bootstrap: string, groupId: string, source = SOURCE_TOPIC) {
   const group = await RemoteGroup.find(bootstrap, groupId);
-  await group.createTopics(LINES, `${groupId}-counts-repartition`, `${groupId}-counts-changelog`);
+  await group.createTopics(SOURCE_TOPIC, `${groupId}-counts-repartition`, `${groupId}-counts-changelog`);
   await group.configure();
   const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, committedOffset: partitionIndex + 1 }));
-  await sendUntilSuccess(group.coordinator, [8, 9, { groupId, topics: [{ name: LINES, partitions }] }]);
+  await sendUntilSuccess(group.coordinator, [8, 9, { groupId, topics: [{ name: SOURCE_TOPIC, partitions }] }]);
   const threads = ['a', 'b'].map((memberId) => new StreamThread(groupId, memberId, wordCount(groupId, source)));
   const heartbeatAll = async (fields?: Heartbeat) => {
     for (const thread of threads) await group.heartbeat(thread, fields);
@@ -99,7 +101,7 @@ async function startApplication(bootstrap: string, groupId: string, source = LIN
  */
 export async function startStreamsFixtures(bootstrap: string): Promise<() => void> {
   const classic = await RemoteGroup.find(bootstrap, 'app-classic');
-  await fillLines(classic);
+  await fillSourceTopic(classic);
   const { coordinator, groupId } = classic;
   const join = {
     groupId,

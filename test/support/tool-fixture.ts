@@ -3,7 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { type Broker, startBroker, type TopicDefinition } from '../../src/index.ts';
-import { type CapturedOptions, type Runnable, runCaptured, runTool, type ToolResult, TypingIo } from './tool-io.ts';
+import {
+  type CapturedOptions,
+  InteractiveIo,
+  type Runnable,
+  runCaptured,
+  runTool,
+  type ToolResult,
+} from './tool-io.ts';
 import { until } from './wait.ts';
 
 /** A broker in this process, for tests that run tools against it, and a directory for their files. */
@@ -37,7 +44,7 @@ export class ToolFixture {
 
   /** Runs a tool on a terminal, and presses Ctrl-C when its stderr matches `pattern`. */
   async runUntilStderr(tool: Runnable, argv: readonly string[], pattern: RegExp): Promise<ToolResult> {
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const result = runTool(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
     await until(`the tool says ${pattern}`, () => pattern.test(io.stderr.text)).finally(() => io.interrupt('SIGINT'));
     return result;

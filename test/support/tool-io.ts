@@ -79,7 +79,7 @@ export class TestIo implements CommandContext {
 }
 
 /** Simulates an interactive terminal. Data that a test writes to `stdin` counts as typed. */
-export class TypingIo extends TestIo {
+export class InteractiveIo extends TestIo {
   override readonly stdin = new PassThrough();
   override readonly terminal: TerminalFlags = { stdin: true, stdout: true, stderr: true };
 }

@@ -74,7 +74,7 @@ export function twoBrokers() {
   }
 
   /** The variables of a user for whom these brokers run locally, the newest last. Each is named `local-SIDE`. */
-  function machine(...running: Side[]): Variables {
+  function envWithBrokers(...running: Side[]): Variables {
     const env = { ...isolatedInstancesEnv(newDirectory()), XDG_CONFIG_HOME: newDirectory() };
     for (const [startedAtMs, side] of running.entries()) {
       const node = {
@@ -100,7 +100,13 @@ export function twoBrokers() {
   }
 
   async function run(argv: readonly string[], options: InvocationOptions = {}): Promise<InvocationResult> {
-    const { env = machine(), isStderrTerminal = false, stdin = '', program = 'ottla', mayBeEndless = false } = options;
+    const {
+      env = envWithBrokers(),
+      isStderrTerminal = false,
+      stdin = '',
+      program = 'ottla',
+      mayBeEndless = false,
+    } = options;
     const terminal = { stdin: false, stdout: false, stderr: isStderrTerminal };
     const calledAs = program === 'ottla' ? `ottla ${argv[0]}` : program;
     const io = new TestIo(stdin);
@@ -116,5 +122,5 @@ export function twoBrokers() {
     return { ...result, reached };
   }
 
-  return { addressOf, machine, file, run };
+  return { addressOf, envWithBrokers, file, run };
 }

@@ -46,7 +46,7 @@ function isReadForTopics(name: string): boolean {
 
 function isReadForBrokers(name: string): boolean {
   const { synonyms = [] } = BROKER_TABLE.get(name) ?? {};
-  const ofTopics = TOPIC_CONFIGS.find(({ brokerName = '' }) => synonyms.includes(brokerName));
+  const ofTopics = TOPIC_CONFIGS.find(({ brokerConfigName = '' }) => synonyms.includes(brokerConfigName));
   return names.has(name) || (ofTopics !== undefined && isReadForTopics(ofTopics.name));
 }
 

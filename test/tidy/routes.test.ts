@@ -52,7 +52,7 @@ test('each route reaches its own mount, and so its own access rule', () => {
   const astray = mounts.flatMap((mount) =>
     routesOf(mount).filter((route) => {
       const [method = '', path = ''] = route.split(' ');
-      return mounts.find(({ owns }) => owns({ method, path, headers: { accept: 'application/json' } })) !== mount;
+      return mounts.find(({ matches }) => matches({ method, path, headers: { accept: 'application/json' } })) !== mount;
     }),
   );
   expect(astray).toEqual([]);

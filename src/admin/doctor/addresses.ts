@@ -29,7 +29,7 @@ interface ProbeOptions {
   readonly isLocalOnly?: boolean;
 }
 
-const textOf = ({ host, port }: Address): string => `${host}:${port}`;
+const formatAddress = ({ host, port }: Address): string => `${host}:${port}`;
 
 /** @param unknownHost the host of the address, when it does not resolve */
 export function unreachableFinding(node: number, address: string, unknownHost: string | undefined): Finding {
@@ -100,27 +100,27 @@ export class AddressCheck {
     const isBound = address.host === boundHost || (isOnLoopback && ['localhost', '127.0.0.1'].includes(address.host));
     if (isBound && address.port === ownPort) return undefined;
     const reachability = await probeAddress(address, this.#clock, probe);
-    if (reachability === 'elsewhere') return remoteAddressFinding(node.nodeId, textOf(address));
+    if (reachability === 'elsewhere') return remoteAddressFinding(node.nodeId, formatAddress(address));
     if (reachability === 'unknown-name' || reachability === 'unreachable')
       return unreachableFinding(
         node.nodeId,
-        textOf(address),
+        formatAddress(address),
         reachability === 'unknown-name' ? address.host : undefined,
       );
     if (reachability === 'unknown' || securityProtocol !== 'PLAINTEXT') return undefined;
     const otherId = await clusterIdAt(reachability.at, this.#clock, probe.timeoutMs).catch(() => undefined);
     if (otherId === undefined || otherId === clusterId) return undefined;
-    const boundAddress = textOf({
+    const boundAddress = formatAddress({
       host: isOnLoopback || isLoopback(boundHost) ? 'localhost' : boundHost,
       port: ownPort,
     });
-    return otherClusterFinding(boundAddress, [clusterId, otherId], [textOf(address)]);
+    return otherClusterFinding(boundAddress, [clusterId, otherId], [formatAddress(address)]);
   }
 
   /** Probes the addresses, runs the other checks, and adds the address finding to their result. */
-  async diagnose(examine: () => Promise<Diagnosis>, probe: ProbeOptions = {}): Promise<Diagnosis> {
+  async diagnose(runChecks: () => Promise<Diagnosis>, probe: ProbeOptions = {}): Promise<Diagnosis> {
     const advertised = this.#broker.clientProblems().flatMap(({ subject }) => subject.advertisedToLocalClient ?? []);
-    const probes = [...new Map(advertised.map((address) => [textOf(address), address]))].map(
+    const probes = [...new Map(advertised.map((address) => [formatAddress(address), address]))].map(
       async ([text, address]) => {
         const reachability = await probeAddress(address, this.#clock, probe);
         return reachability === 'unknown-name' || reachability === 'unreachable' ? text : [];
@@ -128,7 +128,7 @@ export class AddressCheck {
     );
     const [finding, ...unreachable] = await Promise.all([this.finding(probe), ...probes]);
     this.#unreachable = new Set(unreachable.flat());
-    const diagnosis = await examine();
+    const diagnosis = await runChecks();
     if (finding === undefined) return diagnosis;
     const checked = withoutFailedChecks(diagnosis.checked, [{ rule: 'unreachable-address' }]);
     return { ...diagnosis, findings: [finding, ...diagnosis.findings], checked };
@@ -142,7 +142,7 @@ export class AddressCheck {
   isStuckAfterBootstrap({ count, subject }: ClientProblem, connections: readonly ConnectionView[]): boolean {
     const { advertisedToLocalClient: advertised, isUncertain } = subject;
     if (connections.some(({ isPastBootstrap }) => isPastBootstrap)) return false;
-    if (advertised !== undefined && !this.#unreachable.has(textOf(advertised))) return false;
+    if (advertised !== undefined && !this.#unreachable.has(formatAddress(advertised))) return false;
     const nowMs = this.#clock.nowMs();
     return (
       (!isUncertain && count >= MIN_BOOTSTRAP_ATTEMPTS) ||

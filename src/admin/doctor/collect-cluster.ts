@@ -25,12 +25,12 @@ import type { ClusterHealth, DoctorOptions } from './context.ts';
 import { gapIf, TIMED_OUT } from './gaps.ts';
 
 /** A broker counts as unresponsive after this time. Elections take less. */
-const UNRESPONSIVE_MS = 4000;
+const UNRESPONSIVE_AFTER_MS = 4000;
 const RECHECK_TIMEOUT_MS = 2000;
 /** A voter that has not caught up for this long is lagging. */
 const MAX_VOTER_LAG_MS = 5000;
 /** A running voter fetches at least once in this time. */
-const VOTER_FETCH_MS = 600;
+const VOTER_FETCH_INTERVAL_MS = 600;
 const MAX_QUORUM_QUERIES = 10;
 const MAX_TOPICS_WITH_CONFIGS = 200;
 /** A slow or distant cluster gets this many times as long as its first responses took. */
@@ -107,7 +107,7 @@ async function collectMinInsync(client: KafkaClient, topics: readonly TopicInfo[
   const resources = names
     .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
     .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
-  const options = { timeoutMs: effectiveTimeoutMs(client, UNRESPONSIVE_MS), names: ['min.insync.replicas'] };
+  const options = { timeoutMs: effectiveTimeoutMs(client, UNRESPONSIVE_AFTER_MS), names: ['min.insync.replicas'] };
   const described =
     resources.length === 0 ? [] : ((await ignoreKafkaError(describeConfigs(client, resources, options))) ?? []);
   const minInsyncReplicas = new Map(
@@ -130,18 +130,18 @@ export async function collectCluster(client: KafkaClient, options: DoctorOptions
   const topicsStartMs = clock.monotonicMs();
   const topics = brokerView?.topics() ?? (await readAllTopics(client, requestOptions(client)));
   // In a cluster, that time may include an attempt on an unresponsive broker.
-  const slowMs = nodes.size === 1 ? Math.round(TIMEOUT_FACTOR * (clock.monotonicMs() - topicsStartMs)) : 0;
+  const scaledTimeoutMs = nodes.size === 1 ? Math.round(TIMEOUT_FACTOR * (clock.monotonicMs() - topicsStartMs)) : 0;
   raiseMinTimeout(
     client,
     MAX_ROUND_TRIPS * Math.min(topicsStartMs - startMs, clock.monotonicMs() - topicsStartMs, MAX_ROUND_TRIP_MS),
   );
-  const timeoutMs = effectiveTimeoutMs(client, Math.max(UNRESPONSIVE_MS, slowMs));
+  const timeoutMs = effectiveTimeoutMs(client, Math.max(UNRESPONSIVE_AFTER_MS, scaledTimeoutMs));
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
   const allowed =
     brokerView === undefined ? await getAuthorizedOperations(client, requestOptions(client), operations) : ALL_ALLOWED;
   const isDescribeDenied = !allowed.onCluster('DESCRIBE');
   options.onConnected?.();
-  const [brokers, first, { isPartial, ...configs }, fenced] = await Promise.all([
+  const [brokers, initialQuorum, { isPartial, ...configs }, fenced] = await Promise.all([
     collectBrokers(client, alive, !isDescribeDenied, timeoutMs),
     collectQuorum(client, isDescribeDenied ? [] : alive, timeoutMs),
     collectMinInsync(client, [...topics.values()], allowed),
@@ -150,12 +150,12 @@ export async function collectCluster(client: KafkaClient, options: DoctorOptions
   // The broker in which the doctor runs is evidently alive.
   const unresponsive = new Set([...brokers.unresponsive].filter((id) => id !== brokerView?.nodeId));
   // After an election, or a pause of the leader, running voters seem to lag until their next fetch.
-  if (first.quorum?.lagging.length) await client.sleep(VOTER_FETCH_MS);
+  if (initialQuorum.quorum?.lagging.length) await client.sleep(VOTER_FETCH_INTERVAL_MS);
   // A leader that has just lost the other voters still leads for some seconds.
-  const isUncertain = first.quorum !== undefined && unresponsive.size + first.quorum.lagging.length > 0;
+  const isUncertain = initialQuorum.quorum !== undefined && unresponsive.size + initialQuorum.quorum.lagging.length > 0;
   const responsive = alive.filter((id) => !unresponsive.has(id));
   const recheckMs = unresponsive.size > 0 ? effectiveTimeoutMs(client, RECHECK_TIMEOUT_MS) : timeoutMs;
-  const { quorum, timedOutIds } = isUncertain ? await collectQuorum(client, responsive, recheckMs) : first;
+  const { quorum, timedOutIds } = isUncertain ? await collectQuorum(client, responsive, recheckMs) : initialQuorum;
   // A hung broker times out every request, which says nothing about the controllers.
   const timedOutId = quorum === undefined ? timedOutIds.find((id) => !brokers.unresponsive.has(id)) : undefined;
   const hasNoController =

@@ -27,13 +27,13 @@ export interface CollectLimits {
   /** The timeout of each request. */
   readonly timeoutMs: number;
   /** The monotonic deadline after which no more groups are queried. */
-  readonly endMs: number;
+  readonly deadlineMs: number;
   /** The unresponsive brokers, which are not queried for offsets. */
   readonly unresponsive: ReadonlySet<number>;
 }
 
 function defaultLimits(client: KafkaClient): CollectLimits {
-  return { ...requestOptions(client), endMs: Number.POSITIVE_INFINITY, unresponsive: new Set() };
+  return { ...requestOptions(client), deadlineMs: Number.POSITIVE_INFINITY, unresponsive: new Set() };
 }
 
 /** A one-shot command requests all items at once, because each batch would cost round trips. */
@@ -57,7 +57,7 @@ export async function collectGroups(
   const failedIds: string[] = [];
   let failedBatches = 0;
   for (const ids of inBatches(client, groupIds, GROUPS_PER_REQUEST)) {
-    if (client.environment.clock.monotonicMs() > limits.endMs || failedBatches >= MAX_FAILED_BATCHES) {
+    if (client.environment.clock.monotonicMs() > limits.deadlineMs || failedBatches >= MAX_FAILED_BATCHES) {
       failedIds.push(...ids);
       continue;
     }

@@ -3,7 +3,7 @@ import type {
   DataLoss,
   RejectionSummary,
   ReplicaLoss,
-  StorageDamage,
+  StorageCorruption,
   UnwrittenRecords,
 } from '../../server/broker/broker-view.ts';
 import type { FaultState } from '../../server/broker/faults/types.ts';
@@ -81,7 +81,7 @@ export interface BrokerInternals {
   /** The replicas on this broker that were found to have lost records. */
   lostReplicas(): readonly ReplicaLoss[];
   dataLosses(): readonly DataLoss[];
-  storageDamage(): readonly StorageDamage[];
+  storageCorruption(): readonly StorageCorruption[];
   unwrittenRecords(): Promise<readonly UnwrittenRecords[]>;
   /** The fault injection rules. */
   faults(): readonly FaultState[];

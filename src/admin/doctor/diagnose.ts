@@ -26,10 +26,10 @@ const MAX_GROUPS = 500;
 /** Looking for similar names takes time with thousands of topics. */
 const MAX_SIMILAR_TOPICS = 50;
 /** The rules yield to the event loop after this time. */
-const SLICE_MS = 4;
+const TIME_SLICE_MS = 4;
 /** While a broker is unresponsive: the timeout of each group request, and of all of them together. */
-const SHORT_REQUEST_MS = 1000;
-const SHORT_TOTAL_MS = 2000;
+const DEGRADED_REQUEST_TIMEOUT_MS = 1000;
+const DEGRADED_TOTAL_TIMEOUT_MS = 2000;
 
 export interface DoctorResult {
   readonly findings: readonly Finding[];
@@ -61,24 +61,24 @@ export class Doctor {
       this.#options.brokerView?.unwrittenRecords(),
     ]);
     const { unresponsive } = cluster;
-    const shortLimits = {
-      timeoutMs: effectiveTimeoutMs(client, SHORT_REQUEST_MS),
-      endMs: this.#nowMs() + SHORT_TOTAL_MS,
+    const degradedLimits = {
+      timeoutMs: effectiveTimeoutMs(client, DEGRADED_REQUEST_TIMEOUT_MS),
+      deadlineMs: this.#nowMs() + DEGRADED_TOTAL_TIMEOUT_MS,
       unresponsive,
     };
-    const limits = unresponsive.size === 0 ? undefined : shortLimits;
+    const limits = unresponsive.size === 0 ? undefined : degradedLimits;
     const { ids, isPartial } =
       groupId === undefined ? await this.#listGroups(limits) : { ids: [groupId], isPartial: false };
     const groupIds = ids.slice(0, MAX_GROUPS);
     const { groups, failedIds } = await collectGroups(client, groupIds, async () => cluster.topics, limits);
     const context = { ...(await this.#buildContext(cluster, groups, limits)), rejections, unwritten };
     const all = runRules(context);
-    let sliceEndMs = this.#nowMs() + SLICE_MS;
+    let sliceEndMs = this.#nowMs() + TIME_SLICE_MS;
     for (const group of context.groups) {
       all.push(...runRules(context, group));
       if (this.#nowMs() < sliceEndMs) continue;
       await client.sleep(0);
-      sliceEndMs = this.#nowMs() + SLICE_MS;
+      sliceEndMs = this.#nowMs() + TIME_SLICE_MS;
     }
     // Group requests would wait for the unresponsive brokers.
     const missing = unresponsive.size > 0 ? [] : groupIds.filter((id) => !context.statuses.has(id));
@@ -114,12 +114,12 @@ export class Doctor {
   async examineGroup(groupId: string, displayed?: GroupInfo): Promise<readonly Finding[]> {
     const client = this.#client;
     let topics = this.#options.brokerView?.topics();
-    const known = topics;
+    const brokerTopics = topics;
     const options = requestOptions(client);
     const {
       groups: [found],
     } = await collectGroups(client, [groupId], async (names) => {
-      topics = known ?? (await readTopics(client, [...names, OFFSETS_TOPIC], options));
+      topics = brokerTopics ?? (await readTopics(client, [...names, OFFSETS_TOPIC], options));
       return topics;
     });
     if (found === undefined) return [];
@@ -127,7 +127,7 @@ export class Doctor {
     // Other topics matter only when one of these may have a misspelled name, or when a streams group lacks a topic.
     const needsAll =
       found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
-    if (topics === undefined || (known === undefined && needsAll)) topics = await readAllTopics(client, options);
+    if (topics === undefined || (brokerTopics === undefined && needsAll)) topics = await readAllTopics(client, options);
     // Keep the start offsets that were inferred for a share group that starts at the earliest record.
     const overrides = found.share?.startsAtEarliest ? undefined : displayed;
     const group = { ...found, ...overrides };
@@ -140,7 +140,9 @@ export class Doctor {
     };
     const context = await this.#buildContext({ ...emptyCluster, topics }, [group]);
     const findings = context.groups.flatMap((observed) => runRules(context, observed));
-    return sortBySeverity(known === undefined ? await withoutUnauthorizedTopics(client, findings, context) : findings);
+    return sortBySeverity(
+      brokerTopics === undefined ? await withoutUnauthorizedTopics(client, findings, context) : findings,
+    );
   }
 
   /** The evidence for the status of a group; null when there is no such group. */

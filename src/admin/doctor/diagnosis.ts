@@ -45,10 +45,12 @@ export function mergeBrokerDiagnoses(local: Diagnosis, brokers: readonly (Diagno
 
 /** Removes suggested commands that read a record of a corrupt partition. The corruption finding has one that works. */
 function withoutFailingReads(findings: readonly Finding[]): Finding[] {
-  const damaged = findings.filter(({ rule, severity }) => rule === 'storage-damaged' && severity === 'problem');
+  const corruptionFindings = findings.filter(
+    ({ rule, severity }) => rule === 'storage-damaged' && severity === 'problem',
+  );
   return findings.map((finding) => {
     const { command, commandPurpose: _, ...rest } = finding;
-    const mayFail = damaged.some(({ about: { topic = '', partition = -1 } }) =>
+    const mayFail = corruptionFindings.some(({ about: { topic = '', partition = -1 } }) =>
       showsRecordOf(command ?? '', { topic, partition }),
     );
     return mayFail ? { ...rest, command: null } : finding;

@@ -21,11 +21,11 @@ function isExplained(error: unknown): boolean {
 export async function findClusterProblem(client: KafkaClient, wait: OperationWait): Promise<BlockingCause | undefined> {
   const knownCause = findClientSideCause(client, wait);
   if (knownCause !== undefined) return knownCause;
-  const [{ mayBeExplained, findBlockingCause, topicsToProbe }, { probeCluster }] = await Promise.all([
+  const [{ isDiagnosable, findBlockingCause, topicsToProbe }, { probeCluster }] = await Promise.all([
     import('./problems/reasons.ts'),
     import('./problems/probe.ts'),
   ]);
-  if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
+  if (!isDiagnosable(wait) || client.config.usesControllers) return undefined;
   const probe = await probeCluster(client, topicsToProbe(wait));
   const clusterId = probe.clusterId ?? client.metadata.clusterId;
   return findBlockingCause(wait, probe, await client.environment.localControllers?.(clusterId));
@@ -40,7 +40,7 @@ export async function explainUnavailableBrokers(
 }
 
 /** False for a failure that names its cause: a port with another protocol, or a TLS handshake that fails. */
-function isVague(error: KafkaError): boolean {
+function needsDiagnosis(error: KafkaError): boolean {
   const peer = [error, error.cause].find((it) => it instanceof PeerError);
   return !isExplained(error) && peer?.kind !== 'wrong answer' && !hasReason(error, 'lost-before-tls', 'lost-in-tls');
 }
@@ -53,7 +53,7 @@ export async function explainFailure(client: KafkaClient, error: Error): Promise
   const { message } = await withCause(error);
   // A per-item error in a response has no retry state attached.
   const isItemError =
-    error instanceof KafkaError && failedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
+    error instanceof KafkaError && failedWaitOf(error) === undefined && isRetriable(error) && needsDiagnosis(error);
   if (!isItemError || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');
   const wait = new OperationWait({}, 0).recordError(error);
   return (
@@ -67,11 +67,11 @@ export async function explainFailure(client: KafkaClient, error: Error): Promise
  * stays too, except that a full disk is KAFKA_STORAGE_ERROR.
  */
 export async function withCause<E>(error: E): Promise<E | KafkaError> {
-  const ended = failedWaitOf(error);
-  if (ended === undefined || !(error instanceof KafkaError) || !isVague(error)) return error;
-  const { client, wait } = ended;
+  const failure = failedWaitOf(error);
+  if (failure === undefined || !(error instanceof KafkaError) || !needsDiagnosis(error)) return error;
+  const { client, wait } = failure;
   const reason = await findClusterProblem(client, wait);
-  const isWrapper = ended.error !== error && !(ended.error instanceof PeerError);
+  const isWrapper = failure.error !== error && !(failure.error instanceof PeerError);
   if (isWrapper && reason === undefined) return error;
   const hasOwnText = isWrapper && !hasReason(error, 'no-leader');
   const text = (hasOwnText ? `${error.message}: ` : '') + (reason?.text ?? wait.statusText);

@@ -64,6 +64,6 @@ export function subcommandLine(
 }
 
 /** An `ottla consume` command line. A topic name may begin with a dash, like an option. */
-export function consumeLine(prefix: CommandPrefix, topic: string, ...options: readonly string[]): string {
+export function consumeCommandLine(prefix: CommandPrefix, topic: string, ...options: readonly string[]): string {
   return commandLine(prefix, 'consume', ...(topic.startsWith('-') ? [...options, '--', topic] : [topic, ...options]));
 }

@@ -27,14 +27,14 @@ export interface LogMetadata {
 
 /**
  * @param partitions those of `topics` whose leaders respond
- * @param all the topics of the cluster
+ * @param allTopics the topics of the cluster
  * @param configNames must include `cleanup.policy`; `all` reads every config
  */
 export async function readLogMetadata(
   client: KafkaClient,
   topics: readonly TopicInfo[],
   partitions: readonly TopicIdPartition[],
-  all: ReadonlyMap<string, TopicInfo>,
+  allTopics: ReadonlyMap<string, TopicInfo>,
   configNames: readonly string[] | 'all' = ['cleanup.policy'],
 ): Promise<LogMetadata> {
   const resources = topics.map(({ name }) => ({ type: ConfigResourceType.TOPIC, name }));
@@ -48,7 +48,7 @@ export async function readLogMetadata(
     readLogOffsets(client, partitions),
     describeProducers(client, readable, shortTimeout(client)),
     describeConfigs(client, describable, configNames === 'all' ? {} : { names: configNames }),
-    isMetadataOnly(client) ? firstRecentOffsets(client, readable, allowed, all) : undefined,
+    isMetadataOnly(client) ? firstRecentOffsets(client, readable, allowed, allTopics) : undefined,
   ]);
   const error = namedError('TOPIC_AUTHORIZATION_FAILED');
   const denied = resources.map((resource): DescribedConfigs => ({ resource, error, entries: [] }));

@@ -14,10 +14,10 @@ export class OffsetSet {
     if (end <= start) return;
     const first = countBelow(this.#ends, start);
     const last = countBelow(this.#starts, end + 1) - 1;
-    const joinedCount = last - first + 1;
-    const [before = start, after = end] = joinedCount > 0 ? [this.#starts[first], this.#ends[last]] : [];
-    this.#starts.splice(first, joinedCount, Math.min(start, before));
-    this.#ends.splice(first, joinedCount, Math.max(end, after));
+    const mergedCount = last - first + 1;
+    const [before = start, after = end] = mergedCount > 0 ? [this.#starts[first], this.#ends[last]] : [];
+    this.#starts.splice(first, mergedCount, Math.min(start, before));
+    this.#ends.splice(first, mergedCount, Math.max(end, after));
     this.#sums.length = Math.min(this.#sums.length, first);
   }
 

@@ -36,7 +36,7 @@ export interface CountLimits {
 }
 
 const DEFAULT_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_000 };
-const BYTES_PER_MS = 2000;
+const SCAN_BYTES_PER_MS = 2000;
 const MAX_SCAN_MS = 3000;
 const MAX_GAPS = 1_000_000;
 /** The size of the tail that is scanned of a log that exceeds the limits. */
@@ -46,23 +46,23 @@ const FETCH_BYTES = { maxBytes: 4_000_000, partitionMaxBytes: 1_000_000 };
 /** Just enough to fetch a transaction marker. */
 const MARKER_BYTES = { maxBytes: 1_000_000, partitionMaxBytes: 100 };
 /** No API reports that a log was compacted. So one that has changed is counted again after this time, or when it has shrunk. */
-const RECOUNT_MS = 60_000;
+const RECOUNT_INTERVAL_MS = 60_000;
 const EVICT_AFTER_MS = 20 * 60_000;
 
 /** The scan state of one log. Times are monotonic. */
 class LogScan {
   log: CountedLog;
-  seenMs = 0;
+  lastUsedMs = 0;
   /** True when every offset is a record; undefined until the leader was queried. */
   isDense: boolean | undefined;
   scanned = new OffsetSet();
   gaps = new OffsetSet();
   /** The start of an open transaction, if no other producer can have written markers after it. */
-  openOffset = Number.POSITIVE_INFINITY;
+  openTransactionOffset = Number.POSITIVE_INFINITY;
   /** Where a metadata-only client assumes the last marker. Without this guess, many caught-up groups would show lag. */
   markerOffset = -1;
   /** When the cleanup policy was last checked, and the log at that time. */
-  checked: { readonly atMs: number; readonly log: CountedLog } | undefined;
+  lastPolicyCheck: { readonly atMs: number; readonly log: CountedLog } | undefined;
   pending: Promise<void> | undefined;
 
   readonly #limits: CountLimits;
@@ -77,24 +77,25 @@ class LogScan {
     const before = this.log;
     this.log = log.fromOffset === undefined ? log : { ...log, sizeBytes: before.sizeBytes };
     this.#fromOffset = Math.min(this.#fromOffset, log.fromOffset ?? 0);
-    this.seenMs = nowMs;
+    this.lastUsedMs = nowMs;
     if (log.endOffset < before.endOffset) this.invalidateFrom(log.endOffset);
     else if (this.gaps.rangeCount > MAX_GAPS) this.invalidateFrom(0);
     else if (log.startOffset === before.startOffset && (log.sizeBytes ?? Number.NaN) < (before.sizeBytes ?? 0))
-      this.checked = undefined;
+      this.lastPolicyCheck = undefined;
   }
 
   invalidateFrom(offset: number): void {
     this.scanned.truncate(offset);
     this.gaps.truncate(offset);
-    this.openOffset = Number.POSITIVE_INFINITY;
+    this.openTransactionOffset = Number.POSITIVE_INFINITY;
   }
 
-  needsCheck(nowMs: number): boolean {
-    const { log, checked } = this;
-    if (checked === undefined) return log.endOffset > log.startOffset;
-    const hasChanged = log.endOffset !== checked.log.endOffset || log.sizeBytes !== checked.log.sizeBytes;
-    return hasChanged && nowMs - checked.atMs > RECOUNT_MS;
+  needsPolicyCheck(nowMs: number): boolean {
+    const { log, lastPolicyCheck } = this;
+    if (lastPolicyCheck === undefined) return log.endOffset > log.startOffset;
+    const hasChanged =
+      log.endOffset !== lastPolicyCheck.log.endOffset || log.sizeBytes !== lastPolicyCheck.log.sizeBytes;
+    return hasChanged && nowMs - lastPolicyCheck.atMs > RECOUNT_INTERVAL_MS;
   }
 
   /** The offsets from the first one that is still to be read. */
@@ -105,8 +106,8 @@ class LogScan {
     const unscannedCount = endOffset - startOffset - this.scanned.sizeBetween(startOffset, endOffset);
     const bytesPerOffset = (sizeBytes ?? 0) / Math.max(1, endOffset - this.log.startOffset);
     const isHuge = unscannedCount > maxOffsets || unscannedCount * bytesPerOffset > maxBytes;
-    const lastCount = Math.ceil(Math.min(TAIL_OFFSETS, maxOffsets, TAIL_BYTES / bytesPerOffset));
-    const offset = this.scanned.firstMissing(Math.max(startOffset, isHuge ? endOffset - lastCount : 0));
+    const tailCount = Math.ceil(Math.min(TAIL_OFFSETS, maxOffsets, TAIL_BYTES / bytesPerOffset));
+    const offset = this.scanned.firstMissing(Math.max(startOffset, isHuge ? endOffset - tailCount : 0));
     return { topic, partition, offset, endOffset };
   }
 }
@@ -117,7 +118,7 @@ export class RecordCounter {
   readonly #scans = new Map<string, LogScan>();
   readonly #limits: CountLimits;
   #budget: { bytes: number; readonly atMs: number };
-  #sweptMs = 0;
+  #lastEvictionMs = 0;
 
   constructor(limits = DEFAULT_LIMITS) {
     this.#limits = limits;
@@ -137,13 +138,16 @@ export class RecordCounter {
       scan.update(log, nowMs);
       return scan;
     });
-    if (nowMs - this.#sweptMs > RECOUNT_MS) {
-      this.#sweptMs = nowMs;
-      for (const [name, { seenMs }] of this.#scans) if (nowMs - seenMs > EVICT_AFTER_MS) this.#scans.delete(name);
+    if (nowMs - this.#lastEvictionMs > RECOUNT_INTERVAL_MS) {
+      this.#lastEvictionMs = nowMs;
+      for (const [name, { lastUsedMs }] of this.#scans)
+        if (nowMs - lastUsedMs > EVICT_AFTER_MS) this.#scans.delete(name);
     }
     const awaitPending = () => Promise.all(new Set(scans.map(({ pending }) => pending)));
     await awaitPending();
-    const due = scans.filter((scan) => scan.pending === undefined && (hasUnscanned(scan) || scan.needsCheck(nowMs)));
+    const due = scans.filter(
+      (scan) => scan.pending === undefined && (hasUnscanned(scan) || scan.needsPolicyCheck(nowMs)),
+    );
     if (due.length > 0) {
       const pending = ignoreKafkaError(this.#update(client, due, metadata)).finally(() => {
         for (const scan of due) scan.pending = undefined;
@@ -164,7 +168,8 @@ export class RecordCounter {
       markerOffset >= offset && markerOffset < endOffset && scanned.firstMissing(markerOffset) === markerOffset;
     return {
       count: offsets - scan.gaps.sizeBetween(offset, endOffset) - Number(hasMarker),
-      isExact: scan.isDense === true || scan.scanned.firstMissing(offset) >= Math.min(endOffset, scan.openOffset),
+      isExact:
+        scan.isDense === true || scan.scanned.firstMissing(offset) >= Math.min(endOffset, scan.openTransactionOffset),
     };
   }
 
@@ -184,7 +189,10 @@ export class RecordCounter {
     if (isMetadataOnly(client)) return;
     const { clock } = client.environment;
     const startMs = clock.monotonicMs();
-    const bytes = Math.min(this.#limits.maxBytes, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
+    const bytes = Math.min(
+      this.#limits.maxBytes,
+      this.#budget.bytes + (startMs - this.#budget.atMs) * SCAN_BYTES_PER_MS,
+    );
     this.#budget = { bytes, atMs: startMs };
     // Shortest first, so that small logs do not wait behind a long one.
     let active = scans
@@ -204,7 +212,8 @@ export class RecordCounter {
         scan.scanned.add(offset, nextOffset);
         hasMoved ||= nextOffset > offset;
         const isOpen = fetched.lastStableOffset < fetched.highWatermark;
-        scan.openOffset = isOpen && singleProducer.has(scan) ? fetched.lastStableOffset : Number.POSITIVE_INFINITY;
+        scan.openTransactionOffset =
+          isOpen && singleProducer.has(scan) ? fetched.lastStableOffset : Number.POSITIVE_INFINITY;
         return hasUnscanned(scan) && nextOffset < fetched.lastStableOffset;
       });
       if (!hasMoved) break;
@@ -220,7 +229,7 @@ async function findCompacted(
   metadata: LogMetadata | undefined,
 ): Promise<void> {
   const atMs = client.environment.clock.monotonicMs();
-  const due = scans.filter((scan) => scan.needsCheck(atMs));
+  const due = scans.filter((scan) => scan.needsPolicyCheck(atMs));
   const resources = [...new Set(due.map(({ log }) => log.topic))]
     .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
     .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
@@ -233,7 +242,7 @@ async function findCompacted(
     ),
   );
   for (const scan of due) {
-    scan.checked = { atMs, log: scan.log };
+    scan.lastPolicyCheck = { atMs, log: scan.log };
     if (!compacted.has(scan.log.topic)) continue;
     scan.isDense = false;
     scan.invalidateFrom(0);

@@ -12,9 +12,9 @@ const MAX_ROUNDS = 4;
 /** The first round asks for the oldest record, the newest one, and for ages from a second to four months. */
 const FIRST_AGES_MS = Array.from({ length: 15 }, (_, step) => 1000 * 3.2 ** step);
 /** A later round splits a search's time range into this many parts. */
-const PARTS = 13;
+const SPLIT_COUNT = 13;
 /** The distances from the time at which steady traffic would have written the record, in units of the tolerance. */
-const NEAR_STEPS = [-1.35, -0.45, 0.45, 1.35];
+const INTERPOLATION_STEPS = [-1.35, -0.45, 0.45, 1.35];
 /** The searches of one partition that get their own requests in a round. */
 const MAX_SEARCHES = 3;
 /** A search ends when it knows the age of its record to a hundredth, or to a second. */
@@ -33,15 +33,19 @@ interface Search extends TopicPartition {
 }
 
 /** The timestamps to query after the first round. The age range is split geometrically. */
-function timesFor({ offset, fromMs, toMs, fromOffset, toOffset }: Search, nowMs: number): number[] {
+function nextQueryTimestamps({ offset, fromMs, toMs, fromOffset, toOffset }: Search, nowMs: number): number[] {
   const [oldestMs, newestMs] = [nowMs - fromMs, nowMs - toMs + TOLERANCE_MS];
   const spread = Array.from(
-    { length: PARTS - 1 },
-    (_, at) => nowMs - newestMs * (oldestMs / newestMs) ** ((at + 1) / PARTS),
+    { length: SPLIT_COUNT - 1 },
+    (_, at) => nowMs - newestMs * (oldestMs / newestMs) ** ((at + 1) / SPLIT_COUNT),
   );
-  const steadyMs = fromMs + ((toMs - fromMs) * (offset - fromOffset)) / (toOffset - fromOffset);
+  const interpolatedMs = fromMs + ((toMs - fromMs) * (offset - fromOffset)) / (toOffset - fromOffset);
   const near =
-    toOffset < 0 ? [] : NEAR_STEPS.map((step) => steadyMs + step * (TOLERANCE * (nowMs - steadyMs) + TOLERANCE_MS));
+    toOffset < 0
+      ? []
+      : INTERPOLATION_STEPS.map(
+          (step) => interpolatedMs + step * (TOLERANCE * (nowMs - interpolatedMs) + TOLERANCE_MS),
+        );
   // Records that were written in one burst have almost the time of the one before them.
   const burstMs = fromMs + (TOLERANCE * oldestMs) / 2 + TOLERANCE_MS;
   return [fromMs + 1, burstMs, ...spread, ...near].filter((timeMs) => timeMs > fromMs && timeMs <= toMs);
@@ -62,13 +66,13 @@ function narrow(search: Search, queriedMs: number, found: OffsetAndTimestamp): v
 }
 
 /** The timestamp of each record. It is a later time when the search was cut short, and undefined when nothing is known. */
-export async function recordTimes(
+export async function findRecordTimestamps(
   client: KafkaClient,
   positions: readonly (TopicPartition & { readonly offset: number })[],
   timeoutMs: number,
 ): Promise<(number | undefined)[]> {
   const { clock } = client.environment;
-  const [nowMs, endMs] = [clock.nowMs(), clock.monotonicMs() + timeoutMs];
+  const [nowMs, deadlineMs] = [clock.nowMs(), clock.monotonicMs() + timeoutMs];
   const searches = positions.map(
     ({ topic, partition, offset }): Search => ({
       topic,
@@ -82,21 +86,21 @@ export async function recordTimes(
   );
   const uncertainty = ({ fromMs, toMs }: Search): number =>
     (toMs - fromMs - TOLERANCE_MS) / (nowMs - toMs + TOLERANCE_MS);
-  const isOpen = (search: Search): boolean => uncertainty(search) > TOLERANCE;
+  const isUnresolved = (search: Search): boolean => uncertainty(search) > TOLERANCE;
   const ageTimes = FIRST_AGES_MS.map((ageMs) => nowMs - ageMs).filter((timeMs) => timeMs > 0);
   // Brokers before 3.0 do not support MAX_TIMESTAMP, so their searches may take another round.
   const firstTimes = [0, ...ageTimes, OffsetSpec.MAX_TIMESTAMP];
-  let open = searches;
+  let unresolved = searches;
   // Under a quota, each of the many requests would be throttled.
-  const hasTime = (): boolean => clock.monotonicMs() < endMs && !client.network.throttle.isActive;
-  for (let round = 0; round < MAX_ROUNDS && open.length > 0 && hasTime(); round++) {
+  const hasTime = (): boolean => clock.monotonicMs() < deadlineMs && !client.network.throttle.isActive;
+  for (let round = 0; round < MAX_ROUNDS && unresolved.length > 0 && hasTime(); round++) {
     // A request may name a partition only once, but its response serves all searches there.
-    const byPartition = groupBy(open, nameOfPartition);
+    const byPartition = groupBy(unresolved, nameOfPartition);
     const requests: (TopicPartition & { readonly timestamp: number })[][] = [];
     for (const all of byPartition.values()) {
       const distinct = [...new Map(all.map((search) => [search.offset, search])).values()];
       const leastCertain = distinct.sort((a, b) => uncertainty(b) - uncertainty(a)).slice(0, MAX_SEARCHES);
-      const times = round === 0 ? firstTimes : leastCertain.flatMap((search) => timesFor(search, nowMs));
+      const times = round === 0 ? firstTimes : leastCertain.flatMap((search) => nextQueryTimestamps(search, nowMs));
       const { topic = '', partition = 0 } = all[0] ?? {};
       for (const [at, timestamp] of [...new Set(times.map(Math.round))].entries())
         requests[at] = [...(requests[at] ?? []), { topic, partition, timestamp }];
@@ -111,10 +115,12 @@ export async function recordTimes(
         for (const search of byPartition.get(nameOfPartition(query)) ?? []) narrow(search, query.timestamp, found);
       }
     }
-    open = open.filter((search) => search.fromMs >= 0 && responses[0]?.has(nameOfPartition(search)) && isOpen(search));
+    unresolved = unresolved.filter(
+      (search) => search.fromMs >= 0 && responses[0]?.has(nameOfPartition(search)) && isUnresolved(search),
+    );
   }
   return searches.map((search) => {
-    const timeMs = isOpen(search) ? search.toMs : search.fromMs;
-    return timeMs > 0 && (timeMs < nowMs || !isOpen(search)) ? timeMs : undefined;
+    const timeMs = isUnresolved(search) ? search.toMs : search.fromMs;
+    return timeMs > 0 && (timeMs < nowMs || !isUnresolved(search)) ? timeMs : undefined;
   });
 }

@@ -5,7 +5,7 @@ export function isPattern(text: string): boolean {
 }
 
 /** Returns a matcher for a pattern in which `*` matches any substring. It never backtracks. */
-export function wildcard(pattern: string): (text: string) => boolean {
+export function wildcardMatcher(pattern: string): (text: string) => boolean {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();
   if (last === undefined) return (text) => text === first;
@@ -24,6 +24,6 @@ export function wildcard(pattern: string): (text: string) => boolean {
 
 /** Returns a matcher for topic names. Internal topics match only a pattern that begins with `_`. */
 export function topicPattern(pattern: string): (topic: string) => boolean {
-  const matches = wildcard(pattern);
+  const matches = wildcardMatcher(pattern);
   return (topic) => matches(topic) && (pattern.startsWith('_') || !isInternalTopic(topic));
 }

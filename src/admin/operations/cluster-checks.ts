@@ -191,6 +191,6 @@ export async function topicsWithConfigsApplied(
 /** True when a connected broker lacks DescribeQuorum, which every KRaft broker serves. */
 export function usesZooKeeper(client: KafkaClient): boolean {
   return client.knownNodes.some(
-    (node) => client.network.ready(node)?.versions.supports(ApiKey.DescribeQuorum) === false,
+    (node) => client.network.readyConnection(node)?.versions.supports(ApiKey.DescribeQuorum) === false,
   );
 }

@@ -112,7 +112,7 @@ async function findAbsentTopics({ client }: AdminContext, names: readonly string
     });
     return absent.length === 0;
   };
-  await pollUntil(client.polling(PROPAGATION_TIMEOUT_MS, POLL_INTERVAL_MS), haveAppeared);
+  await pollUntil(client.pollOptions(PROPAGATION_TIMEOUT_MS, POLL_INTERVAL_MS), haveAppeared);
   return absent;
 }
 

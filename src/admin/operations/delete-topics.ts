@@ -32,7 +32,7 @@ export interface DeletionReport extends ItemReport {
   readonly wasMissing: boolean;
 }
 
-const MISSING: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID']);
+const UNKNOWN_TOPIC_ERRORS: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID']);
 
 /** Deletes by id, because a connected client may auto-create a topic of the same name before a request is retried. */
 function deletionStep({ client }: AdminContext, topics: readonly TopicDeletion[]): ChangeStep {
@@ -66,7 +66,7 @@ export function planCheckedTopicDeletion(
     const results = rejected ?? (await executeStep(context, deletionStep(context, items)));
     return Array.from(results, ([name, rawResult]) => {
       const result = rejected ? rawResult : resultWithPermissionHint(rawResult, `Delete on topic ${name}`);
-      const wasMissing = ifExists && result.outcome !== 'done' && MISSING.has(result.cause.errorName);
+      const wasMissing = ifExists && result.outcome !== 'done' && UNKNOWN_TOPIC_ERRORS.has(result.cause.errorName);
       return {
         ...resourceReport(context, 'topic', name, 'deleted', wasMissing ? { outcome: 'done' } : result),
         wasMissing,

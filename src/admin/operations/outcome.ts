@@ -35,7 +35,7 @@ export type ItemResult =
       readonly outcome: 'refused' | 'unknown';
       readonly cause: KafkaError;
       /** True for an item that is partly changed, and whose other parts were rejected. */
-      readonly isFinal?: boolean;
+      readonly isPartlyRejected?: boolean;
     };
 
 export interface ItemReport {
@@ -126,12 +126,12 @@ function describeCommand(context: AdminContext, kind: ResourceKind, name: string
 
 function buildFailure(
   summary: string,
-  { outcome, cause, isFinal }: FailedResult,
+  { outcome, cause, isPartlyRejected }: FailedResult,
   showCommand: () => string,
 ): ChangeFailure {
   const text = `${summary}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
   if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
-  const hint = isFinal ? 'To see it' : 'It can still happen later, so look again before you repeat it';
+  const hint = isPartlyRejected ? 'To see it' : 'It can still happen later, so look again before you repeat it';
   return new ChangeFailure(outcome, `${text} ${hint}: ${showCommand()}`, cause);
 }
 

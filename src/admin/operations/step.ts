@@ -96,7 +96,7 @@ async function pollForApplied(context: AdminContext, step: ChangeStep, keys: rea
     return changed.size === keys.length;
   };
   if (keys.length > 0)
-    await ignoreKafkaError(pollUntil(context.client.polling(VERIFY_TIMEOUT_MS, 10 * POLL_INTERVAL_MS), poll));
+    await ignoreKafkaError(pollUntil(context.client.pollOptions(VERIFY_TIMEOUT_MS, 10 * POLL_INTERVAL_MS), poll));
   return changed;
 }
 
@@ -116,7 +116,7 @@ async function awaitPropagation(
   const timeoutMs = initialMetadata?.timeoutMs ?? defaultApiTimeoutMs;
   const waitFor = async (node: number, wait: OperationWait): Promise<KafkaError | undefined> => {
     let propagationError: KafkaError | undefined;
-    await pollUntil(client.polling(defaultApiTimeoutMs, POLL_INTERVAL_MS), async () => {
+    await pollUntil(client.pollOptions(defaultApiTimeoutMs, POLL_INTERVAL_MS), async () => {
       // The result is an error too, so it is wrapped to distinguish it from a failed request.
       propagationError = (
         await ignoreKafkaError(checkPropagation(keys, { node, timeoutMs }).then((found) => ({ found })))
@@ -182,7 +182,7 @@ export function mergeResults(results: readonly ItemResult[]): ItemResult {
     return results.find((result) => result.outcome === 'done' && result.propagationError) ?? { outcome: 'done' };
   return failed.length === results.length
     ? worst
-    : { outcome: 'unknown', cause: worst.cause, isFinal: worst.outcome === 'refused' };
+    : { outcome: 'unknown', cause: worst.cause, isPartlyRejected: worst.outcome === 'refused' };
 }
 
 /** The errors of a validateOnly request. When the whole request fails, every item gets that error. */

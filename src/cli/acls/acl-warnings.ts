@@ -1,7 +1,7 @@
 /** Warns about ACLs that Kafka accepts, but that probably do not do what the user expects. */
 import { isIP } from 'node:net';
 import { AclResource } from '../../client/admin/security/acls.ts';
-import { addressBytes, addressText, parseAddressRange } from '../../common/base/java/host-address.ts';
+import { addressBytes, formatIpAddress, parseAddressRange } from '../../common/base/java/host-address.ts';
 import { QUOTES_HINT } from '../../common/base/text/lists.ts';
 import type { ResourceEntries } from './resource-entries.ts';
 
@@ -31,7 +31,7 @@ export function resourceNameWarning({
 export function hostWarning(host: string): string | undefined {
   if (host === '*' || parseAddressRange(host) !== undefined) return undefined;
   if (/\S[ ,]+\S/.test(host)) return `the host "${host}" never matches; for several hosts, repeat the option`;
-  const address = isIP(host) === 0 ? undefined : addressText(addressBytes(host));
+  const address = isIP(host) === 0 ? undefined : formatIpAddress(addressBytes(host));
   if (address === host) return undefined;
   const suggestedHost = host === 'localhost' ? '127.0.0.1' : address;
   const suggestion = suggestedHost === undefined ? '' : `; did you mean ${suggestedHost}?`;

@@ -50,7 +50,7 @@ export class BrokerStatusReporter {
       this.#isBootstrapDone = true;
       return;
     }
-    const name = nameOf(event);
+    const name = addressKeyOf(event);
     const previous = this.#addresses.get(name);
     // The start of a new attempt must not replace the fact that an earlier attempt failed.
     if (event.state !== 'connecting' || previous === undefined) {
@@ -186,7 +186,7 @@ export class BrokerStatusReporter {
     address.isProbed = true;
     const { detectPortProtocol } = await import('./port-protocol.ts');
     const protocol = await detectPortProtocol(host, port, this.#io);
-    const current = this.#addresses.get(nameOf(address));
+    const current = this.#addresses.get(addressKeyOf(address));
     if (current !== undefined) Object.assign(current, { protocol, isProbed: true });
   }
 }
@@ -226,7 +226,7 @@ interface Diagnosis {
 }
 
 /** Returns `host:port`. Brokers advertise 127.0.0.1 where users type localhost, so both get the same name. */
-function nameOf({ host, port }: ConnectionEvent): string {
+function addressKeyOf({ host, port }: ConnectionEvent): string {
   return `${connectsToLoopback(host) ? 'localhost' : host}:${port}`;
 }
 
@@ -239,7 +239,7 @@ function protocolFrom(error: KafkaError | undefined): AddressState['protocol'] {
 function diagnose(address: AddressState, { env }: CommandContext): Diagnosis {
   const { host, port, state, error, isBroker = false } = address;
   const { protocol = protocolFrom(error) } = address;
-  const name = nameOf(address);
+  const name = addressKeyOf(address);
   const authenticationFailure = authenticationErrorText(name, error);
   const needsClientConfig = hasReason(error, 'needs-login', 'server-certificate-untrusted');
   if (authenticationFailure !== undefined)

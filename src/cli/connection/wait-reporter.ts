@@ -54,11 +54,11 @@ export class WaitReporter {
 
   async #check(client: KafkaClient, backoffMs: number): Promise<void> {
     if (client.isClosed) return;
-    const wait = this.#longWait(client);
+    const wait = this.#overdueWait(client);
     if (wait === undefined) return this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS);
     const { findClusterProblem } = await import('../../admin/inspect/cause.ts');
     const reason = await findClusterProblem(client, wait);
-    const stillWaiting = this.#longWait(client);
+    const stillWaiting = this.#overdueWait(client);
     const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);
     // A logger that receives connection events has already reported the disconnects.
     const reportsDisconnects = client.environment.logger.onConnectionEvent !== undefined;
@@ -70,7 +70,7 @@ export class WaitReporter {
     this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
   }
 
-  #longWait({ waits, isClosed }: KafkaClient): OperationWait | undefined {
+  #overdueWait({ waits, isClosed }: KafkaClient): OperationWait | undefined {
     const wait = isClosed ? undefined : waits.longest;
     return wait !== undefined && this.#io.clock.nowMs() - wait.sinceMs >= REPORT_AFTER_MS ? wait : undefined;
   }

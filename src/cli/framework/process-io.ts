@@ -42,8 +42,8 @@ export class BufferedOutput implements ToolOutput {
   readonly #stream: NodeJS.WritableStream;
   readonly #isTerminal: boolean;
   readonly #clock: Clock;
-  #texts: string[] = [];
-  #textLength = 0;
+  #pendingStrings: string[] = [];
+  #pendingLength = 0;
   #scheduled = false;
   #inFlightBytes = 0;
   #closed = false;
@@ -59,8 +59,8 @@ export class BufferedOutput implements ToolOutput {
   #onError(error: NodeJS.ErrnoException): void {
     if (!this.#closed && !CLOSED_PIPE_CODES.has(error.code ?? '')) this.failure = error;
     this.#closed = true;
-    this.#texts = [];
-    this.#wake();
+    this.#pendingStrings = [];
+    this.#notifyDrained();
   }
 
   get closed(): boolean {
@@ -78,9 +78,9 @@ export class BufferedOutput implements ToolOutput {
       this.#send(data, data.length, onSent);
       return;
     }
-    this.#texts.push(data);
-    this.#textLength += data.length;
-    if (this.#textLength >= CHUNK_BYTES) this.#flush();
+    this.#pendingStrings.push(data);
+    this.#pendingLength += data.length;
+    if (this.#pendingLength >= CHUNK_BYTES) this.#flush();
     else if (!this.#scheduled) {
       this.#scheduled = true;
       this.#clock.schedule(0, () => {
@@ -97,11 +97,11 @@ export class BufferedOutput implements ToolOutput {
   }
 
   #flush(): void {
-    if (this.#texts.length === 0) return;
-    const text = this.#texts.length === 1 ? (this.#texts[0] ?? '') : this.#texts.join('');
-    const length = this.#textLength;
-    this.#texts = [];
-    this.#textLength = 0;
+    if (this.#pendingStrings.length === 0) return;
+    const text = this.#pendingStrings.length === 1 ? (this.#pendingStrings[0] ?? '') : this.#pendingStrings.join('');
+    const length = this.#pendingLength;
+    this.#pendingStrings = [];
+    this.#pendingLength = 0;
     this.#send(this.#isTerminal ? safeText(text) : text, length);
   }
 
@@ -112,11 +112,11 @@ export class BufferedOutput implements ToolOutput {
       if (error) this.#onError(error);
       onSent?.();
       this.#inFlightBytes -= length;
-      if (this.#inFlightBytes === 0) this.#wake();
+      if (this.#inFlightBytes === 0) this.#notifyDrained();
     });
   }
 
-  #wake(): void {
+  #notifyDrained(): void {
     const waiters = this.#drainWaiters;
     this.#drainWaiters = [];
     for (const resolve of waiters) resolve();

@@ -109,7 +109,11 @@ export interface TargetState {
   /** The origins of the settings that come from elsewhere than the target's layers, such as an option of the tool. */
   readonly origins: Map<string, string>;
   /** The consumer group offset history, which the next run of `--watch` extends. */
-  observation?: { readonly clusterId: unknown; readonly observer: GroupObserver; missingHistory(): string | undefined };
+  groupHistory?: {
+    readonly clusterId: unknown;
+    readonly observer: GroupObserver;
+    missingHistory(): string | undefined;
+  };
 }
 
 /** The kinds of client that a command has. `group` is a consumer that joins a group. */

@@ -7,7 +7,7 @@ import type { Examples } from './examples.ts';
 import type { ClientUse, TargetOptions } from './target-state.ts';
 import type { ArgumentParser } from './tool-options/argparse.ts';
 import type { OptionDeclarations } from './tool-options/jopt.ts';
-import type { AddedOptions, OptionToken, ScannedCommandLine } from './tool-options/tokens.ts';
+import type { ExtensionOptions, OptionToken, ScannedCommandLine } from './tool-options/tokens.ts';
 
 /** How a tool connects. Options are named without their dashes. */
 export interface ConnectionSpec {
@@ -24,7 +24,7 @@ export interface ConnectionSpec {
   /** The options and subcommands that change data; true when every run does. */
   readonly writes?: true | readonly string[];
   /** Those of them that delete data. */
-  readonly destroys?: true | readonly string[];
+  readonly deletesData?: true | readonly string[];
   /** The options and subcommands that need no broker. */
   readonly offline?: readonly string[];
   /** True when Kafka's tool connects to localhost:9092 by default. */
@@ -62,7 +62,7 @@ export interface ToolDeclaration {
   /** True when the tool prompts for missing arguments instead of printing its help. */
   readonly promptsWithoutArguments?: (io: CommandContext) => boolean;
   /** Maps an error to the output of Kafka's tool; by default that of an uncaught exception. */
-  readonly failure?: (error: unknown) => CommandError;
+  readonly mapError?: (error: unknown) => CommandError;
 }
 
 /** A command line after the tool's parser has read it. */
@@ -88,7 +88,7 @@ interface Script extends ToolDeclaration {
 
 /** The result of `joptTool` or `argparseTool`. */
 export interface ParsingTool extends ToolDeclaration {
-  parse(argv: readonly string[], added: AddedOptions, io: CommandContext): ToolCommandLine;
+  parse(argv: readonly string[], extensions: ExtensionOptions, io: CommandContext): ToolCommandLine;
 }
 
 export type Tool = Script | ParsingTool;

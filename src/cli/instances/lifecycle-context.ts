@@ -23,7 +23,7 @@ export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): Li
       for (const message of messages) io.terminal.stderr ? deferHint(io, messageLine(message)) : report(message);
     },
     resolveOptions: async (flags, directory) =>
-      (await import('./start-values.ts')).readStartValues(flags, io, directory),
+      (await import('./start-values.ts')).resolveStartOptions(flags, io, directory),
     onInterrupt: (run, waitsFor) => io.onInterrupt(run, waitsFor),
   };
 }

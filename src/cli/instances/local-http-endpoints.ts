@@ -10,7 +10,7 @@ import { ignoreKafkaError, resultOf } from '../../client/results.ts';
 import { SERVES_HTTP_CONFIG } from '../../common/base/client-ids.ts';
 import { isLoopback } from '../../common/base/hosts.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { type HttpTarget, routeOf } from '../../http/client.ts';
+import { type HttpTarget, httpConnectOptionsOf } from '../../http/client.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 
@@ -97,7 +97,7 @@ export async function localBrokerHttpTargets(
   const { clusterId, nodes } = isSnapshotMode(client) && cached.clusterId ? cached : await describeCluster(client);
   const running = await findLocalBrokers({ clusterId, nodes }, client, io, isOttla);
   if (running.length === 0) return [];
-  const route = await routeOf(client);
+  const route = await httpConnectOptionsOf(client);
   return running.flatMap(({ nodeId, bootstrapServers }) => {
     // Credentials go only to the listener that the client uses.
     const isPlaintext = client.config.securityProtocol === 'PLAINTEXT';

@@ -41,7 +41,7 @@ function portsByKind({ id, cluster }: InstanceNode): (number | undefined)[] {
 function describeOfflineNode(
   instance: LocalInstance,
   node: InstanceNode,
-  kind: number,
+  portIndex: number,
   env: NodeJS.ProcessEnv,
 ): OfflineNode {
   const {
@@ -56,7 +56,7 @@ function describeOfflineNode(
     subset.filter(({ roles }) => roles.includes('controller'));
   const isMajority = (subset: readonly InstanceNode[]) =>
     2 * controllersAmong(subset).length > controllersAmong(nodes).length;
-  const ports = isMajority(others) ? others.flatMap((other) => portsByKind(other)[kind] ?? []) : [];
+  const ports = isMajority(others) ? others.flatMap((other) => portsByKind(other)[portIndex] ?? []) : [];
   const addresses = ports.map((port) => `localhost:${port}`).join(',');
   const state = isAlive(node) ? 'starting' : 'stopped';
   // One node alone would wait for the other controllers.

@@ -60,8 +60,9 @@ const GROUPS: Readonly<Record<string, readonly StartOptionName[]>> = {
 };
 
 function optionsFor(name: StartOptionName, spec: StartOption, command: StartCommand, helpOverride?: string): Option[] {
-  const { type, flag, acceptedBy, help, off = {}, preset, implies } = spec;
-  const negation = off[command] === undefined ? [] : [option(flagOf(spec).replace('--', '--no-'), off[command])];
+  const { type, flag, acceptedBy, help, negatedHelp = {}, preset, implies } = spec;
+  const negation =
+    negatedHelp[command] === undefined ? [] : [option(flagOf(spec).replace('--', '--no-'), negatedHelp[command])];
   if (!acceptedBy.includes(command)) return negation;
   const flags = name in SHORT_FLAGS ? `${SHORT_FLAGS[name]}, ${flag}` : flag;
   const cliOption = option(flags, helpOverride ?? (typeof help === 'object' ? help[command] : help), PARSERS[type]);

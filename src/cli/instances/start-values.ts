@@ -14,7 +14,7 @@ const USERS_VARIABLE = 'OTTLA_USERS';
  * injection rule or seed (initial test data).
  * @param directory the data directory of the broker or cluster, in which the seed may be applied already
  */
-export async function readStartValues(
+export async function resolveStartOptions(
   flags: StartFlags,
   io: CommandContext,
   directory = (): string | undefined => undefined,

@@ -9,7 +9,7 @@ function isDigit(char: string | undefined): boolean {
   return char !== undefined && char >= '0' && char <= '9';
 }
 
-function isBlank(char: string | undefined): boolean {
+function isWhitespace(char: string | undefined): boolean {
   return char === undefined || char === ' ' || char === '\t' || char === '\n';
 }
 
@@ -21,14 +21,14 @@ function breaksAfterHyphen(line: string, at: number): boolean {
   if (after === '-' || after === "'" || after === '$') return false;
   // A hyphen before a number is its sign, unless a word stands before the hyphen.
   const previous = line[at - 2];
-  const startsToken = isBlank(previous) || NO_BREAK_AFTER.has(previous ?? '') || BREAK_AFTER.has(previous ?? '');
+  const startsToken = isWhitespace(previous) || NO_BREAK_AFTER.has(previous ?? '') || BREAK_AFTER.has(previous ?? '');
   return !(startsToken && /^['([{$]*\d/.test(line.slice(at, at + 8)));
 }
 
 /** A double quote opens a quotation when it comes first or follows whitespace, an opening bracket or a hyphen. */
 function opensQuote(line: string, at: number): boolean {
   const previous = line[at - 1];
-  return isBlank(previous) || previous === '(' || previous === '[' || previous === '{' || previous === '-';
+  return isWhitespace(previous) || previous === '(' || previous === '[' || previous === '{' || previous === '-';
 }
 
 function mayBreak(line: string, at: number): boolean {

@@ -19,7 +19,7 @@ const SMALL_INPUT_BYTES = 16 * 1024;
 const SLICE_BYTES = LARGE_BATCH_BYTES / 2;
 /** How long input is paused while the topics' size limits are fetched, which takes up to three round trips. */
 const LOOKUP_TIMEOUT_MS = 5000;
-const LIMITS = ['max.message.bytes', 'segment.bytes'];
+const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes'];
 
 export interface BatchSizerOptions {
   /** The user's permissions, for a tool that needs them elsewhere too. */
@@ -36,7 +36,7 @@ export class BatchSizer {
   readonly #newTopics: string[] = [];
   #inputBytes = 0;
   /** The input position at which to flush, to learn whether the broker accepts a guessed batch size. */
-  #trialEndBytes = Number.POSITIVE_INFINITY;
+  #flushAtInputBytes = Number.POSITIVE_INFINITY;
 
   constructor(producer: Producer, options: BatchSizerOptions = {}) {
     this.#producer = producer;
@@ -53,7 +53,7 @@ export class BatchSizer {
    * Yields the input in slices, with {@link afterInput} between them. Only a small first slice is sent before the
    * limits are known.
    */
-  async *paced(stream: AsyncIterable<unknown>): AsyncGenerator<Buffer> {
+  async *sliceInput(stream: AsyncIterable<unknown>): AsyncGenerator<Buffer> {
     for await (const chunk of stream) {
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
       for (let at = 0; at < bytes.length; ) {
@@ -69,8 +69,8 @@ export class BatchSizer {
   async afterInput(sizeBytes: number): Promise<void> {
     const { client } = this.#producer;
     this.#inputBytes += sizeBytes;
-    if (this.#inputBytes >= this.#trialEndBytes) {
-      this.#trialEndBytes = Number.POSITIVE_INFINITY;
+    if (this.#inputBytes >= this.#flushAtInputBytes) {
+      this.#flushAtInputBytes = Number.POSITIVE_INFINITY;
       await this.#producer.flush();
     }
     if (this.#newTopics.length === 0 || this.#inputBytes < SMALL_INPUT_BYTES) return;
@@ -88,7 +88,7 @@ export class BatchSizer {
       // The producer splits a batch that is too large. Only idempotence keeps later batches from overtaking it.
       else if (partitionCount !== undefined && config.isIdempotent) {
         this.#producer.setLargeBatchBytes(topic, Math.floor((maxBytes - SLACK_BYTES) / partitionCount));
-        this.#trialEndBytes = this.#inputBytes + maxBytes;
+        this.#flushAtInputBytes = this.#inputBytes + maxBytes;
       }
     }
   }
@@ -101,8 +101,10 @@ export class BatchSizer {
       .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
       .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
     const limits = new Map<string, number>();
-    for (const { resource, entries } of await describeConfigs(client, resources, { names: LIMITS })) {
-      const sizes = entries.flatMap(({ name, value }) => (LIMITS.includes(name) && value ? Number(value) : []));
+    for (const { resource, entries } of await describeConfigs(client, resources, { names: SIZE_LIMIT_CONFIGS })) {
+      const sizes = entries.flatMap(({ name, value }) =>
+        SIZE_LIMIT_CONFIGS.includes(name) && value ? Number(value) : [],
+      );
       if (sizes.length > 0) limits.set(resource.name, Math.min(...sizes));
     }
     return limits;

@@ -66,7 +66,7 @@ class PasteBuffer {
 }
 
 /** Adapts stdout to the terminal stream that readline needs. */
-class Screen extends Writable {
+class ReadlineOutput extends Writable {
   readonly #io: CommandContext;
 
   constructor(io: CommandContext) {
@@ -89,7 +89,7 @@ class Screen extends Writable {
  * Reads lines that a person types or pastes at a terminal. The lines can be edited, the up key brings back earlier lines, and
  * there is no limit on the length. The terminal's own line mode cuts a line at 4095 bytes and treats arrow keys as text.
  */
-export class InteractiveLines {
+export class InteractiveLineReader {
   readonly #io: CommandContext;
   readonly #prompt: string;
   readonly #interrupt: () => void;
@@ -112,7 +112,7 @@ export class InteractiveLines {
     const keys = new KeyStream(stdin);
     const editor = createInterface({
       input: keys,
-      output: new Screen(this.#io),
+      output: new ReadlineOutput(this.#io),
       terminal: true,
       prompt: this.#prompt,
       historySize: HISTORY_LINES,

@@ -36,9 +36,9 @@ const BEFORE_VALUE = Buffer.from(',"value":');
 /** Writes a key or value, whose name was written before. */
 function writePart(name: 'key' | 'value', { buffer, start, length }: Span, output: OutputBuffer): void {
   if (length < 0) output.write(NULL);
-  else if (!output.asciiAsJson(buffer, start, start + length)) {
+  else if (!output.tryWriteAsciiJson(buffer, start, start + length)) {
     const members = JSON.stringify(jsonField(name, buffer.subarray(start, start + length)));
-    output.text(safeText(members.slice(`{"${name}":`.length, -1)));
+    output.writeText(safeText(members.slice(`{"${name}":`.length, -1)));
   }
 }
 
@@ -67,10 +67,10 @@ export class JsonLineWriter {
       this.#beforeHeaders = Buffer.from(`,"timestampType":${JSON.stringify(timestampType)},"headers":[`);
     }
     output.write(this.#beforeOffset);
-    output.integer(record.offset);
+    output.writeInteger(record.offset);
     output.write(TIMESTAMP);
     if (timestampMs === undefined) output.write(NULL);
-    else output.integer(timestampMs);
+    else output.writeInteger(timestampMs);
     output.write(this.#beforeHeaders);
     let before = BEFORE_FIRST_HEADER;
     for (const { key, keyBytes, value } of headers) {

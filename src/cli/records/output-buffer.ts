@@ -38,13 +38,13 @@ export class OutputBuffer {
   }
 
   /** Adds `source` from `start` to `end` and one more byte, such as a line and its line end. */
-  sliceAndByte(source: Buffer, start: number, end: number, byte: number): void {
+  writeSliceAndByte(source: Buffer, start: number, end: number, byte: number): void {
     this.#reserve(end - start + 1);
     this.#copy(source, start, end);
     this.#bytes[this.#end++] = byte;
   }
 
-  slice(source: Buffer, start: number, end: number): void {
+  writeSlice(source: Buffer, start: number, end: number): void {
     this.#reserve(end - start);
     this.#copy(source, start, end);
   }
@@ -84,24 +84,24 @@ export class OutputBuffer {
     this.#end = end + length;
   }
 
-  text(text: string): void {
+  writeText(text: string): void {
     this.#reserve(Buffer.byteLength(text));
     this.#end += this.#bytes.write(text, this.#end);
   }
 
   /** Appends an integer in decimal. */
-  integer(value: number): void {
-    if (value < 0 || value > Number.MAX_SAFE_INTEGER) this.text(String(value));
-    else if (value < BILLION) this.#digits(value | 0, 1);
+  writeInteger(value: number): void {
+    if (value < 0 || value > Number.MAX_SAFE_INTEGER) this.writeText(String(value));
+    else if (value < BILLION) this.#writeDigits(value | 0, 1);
     else {
       const rest = value % BILLION;
-      this.#digits(((value - rest) / BILLION) | 0, 1);
-      this.#digits(rest | 0, 9);
+      this.#writeDigits(((value - rest) / BILLION) | 0, 1);
+      this.#writeDigits(rest | 0, 9);
     }
   }
 
   /** Adds a number below a billion, with zeros in front up to `minCount` digits. */
-  #digits(value: number, minCount: number): void {
+  #writeDigits(value: number, minCount: number): void {
     let count = minCount;
     if (count === 1) for (let limit = 10; count < 9 && value >= limit; limit *= 10) count++;
     this.#reserve(count);
@@ -116,7 +116,7 @@ export class OutputBuffer {
   }
 
   /** Adds printable ASCII, line ends and tabs as a JSON string. If there is any other byte, it adds nothing and returns false. */
-  asciiAsJson(source: Buffer, start: number, end: number): boolean {
+  tryWriteAsciiJson(source: Buffer, start: number, end: number): boolean {
     this.#reserve(2 * (end - start) + 2);
     const bytes = this.#bytes;
     let write = this.#end;
@@ -144,7 +144,7 @@ export class OutputBuffer {
   /** Removes the collected bytes, and returns them. */
   take(): Buffer {
     const chunk = this.#bytes.subarray(0, this.#end);
-    this.#use(EMPTY_BUFFER);
+    this.#setBuffer(EMPTY_BUFFER);
     this.#end = 0;
     return chunk;
   }
@@ -157,10 +157,10 @@ export class OutputBuffer {
   #reserve(count: number): void {
     if (this.#bytes.length - this.#end >= count) return;
     this.flush();
-    this.#use(this.#allocate(Math.max(this.#capacity, count)));
+    this.#setBuffer(this.#allocate(Math.max(this.#capacity, count)));
   }
 
-  #use(bytes: Buffer): void {
+  #setBuffer(bytes: Buffer): void {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }

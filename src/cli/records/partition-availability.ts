@@ -5,11 +5,11 @@ import { plural } from '../../common/base/text/counts.ts';
 import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 
-const CHECK_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /** High enough to ride out a normal leader election. */
 const CHECKS_BEFORE_WARNING = 3;
 /** An unavailable partition has been reported after this time. */
-export const UNAVAILABLE_AFTER_MS = CHECKS_BEFORE_WARNING * CHECK_MS;
+export const UNAVAILABLE_AFTER_MS = CHECKS_BEFORE_WARNING * CHECK_INTERVAL_MS;
 
 export interface AvailabilityOptions {
   /** The partitions that the consumer needs now. */
@@ -21,7 +21,7 @@ export interface AvailabilityOptions {
   readonly warn: (text: string) => void;
 }
 
-interface Unavailable {
+interface UnavailablePartition {
   readonly name: string;
   readonly isLeaderless: boolean;
   /** The brokers that could serve the partition. */
@@ -32,8 +32,8 @@ function unavailableIn(
   { metadata }: KafkaClient,
   reachableIds: readonly number[],
   { partitions, replicaId }: AvailabilityOptions,
-): Unavailable[] {
-  return partitions().flatMap(({ topic, partition }): Unavailable | [] => {
+): UnavailablePartition[] {
+  return partitions().flatMap(({ topic, partition }): UnavailablePartition | [] => {
     const state = metadata.partition(topic, partition);
     if (state === undefined) return [];
     const isLeaderless = !metadata.brokers.has(state.leaderId);
@@ -45,7 +45,7 @@ function unavailableIn(
 
 async function warningFor(
   { metadata }: KafkaClient,
-  partitions: readonly Unavailable[],
+  partitions: readonly UnavailablePartition[],
   io: CommandContext,
 ): Promise<string> {
   const { stoppedNodeOf } = await import('../instances/offline-nodes.ts');
@@ -70,7 +70,7 @@ export async function watchAvailability(
 ): Promise<void> {
   let checkCounts = new Map<string, number>();
   const reported = new Set<string>();
-  for (; !client.isClosed; await client.sleep(CHECK_MS).catch(() => {})) {
+  for (; !client.isClosed; await client.sleep(CHECK_INTERVAL_MS).catch(() => {})) {
     const clients = [client, ...(options.otherClients ?? [])];
     const reachableIds = [...client.metadata.brokers.values()].flatMap((node) =>
       clients.some(({ network }) => network.isUnreachable(node)) ? [] : node.id,
@@ -79,16 +79,17 @@ export async function watchAvailability(
     if (reachableIds.length === 0 || options.partitions().length === 0) continue;
     const unavailable = unavailableIn(client, reachableIds, options);
     checkCounts = new Map(unavailable.map(({ name }) => [name, (checkCounts.get(name) ?? 0) + 1]));
-    const due = unavailable.filter(
+    const newlyUnavailable = unavailable.filter(
       ({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING && !reported.has(name),
     );
-    for (const { name } of due) reported.add(name);
-    if (due.length > 0) options.warn(await warningFor(client, due, io));
+    for (const { name } of newlyUnavailable) reported.add(name);
+    if (newlyUnavailable.length > 0) options.warn(await warningFor(client, newlyUnavailable, io));
     // Failures also cease when nothing tries to connect, so only a connection proves that a partition is back.
     const isBack = ({ topic, partition }: TopicPartition): boolean => {
       const { metadata } = client;
       const node = metadata.brokers.get(options.replicaId ?? metadata.partition(topic, partition)?.leaderId ?? -1);
-      const isConnected = node !== undefined && clients.some(({ network }) => network.ready(node) !== undefined);
+      const isConnected =
+        node !== undefined && clients.some(({ network }) => network.readyConnection(node) !== undefined);
       return isConnected || !reported.has(partitionName(topic, partition));
     };
     if (reported.size === 0 || unavailable.length > 0 || !options.partitions().every(isBack)) continue;

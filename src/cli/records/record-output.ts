@@ -15,7 +15,7 @@ const MAX_GROUP_WRITE_BYTES = 64 * 1024;
 /** After a write that took this long, writes are small again, so that a signal or a rebalance finds little in flight. */
 const SLOW_WRITE_MS = 100;
 /** How much of the two-second grace period after a signal is spent draining stdout. The commit needs the rest. */
-const DRAIN_MS = 800;
+const DRAIN_TIMEOUT_MS = 800;
 
 // A closed pipe shows only at the next write. Kafka's consumer writes each record separately, so it ends as soon as `head` has exited
 // and another record follows. To do the same without that cost, writes start with one record and grow, and the last record of a poll
@@ -83,7 +83,7 @@ export class RecordOutput {
    * Runs one poll, writes its records, and calls `confirm` unless the reader has gone or stalls after a {@link stop}. Resolves to the
    * duration of the poll alone: timeouts must not count the wait for the reader.
    */
-  async pump(poll: () => Promise<unknown>, confirm?: () => void): Promise<number> {
+  async pollAndWrite(poll: () => Promise<unknown>, confirm?: () => void): Promise<number> {
     const { clock, stdout } = this.#io;
     const { count, stop } = this;
     const isRamp = this.#isPipe && count < RAMP_RECORDS;
@@ -94,7 +94,7 @@ export class RecordOutput {
     // A poll that is still running skips its records.
     if (stop.isStopped) return pollMs;
     const writing = this.#write().then(() => !stdout.closed);
-    if ((await stop.race(writing)) ?? (await withTimeout(clock, DRAIN_MS, writing))) {
+    if ((await stop.race(writing)) ?? (await withTimeout(clock, DRAIN_TIMEOUT_MS, writing))) {
       this.#confirmedCount = this.count;
       confirm?.();
       if (isRamp && this.count > count) await sleep(clock, RAMP_PAUSE_MS);
@@ -134,7 +134,7 @@ export class RecordOutput {
    * The warning for a group consumer that exits; undefined when its committed offsets match its output.
    * @param uncommittedCount the confirmed records that the last commit does not cover
    */
-  warningAtEnd(uncommittedCount: number): string | undefined {
+  redeliveryWarningAtExit(uncommittedCount: number): string | undefined {
     const unconfirmedCount = this.#commits ? this.count - this.#confirmedCount : 0;
     if (uncommittedCount > 0)
       return redeliveryWarning(uncommittedCount + unconfirmedCount, 'the last offsets were not committed');

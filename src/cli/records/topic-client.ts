@@ -17,9 +17,9 @@ import { toCommandError } from './messages.ts';
 
 /** The longest time that a broker may take to list the topics. */
 const TOPICS_TIMEOUT_MS = 10_000;
-const RETRY_MS = 100;
-const NONE_YET = 'There are no topics yet.';
-const NONE_VISIBLE = 'There are no topics, or none that you may see.';
+const RETRY_BACKOFF_MS = 100;
+const NO_TOPICS_HINT = 'There are no topics yet.';
+const NO_VISIBLE_TOPICS_HINT = 'There are no topics, or none that you may see.';
 export const LIST_HINT = 'Run ottla topics for a list.';
 
 /** Timeouts that the user has configured override the default. */
@@ -38,7 +38,7 @@ export async function chooseTopic(properties: Properties, io: CommandContext): P
     const names = topics.map(({ name }) => name).filter((name) => name !== SCHEMAS_TOPIC);
     const [only, ...rest] = names;
     if (only === undefined)
-      throw usageError('missing topic', (await aclsMayHideTopics(client)) ? NONE_VISIBLE : NONE_YET);
+      throw usageError('missing topic', (await aclsMayHideTopics(client)) ? NO_VISIBLE_TOPICS_HINT : NO_TOPICS_HINT);
     return rest.length === 0 ? only : await promptName('Select a topic', names);
   } catch (error) {
     throw await toCommandError(error);
@@ -58,7 +58,7 @@ async function missingTopicError(client: KafkaClient, topic: string): Promise<Co
   }
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const similar = closestName(topic, names);
-  const fallbackHint = names.length > 0 ? LIST_HINT : mayBeHidden ? NONE_VISIBLE : NONE_YET;
+  const fallbackHint = names.length > 0 ? LIST_HINT : mayBeHidden ? NO_VISIBLE_TOPICS_HINT : NO_TOPICS_HINT;
   const hint = similar === undefined ? fallbackHint : `Did you mean ${similar}?`;
   return new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `unknown topic ${JSON.stringify(topic)}`, { hint });
 }
@@ -104,7 +104,7 @@ export async function partitionCounts(
   const { clock } = client.environment;
   const deadlineMs = clock.nowMs() + topicsTimeoutMs(client);
   const created = new Set<string>();
-  const found = await pollUntil(client.polling(topicsTimeoutMs(client), RETRY_MS), async () => {
+  const found = await pollUntil(client.pollOptions(topicsTimeoutMs(client), RETRY_BACKOFF_MS), async () => {
     // After a disconnect, the next attempt detects whether the broker requires authentication.
     await client.fetchMetadata(topics, deadlineMs).catch((error: unknown) => {
       if (!(error instanceof PeerError && error.kind === 'gone')) throw error;

@@ -6,18 +6,24 @@ import { printLine } from '../framework/render.ts';
 import { warn } from '../framework/warnings.ts';
 import { NEEDS_NO_TARGET } from '../targeting/target-options.ts';
 import type { CommandParser } from './parser.ts';
-import { findPastedArg, findStrayArg, isPastedOption, looksLikeAddress, strayArgMessage } from './stray-args.ts';
+import {
+  findStrayArg,
+  findUnicodeMangledArg,
+  isUnicodeMangledOption,
+  looksLikeAddress,
+  strayArgMessage,
+} from './stray-args.ts';
 
 /**
  * Commander uses the last of two addresses or files. Scripts written for earlier releases may rely on that, so they get
  * only a warning.
  */
-function checkTargetOptions(command: CommandParser, hasLeadingOptions: boolean, io: CommandContext): void {
-  if (hasLeadingOptions && !command.connects) throw usageError(NEEDS_NO_TARGET);
+function checkTargetOptions(command: CommandParser, hasGlobalOptions: boolean, io: CommandContext): void {
+  if (hasGlobalOptions && !command.connects) throw usageError(NEEDS_NO_TARGET);
   const { repeatedOption, options } = io.target;
   if (repeatedOption === undefined) return;
   const message = `${repeatedOption} is given twice, with different values`;
-  if (hasLeadingOptions || options?.profile !== undefined) throw usageError(message, 'Leave one out.');
+  if (hasGlobalOptions || options?.profile !== undefined) throw usageError(message, 'Leave one out.');
   warn(io, `${message}; only the last one counts`);
 }
 
@@ -51,7 +57,7 @@ function checkStrayArgs(command: CommandParser, argv: readonly string[], io: Com
   const isConfig = (arg: string): boolean =>
     declared.at(-1)?.name() === 'config' && /^(?!bootstrap|brokers=|metadata\.broker)[\w.-]+=/.test(arg);
   const isStray = (arg: string): boolean =>
-    isPastedOption(arg) || (!runsProgram && !isConfig(arg) && looksLikeAddress(arg));
+    isUnicodeMangledOption(arg) || (!runsProgram && !isConfig(arg) && looksLikeAddress(arg));
   const presentOptions = options.flatMap(({ option, isGiven }) => (isGiven ? option.name() : []));
   const strayArgProblem = findStrayArg({
     args: tokens,
@@ -64,12 +70,12 @@ function checkStrayArgs(command: CommandParser, argv: readonly string[], io: Com
     !presentOptions.includes('data-dir')
   )
     throw usageError(safeLine(strayArgMessage(strayArgProblem)));
-  const warning = io.terminal.stderr ? (strayArgProblem ?? findPastedArg(tokens)) : undefined;
+  const warning = io.terminal.stderr ? (strayArgProblem ?? findUnicodeMangledArg(tokens)) : undefined;
   if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
 }
 
 /** Checks the options before a command's name. One that lacks its value could swallow `--bootstrap-server`. */
-export function checkLeadingOptions(root: CommandParser, tokens: readonly string[], io: CommandContext): void {
+export function checkGlobalOptions(root: CommandParser, tokens: readonly string[], io: CommandContext): void {
   const takesValue = (arg: string): boolean =>
     root.options.some(({ required, long, short }) => required && [long, short].includes(arg));
   const optionWithoutValue = tokens.find((arg, index) => takesValue(arg) && tokens[index + 1]?.startsWith('-'));
@@ -85,10 +91,10 @@ export function checkCommandLine(command: CommandParser, argv: readonly string[]
   if (invalid !== undefined) throw invalid;
   if (command.outputFormat === 'json' && command.declaration?.json === undefined)
     throw usageError('this command has no JSON output');
-  const leading = Object.keys(command.chain[0]?.opts() ?? {});
+  const globalOptions = Object.keys(command.chain[0]?.opts() ?? {});
   checkTargetOptions(
     command,
-    leading.some((name) => name !== 'output' && name !== 'json'),
+    globalOptions.some((name) => name !== 'output' && name !== 'json'),
     io,
   );
   if (command.declaration?.takesCommandLine !== true) checkStrayArgs(command, argv, io);

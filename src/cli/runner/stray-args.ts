@@ -3,7 +3,7 @@
  * page. Such an argument may specify a broker or directory, so the command must not fall back to a default. Messages
  * never include option values, which may be passwords.
  */
-import { isAscii, normalizeTypography, pastedCharacterIn } from '../../common/base/text/pasted.ts';
+import { findTypographicCharacter, isAscii, normalizeTypography } from '../../common/base/text/pasted.ts';
 
 export interface ParsedCommandLine {
   readonly args: readonly string[];
@@ -22,7 +22,7 @@ export function looksLikeAddress(arg: string): boolean {
 }
 
 /** True for an argument that would be an option if its pasted Unicode characters were ASCII. */
-export function isPastedOption(arg: string): boolean {
+export function isUnicodeMangledOption(arg: string): boolean {
   return !arg.startsWith('-') && !isAscii(arg) && normalizeTypography(arg).trimStart().startsWith('-');
 }
 
@@ -47,14 +47,14 @@ function describeArg(args: readonly string[], index: number): string {
 }
 
 function describePastedCharacter(args: readonly string[], index: number, option?: string): string | undefined {
-  const character = pastedCharacterIn(args[index] ?? '');
+  const character = findTypographicCharacter(args[index] ?? '');
   if (character === undefined) return undefined;
   const hint = option === undefined ? 'type it again' : `type ${option.length === 1 ? '-' : '--'}${option} again`;
   return `${describeArg(args, index)} has ${character}; ${hint}`;
 }
 
 /** Describes the first argument with a pasted Unicode character where no value would have one. */
-export function findPastedArg(args: readonly string[]): string | undefined {
+export function findUnicodeMangledArg(args: readonly string[]): string | undefined {
   for (const [index, arg] of args.entries()) {
     if (isAscii(arg)) continue;
     const [name = ''] = arg.split('=');
@@ -89,7 +89,7 @@ function findUnparsedOption({ args, unconsumed, absentOptions }: ParsedCommandLi
 function findUnconsumedArg({ args, unconsumed }: ParsedCommandLine): string | undefined {
   // An empty argument comes from an unset variable, and specifies nothing.
   const strays = unconsumed.filter((arg) => arg !== '');
-  const arg = strays.find((stray) => pastedCharacterIn(stray)) ?? strays.find(looksLikeAddress) ?? strays[0];
+  const arg = strays.find((stray) => findTypographicCharacter(stray)) ?? strays.find(looksLikeAddress) ?? strays[0];
   if (arg === undefined) return undefined;
   const redacted = JSON.stringify(arg.replace(/(=|\/\/(?=.*@)).*/s, '$1...'));
   const hint = looksLikeAddress(arg) ? '; the address of a broker follows --bootstrap-server' : '';

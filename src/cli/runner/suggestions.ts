@@ -1,14 +1,14 @@
 /** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
 import { similarName } from '../../common/base/text/closest.ts';
-import { pastedCharacterIn } from '../../common/base/text/pasted.ts';
+import { findTypographicCharacter } from '../../common/base/text/pasted.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
 
 /** Finds the name of which `word` is a prefix or a likely typo. */
 export function similarWord(word: string, names: readonly string[]): string | undefined {
-  const letters = (text: string): string => [...text].sort().join('');
+  const sortedCharacters = (text: string): string => [...text].sort().join('');
   const isClose = (name: string): boolean =>
-    name !== word && word.length > 2 && (name.startsWith(word) || letters(name) === letters(word));
+    name !== word && word.length > 2 && (name.startsWith(word) || sortedCharacters(name) === sortedCharacters(word));
   return similarName(word, names) ?? names.find(isClose);
 }
 
@@ -19,7 +19,7 @@ export function hintFor(hints: CommandDeclaration['hints'], word: string): strin
 /** @param path the command before the word, such as `ottla cluster` */
 export function unknownCommand(word: string, path: string, names: readonly string[], hint?: string): CommandError {
   const similar = similarWord(word, names);
-  const pasted = pastedCharacterIn(word);
+  const pasted = findTypographicCharacter(word);
   const list = `Run ${path === 'ottla' ? 'ottla help --all' : `${path} --help`} for a list.`;
   const suggestion = hint ?? (similar === undefined ? list : `Did you mean ${path} ${similar}?`);
   return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);

@@ -43,7 +43,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
   const interrupted = new Promise<undefined>((resolve) => {
     wake = () => resolve(undefined);
   });
-  const unhook = io.onInterrupt(() => {
+  const removeSignalHandler = io.onInterrupt(() => {
     isInterrupted = true;
     wake();
   });
@@ -92,7 +92,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
     }
   } finally {
     noticeTimer?.cancel();
-    unhook();
+    removeSignalHandler();
     view.close();
     io.stdout.write(Buffer.from(LEAVE_ALTERNATE_SCREEN));
     printColoured(io, notice + lastOutput);

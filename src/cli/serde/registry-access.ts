@@ -7,7 +7,7 @@ import { commonDefinitions } from '../../client/client-config.ts';
 import { ConfigValues } from '../../client/config-parser.ts';
 import { attempt, messageOf } from '../../common/base/errors.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
-import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import type { RegistryConnection, RegistryEndpoint } from '../../schema-registry/sources/http-client.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -169,7 +169,7 @@ async function endpointOf(
 
 async function saslCredentials(layers: readonly Layer[], { cwd, env }: ProcessContext): Promise<Credentials> {
   const { loginOptions } = await import('../../common/network/sasl/sasl.ts');
-  const values = new ConfigValues(kafkaSettings(layers, cwd), commonDefinitions);
+  const values = new ConfigValues(toKafkaSettings(layers, cwd), commonDefinitions);
   const options = attempt(() => loginOptions(values, values.string('sasl.mechanism'), env['KAFKA_OPTS']));
   const [user, password] = [options?.get('username'), options?.get('password')];
   if (user !== undefined && password !== undefined) return { user, password };
@@ -187,7 +187,7 @@ async function tlsOf(layers: readonly Layer[], { cwd }: ProcessContext): Promise
     return { ...layer, properties: new Map([['security.protocol', 'SSL'], ...renamed]) };
   });
   try {
-    return tlsOptions(new ConfigValues(kafkaSettings(stripped, cwd), commonDefinitions));
+    return tlsOptions(new ConfigValues(toKafkaSettings(stripped, cwd), commonDefinitions));
   } catch (error) {
     throw new TargetError(messageOf(error).replaceAll(/(?<![\w./\\-])ssl\.(?=\w)/g, `${PREFIX}ssl.`));
   }

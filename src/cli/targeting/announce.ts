@@ -13,7 +13,7 @@ import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target
 /** How a command uses its target cluster. */
 export interface TargetUsage {
   /** The kinds of clients that get the settings; by default an admin client. */
-  readonly uses?: readonly ClientUse[];
+  readonly clientKinds?: readonly ClientUse[];
   /** By default, whether the command is declared to write. */
   readonly changesData?: boolean;
   /** By default, whether the command is declared to destroy data. */
@@ -74,7 +74,7 @@ function hasOtherInstance(target: Target, io: CommandContext): boolean {
   return [...localInstances(io.env), ...runningNodes(io.env)].some(isOther);
 }
 
-function usingLine(target: Target, isDefaultAddress: boolean, io: CommandContext): string {
+function announcementText(target: Target, isDefaultAddress: boolean, io: CommandContext): string {
   const { bootstrapServers, source, profile, isExplicit } = target;
   const local = isExplicit && !isDefaultAddress ? undefined : localClusterOf(target, io);
   const name = profile?.name ?? (local && nameOf(local, io));
@@ -110,7 +110,13 @@ export async function resolveAndAnnounceTarget(
 
 /** Prints each line once, however often a command asks for its target. */
 async function announce(target: Target, usage: TargetUsage, io: CommandContext): Promise<void> {
-  const { uses = ['admin'], changesData = false, isDestructive, isDefaultAddress = false, isKafkaTool = false } = usage;
+  const {
+    clientKinds = ['admin'],
+    changesData = false,
+    isDestructive,
+    isDefaultAddress = false,
+    isKafkaTool = false,
+  } = usage;
   const isAmbiguous =
     isDestructive === true && (isDefaultAddress || !target.isExplicit) && hasOtherInstance(target, io);
   io.target.resolved = target;
@@ -128,10 +134,12 @@ async function announce(target: Target, usage: TargetUsage, io: CommandContext):
   if (empty !== undefined && !isQuiet && target.origin !== '--bootstrap-server')
     warnings.push(`${empty.origin} has no settings, so the command uses ${target.bootstrapServers}`);
   if (target.layers.length > 0 && !isQuiet)
-    warnings.push(...(await import('./settings/warnings.ts')).settingWarnings(target.layers, uses, usage.readsSchemas));
+    warnings.push(
+      ...(await import('./settings/warnings.ts')).settingWarnings(target.layers, clientKinds, usage.readsSchemas),
+    );
   const lines = [
     ...(usage.printsAddress !== true && (isAmbiguous || shouldAnnounce(target, changesData, io))
-      ? [usingLine(target, isDefaultAddress, io)]
+      ? [announcementText(target, isDefaultAddress, io)]
       : []),
     ...warnings.map((text) => `WARNING: ${text}`),
   ];

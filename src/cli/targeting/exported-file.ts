@@ -6,7 +6,7 @@
 import { KafkaClient } from '../../client/index.ts';
 import { PROBE_ID } from '../../common/base/client-ids.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
-import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import type { Target } from '../framework/target-state.ts';
 import { canonicalAddresses, sharesAddress } from './local-default.ts';
@@ -37,7 +37,7 @@ async function isUnsecuredLocalBroker(addresses: string, { clock }: TargetContex
  * Returns the file's settings, unless they are for another cluster. The address of the file may be one of several of its cluster, so
  * credentials are only left out where they cannot work.
  */
-export async function exportedLayerFor(
+export async function envConfigLayerFor(
   layer: SettingsLayer,
   { bootstrapServers, origin, profile }: Pick<Target, 'bootstrapServers' | 'origin' | 'profile'>,
   io: TargetContext,
@@ -46,7 +46,7 @@ export async function exportedLayerFor(
     return { warning: `OTTLA_COMMAND_CONFIG has no effect, because ${profile.description} has its own settings` };
   const fileAddress = bootstrapServersIn(layer.properties);
   if (!fileAddress || origin === 'OTTLA_URL' || sharesAddress(bootstrapServers, fileAddress)) return { layer };
-  const protocol = kafkaSettings([layer], io.cwd).get('security.protocol') ?? 'PLAINTEXT';
+  const protocol = toKafkaSettings([layer], io.cwd).get('security.protocol') ?? 'PLAINTEXT';
   if (protocol.trim().toUpperCase() === 'PLAINTEXT') return { layer };
   if (await isUnsecuredLocalBroker(bootstrapServers, io)) return {};
   return {

@@ -95,9 +95,10 @@ export function guardOf(target: Omit<Target, 'guard'>, io: TargetContext): Clust
   const { profile, bootstrapServers } = target;
   // With an explicit address, the command is pinned to the selected instance only if it uses that instance's
   // credentials.
-  const isByName = profile?.clusterId !== undefined && (profile.layer !== undefined || /profile/i.test(target.origin));
-  const fileInstance = target.clusterId === undefined && !isByName ? instanceOfFile(target, io) : undefined;
-  const clusterId = target.clusterId ?? (isByName ? profile.clusterId : fileInstance?.clusterId);
+  const isPinnedByProfile =
+    profile?.clusterId !== undefined && (profile.layer !== undefined || /profile/i.test(target.origin));
+  const fileInstance = target.clusterId === undefined && !isPinnedByProfile ? instanceOfFile(target, io) : undefined;
+  const clusterId = target.clusterId ?? (isPinnedByProfile ? profile.clusterId : fileInstance?.clusterId);
   // The user has named the file of a stopped instance. Apache Kafka may have taken over its data, with the same credentials.
   const allowsUnregistered = fileInstance?.isRunning === false;
   const targetName = profile?.description ?? (target.instanceName && `the local instance ${target.instanceName}`);

@@ -78,7 +78,7 @@ export function expandVariables({ name: profile, properties }: ProfileFile, env:
 }
 
 /** The file with the address and the cluster id of a read-only profile. It identifies the cluster while that address is down. */
-function clusterPath(name: string, env: CommandContext['env']): string {
+function clusterIdPath(name: string, env: CommandContext['env']): string {
   return `${profilePath(profileDirectory(env) ?? '', name)}.cluster-id`;
 }
 
@@ -88,13 +88,13 @@ export function saveClusterId(
   clusterId: string,
   env: CommandContext['env'],
 ): void {
-  const [path, text] = [clusterPath(name, env), `${bootstrapServers}\n${clusterId}\n`];
+  const [path, text] = [clusterIdPath(name, env), `${bootstrapServers}\n${clusterId}\n`];
   if (attempt(() => readTextFile(path)) !== text)
     attempt(() => nodeFileSystem.writeFileAtomically(path, text, OWNER_ONLY));
 }
 
 export function clearSavedClusterId(name: string, env: CommandContext['env']): void {
-  rmSync(clusterPath(name, env), { force: true });
+  rmSync(clusterIdPath(name, env), { force: true });
 }
 
 /** Formats the error that keeps a profile from being read, with its hint. */
@@ -125,7 +125,7 @@ export function readOnlyProfileOf(name: string, env: CommandContext['env']): Rea
     problem = `The profile cannot be read: ${problemText(error).replace(/\.$/, '')}`;
   }
   const bootstrapServers = attempt(() => bootstrapServersIn(expandVariables(file, env))) || undefined;
-  const [savedServers, clusterId] = attempt(() => readTextFile(clusterPath(name, env)).split('\n')) ?? [];
+  const [savedServers, clusterId] = attempt(() => readTextFile(clusterIdPath(name, env)).split('\n')) ?? [];
   return {
     name,
     bootstrapServers,

@@ -14,7 +14,7 @@ import { isLocalhost, isOwnHost } from '../../common/base/hosts.ts';
 import type { Properties } from '../../common/configs/properties.ts';
 import type { Connection } from '../../common/network/connection.ts';
 import { hostPortText } from '../../common/network/tunnels.ts';
-import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import { EXEC_CLUSTER_VARIABLE, startedNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { ReadOnlyProfile, Target } from '../framework/target-state.ts';
@@ -112,7 +112,7 @@ async function readOnlyHintFor(
   if (isLocal && !isListed && (!isProfileLocal || savedId !== undefined)) return undefined;
   // Credentials from a file that other users can modify are never sent.
   const layer = attempt(() => namedCluster(name, '--profile', io).layer);
-  const settings = attempt(() => kafkaSettings(layer ? [layer] : [], io.cwd)) ?? new Map<string, string>();
+  const settings = attempt(() => toKafkaSettings(layer ? [layer] : [], io.cwd)) ?? new Map<string, string>();
   settings.set('bootstrap.servers', bootstrapServers);
   const profileResponse = await queryAny(
     settings,

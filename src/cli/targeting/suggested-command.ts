@@ -17,10 +17,10 @@ function needsAddress(target: Target, io: CommandContext): boolean {
 
 /** The options that repeat the command line's profile and settings. Variables and the selected profile still apply. */
 function settingsArgs({ origin, profile, commandConfig, connectTo }: Target, { env }: CommandContext): string[] {
-  const isExported = commandConfig === env['OTTLA_COMMAND_CONFIG'] && profile === undefined;
+  const isFromEnv = commandConfig === env['OTTLA_COMMAND_CONFIG'] && profile === undefined;
   return [
     ...(origin === '--profile' && profile !== undefined ? ['--profile', profile.name] : []),
-    ...(commandConfig === undefined || isExported ? [] : ['--command-config', commandConfig]),
+    ...(commandConfig === undefined || isFromEnv ? [] : ['--command-config', commandConfig]),
     ...tunnelOptionsOf({ connectTo }),
   ];
 }

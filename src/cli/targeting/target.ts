@@ -19,7 +19,7 @@ import {
   findMisspelledBootstrapProperty,
   findSuspectedBootstrapProperty,
 } from '../../common/security/client-settings/addresses.ts';
-import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -228,11 +228,11 @@ export function mergedTunnels(layers: readonly SettingsLayer[], option: string |
   return merged;
 }
 
-function readLayer(path: string, isExported: boolean, io: TargetContext): SettingsLayer {
+function readLayer(path: string, isFromEnv: boolean, io: TargetContext): SettingsLayer {
   try {
     return fileLayer(path, io);
   } catch (error) {
-    if (isExported) io.target?.origins.set(path, 'the variable OTTLA_COMMAND_CONFIG');
+    if (isFromEnv) io.target?.origins.set(path, 'the variable OTTLA_COMMAND_CONFIG');
     reportInvalidSettings([path]);
     throw error;
   }
@@ -257,8 +257,8 @@ export async function findTarget(options: TargetRequest, io: TargetContext): Pro
   const overrideWarnings = overrideWarningsFor(address, layers, io.env);
   let { file } = layers;
   if (file !== undefined && request.commandConfig === undefined) {
-    const { exportedLayerFor } = await import('./exported-file.ts');
-    const { layer, warning } = await exportedLayerFor(file, address, io);
+    const { envConfigLayerFor } = await import('./exported-file.ts');
+    const { layer, warning } = await envConfigLayerFor(file, address, io);
     file = layer;
     if (warning !== undefined) overrideWarnings.push(warning);
   }
@@ -302,7 +302,7 @@ export function settingsOf(
   }: Pick<Target, 'layers' | 'readOnlyProfile'> & Partial<Pick<Target, 'tunnels'>>,
   cwd: string,
 ): Properties {
-  const settings = kafkaSettings(layers, cwd);
+  const settings = toKafkaSettings(layers, cwd);
   if (tunnels.length > 0) settings.set(CONNECT_TO_SETTING, tunnels.map(tunnelText).join());
   // No other layer can make a read-only profile writable.
   if (readOnlyProfile !== undefined)

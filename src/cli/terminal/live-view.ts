@@ -11,13 +11,13 @@ const CLEAR_BELOW = '\u001b[J';
  */
 export class LiveView {
   readonly #io: CommandContext;
-  readonly #unhook: () => void;
+  readonly #removeResizeListener: () => void;
   #render: (() => Promise<string>) | undefined;
   #isClosed = false;
 
   constructor(io: CommandContext) {
     this.#io = io;
-    this.#unhook = io.onResize(() => {
+    this.#removeResizeListener = io.onResize(() => {
       if (this.#render !== undefined) void this.#draw(this.#render);
     });
   }
@@ -43,7 +43,7 @@ export class LiveView {
 
   close(): void {
     this.#isClosed = true;
-    this.#unhook();
+    this.#removeResizeListener();
     // The terminal has printed ^C after the text.
     if (this.#render !== undefined && this.#io.terminal.stdout) this.#io.stdout.write('\n');
   }

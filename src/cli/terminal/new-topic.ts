@@ -7,13 +7,13 @@ import { integerValidator, promptText } from './terminal.ts';
 export const MAX_PROMPTED_PARTITIONS = 10_000;
 const BROKER_DEFAULT = 'broker default';
 
-interface Layout {
+interface PartitionsAndReplication {
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
 }
 
 /** Returns the error message for an invalid or existing topic name; undefined for a valid one. */
-export function newNameProblem(name: string, names: readonly string[]): string | undefined {
+export function validateNewTopicName(name: string, names: readonly string[]): string | undefined {
   if (names.includes(name)) return `There is a topic ${name} already.`;
   const isLegal = /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..';
   return isLegal ? undefined : 'A name has 249 letters, digits, dots, underscores and hyphens at most.';
@@ -26,17 +26,17 @@ export function newNameProblem(name: string, names: readonly string[]): string |
 export async function promptForNewTopic(
   admin: KafkaClient,
   names: readonly string[],
-  given: { readonly [Name in keyof Layout]: unknown },
-): Promise<Layout & { readonly name: string }> {
-  const name = await promptText('Name of the topic:', undefined, (answer) => newNameProblem(answer, names));
+  given: { readonly [Name in keyof PartitionsAndReplication]: unknown },
+): Promise<PartitionsAndReplication & { readonly name: string }> {
+  const name = await promptText('Name of the topic:', undefined, (answer) => validateNewTopicName(answer, names));
   const { nodes } = await describeCluster(admin);
   const brokers = nodes.slice(0, 1).map(({ id }) => ({ type: ConfigResourceType.BROKER, name: String(id) }));
   const options = { names: ['num.partitions', 'default.replication.factor'], timeoutMs: 2000 };
   const [defaults] = await describeConfigs(admin, brokers, options);
   const promptNumber = async (question: string, config: string, max: number): Promise<number | undefined> => {
-    const preset = defaults?.entries.find((entry) => entry.name === config)?.value ?? BROKER_DEFAULT;
+    const defaultValue = defaults?.entries.find((entry) => entry.name === config)?.value ?? BROKER_DEFAULT;
     const problemOf = (text: string) => (text === BROKER_DEFAULT ? undefined : integerValidator(1, max)(text));
-    return Number(await promptText(question, preset, problemOf)) || undefined;
+    return Number(await promptText(question, defaultValue, problemOf)) || undefined;
   };
   const partitions = given.partitions === undefined && {
     partitions: await promptNumber('Number of partitions:', 'num.partitions', MAX_PROMPTED_PARTITIONS),

@@ -22,17 +22,17 @@ export function prettyJson(
   const tokens = jsonTokens(text.length > maxLength ? compactJson(text).slice(0, maxLength) : text).map((token) =>
     safeLine(token),
   );
-  return new Layout(tokens, columns, colourName).value(0, 0, 0);
+  return new JsonFormatter(tokens, columns, colourName).value(0, 0, 0);
 }
 
-class Layout {
+class JsonFormatter {
   readonly #tokens: readonly string[];
   readonly #columns: number;
   readonly #colourName: (name: string) => string;
   /** For each token, the width of all tokens before it on one line. */
   readonly #widths: number[] = [0];
   /** The index of the closing bracket for each opening one. */
-  readonly #ends = new Map<number, number>();
+  readonly #closingIndexes = new Map<number, number>();
 
   constructor(tokens: readonly string[], columns: number, colourName: (name: string) => string) {
     this.#tokens = tokens;
@@ -42,17 +42,17 @@ class Layout {
     tokens.forEach((token, i) => {
       this.#widths.push((this.#widths[i] ?? 0) + token.length + this.#spaceAfter(i).length);
       if (token === '{' || token === '[') open.push(i);
-      else if (token === '}' || token === ']') this.#ends.set(open.pop() ?? 0, i);
+      else if (token === '}' || token === ']') this.#closingIndexes.set(open.pop() ?? 0, i);
     });
-    for (const start of open) this.#ends.set(start, tokens.length - 1);
+    for (const start of open) this.#closingIndexes.set(start, tokens.length - 1);
   }
 
   /** Formats the value that begins at a token. `used` is the number of columns already taken in its line. */
   value(start: number, depth: number, used: number): string {
-    const end = this.#ends.get(start) ?? start;
+    const end = this.#closingIndexes.get(start) ?? start;
     const width = (this.#widths[end + 1] ?? 0) - (this.#widths[start] ?? 0);
     const isShort = end <= start + 1 || used + width <= this.#columns;
-    if (isShort || depth === MAX_DEPTH) return this.#inLine(start, end);
+    if (isShort || depth === MAX_DEPTH) return this.#formatInline(start, end);
     const indent = INDENT.repeat(depth + 1);
     const members: string[] = [];
     for (let at = start + 1; at < end; at++) {
@@ -62,12 +62,12 @@ class Layout {
       if (isNamed) at += 2;
       members.push(`${indent}${name}${this.value(at, depth + 1, indent.length + nameWidth)}`);
       // The next token is a comma or the closing bracket.
-      at = (this.#ends.get(at) ?? at) + 1;
+      at = (this.#closingIndexes.get(at) ?? at) + 1;
     }
     return `${this.#tokens[start]}\n${members.join(',\n')}\n${INDENT.repeat(depth)}${this.#tokens[end]}`;
   }
 
-  #inLine(start: number, end: number): string {
+  #formatInline(start: number, end: number): string {
     let text = '';
     for (let i = start; i <= end; i++) {
       const token = this.#tokens[i] ?? '';

@@ -31,7 +31,7 @@ export interface ProgressOptions {
   /** The amount of work; without it a rate is shown instead of a bar. */
   readonly total?: number;
   /** True when the total may grow at any time. The elapsed time is then shown instead of the remaining time. */
-  readonly isEndless?: true;
+  readonly hasGrowingTotal?: true;
 }
 
 /** A progress that is not shown. */
@@ -78,10 +78,10 @@ export async function withProgress<T>(
   }
 }
 
-function formatOf({ label, unit, total, isEndless }: ProgressOptions): string {
+function formatOf({ label, unit, total, hasGrowingTotal }: ProgressOptions): string {
   if (unit === undefined) return `${label} … {duration_formatted}`;
   if (total === undefined) return `${label}: {value} ${unit}, {rate}/s, {duration_formatted}`;
-  const time = isEndless ? '{duration_formatted}' : '{eta_formatted} left';
+  const time = hasGrowingTotal ? '{duration_formatted}' : '{eta_formatted} left';
   return `${label} {bar} {percentage}%, {value} of {total} ${unit}, ${time}`;
 }
 

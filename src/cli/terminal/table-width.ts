@@ -39,7 +39,7 @@ export function displayWidth(text: string): number {
 }
 
 /** The longest prefix that fits into `width`. */
-function startOf(characters: readonly string[], width: number): string {
+function prefixThatFits(characters: readonly string[], width: number): string {
   let text = '';
   let remaining = width;
   for (const character of characters) {
@@ -56,8 +56,8 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   const [, opening = '', inner = text, closing = ''] = COLOURED.exec(text) ?? [];
   const characters = [...inner];
   const tailWidth = where === 'end' ? 0 : Math.floor((width - 1) / 2);
-  const tail = [...startOf([...characters].reverse(), tailWidth)].reverse().join('');
-  return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
+  const tail = [...prefixThatFits([...characters].reverse(), tailWidth)].reverse().join('');
+  return `${opening}${prefixThatFits(characters, width - 1 - tailWidth)}…${tail}${closing}`;
 }
 
 /** A cell's text, with the positions at which it first differs from each other cell. */
@@ -68,15 +68,15 @@ interface MarkedText {
 }
 
 function markDifferences(texts: readonly MarkedText[]): void {
-  const open = [{ group: texts, from: 0 }];
-  for (const { group, from } of open) {
+  const queue = [{ group: texts, from: 0 }];
+  for (const { group, from } of queue) {
     const first = group[0]?.characters ?? [];
     let at = from;
     while (at < first.length && group.every(({ characters }) => characters[at] === first[at])) at++;
     const parts = [...groupBy(group, ({ characters }) => characters[at]).values()];
     if (parts.length === 1) continue;
     for (const { positions } of group) positions.push(at);
-    open.push(...parts.filter((part) => part.length > 1).map((part) => ({ group: part, from: at + 1 })));
+    queue.push(...parts.filter((part) => part.length > 1).map((part) => ({ group: part, from: at + 1 })));
   }
 }
 
@@ -177,7 +177,7 @@ export interface MeasuredColumn extends TableColumn {
   readonly isNumeric: boolean;
 }
 
-const total = (columns: readonly MeasuredColumn[]) => columns.reduce((sum, { width }) => sum + width, 0);
+const totalWidth = (columns: readonly MeasuredColumn[]) => columns.reduce((sum, { width }) => sum + width, 0);
 
 /**
  * Chooses the columns of a table and their widths, so that a row fits into one terminal line. Each optional column, in
@@ -202,7 +202,7 @@ export function fitColumns<Column extends MeasuredColumn>(
   const rankOf = ({ dropOrder }: Column) => dropOrder ?? Number.MAX_SAFE_INTEGER;
   const mustTruncate = (column: Column) => {
     const kept = columns.filter((other) => other.index === column.index || rankOf(other) >= rankOf(column));
-    return total(kept) + COLUMN_GAP * (kept.length - 1) > windowWidth;
+    return totalWidth(kept) + COLUMN_GAP * (kept.length - 1) > windowWidth;
   };
   const optional = columns.filter(({ dropOrder }) => dropOrder !== undefined).sort((a, b) => rankOf(a) - rankOf(b));
   for (const next of optional) {
@@ -211,7 +211,7 @@ export function fitColumns<Column extends MeasuredColumn>(
       if (column.index === next.index) return clampedWidth(column, SHORTENED_WIDTH);
       return mustTruncate(column) ? clampedWidth(column, RESERVED_WIDTH) : column.width;
     });
-    if (total(candidate) <= availableWidth()) return candidate;
+    if (totalWidth(candidate) <= availableWidth()) return candidate;
     visible = visible.filter(({ index }) => index !== next.index);
   }
   visible = narrowed((column) => (column.shorten === undefined ? column.width : clampedWidth(column, SHORTENED_WIDTH)));

@@ -164,8 +164,8 @@ export function fenceProducers(
       const results: Results<string, FencedProducer> = new Map();
       for (const transactionalId of ids) {
         const body = { transactionalId, transactionTimeoutMs: timeoutMs };
-        const bounds = { timeoutMs, maxVersion: 5 };
-        const response = await connection.send(initProducerIdRequest, initProducerIdResponse, body, bounds);
+        const sendOptions = { timeoutMs, maxVersion: 5 };
+        const response = await connection.send(initProducerIdRequest, initProducerIdResponse, body, sendOptions);
         const { producerId, producerEpoch } = response;
         results.set(transactionalId, errorOf(response.errorCode) ?? { producerId, producerEpoch });
       }

@@ -66,7 +66,7 @@ export async function bootstrapNodes(
     ]);
   }
   if (urls.includes('')) throw configError(`Configuration '${setting}' values must not be empty.`, [setting]);
-  const addresses = urls.map((url) => ({ url, ...validated(url, setting) }));
+  const addresses = urls.map((url) => ({ url, ...parseBootstrapUrl(url, setting) }));
   const resolvable = await Promise.all(
     addresses.map(async ({ url, host, port }) => {
       try {
@@ -89,7 +89,7 @@ export async function bootstrapNodes(
   return nodes;
 }
 
-function validated(url: string, setting: string): { host: string; port: number } {
+function parseBootstrapUrl(url: string, setting: string): { host: string; port: number } {
   const address = parseHostPort(url);
   if (address === undefined)
     throw configError(`Invalid url in ${setting}: ${maskSecrets(url, '[hidden]')}`, [setting], 'found-by-constructor');

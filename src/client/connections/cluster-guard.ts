@@ -91,17 +91,19 @@ export class ClusterGuard {
       this.clusterId = clusterId;
       this.lastRejection = undefined;
     }
-    return clusterId === this.clusterId ? this.#accept(address) : this.#otherCluster(address, clusterId, isAdvertised);
+    return clusterId === this.clusterId
+      ? this.#accept(address)
+      : this.#clusterMismatchError(address, clusterId, isAdvertised);
   }
 
   /**
    * Returns the error for an address that must get no credentials. They are sent before a broker reports its cluster
    * id.
    */
-  checkOwner(address: NodeAddress): PeerError | undefined {
+  checkPortOwner(address: NodeAddress): PeerError | undefined {
     const otherProcess = this.#options.otherProcessAt?.(address);
     if (otherProcess === undefined) return this.#accept(address);
-    if (otherProcess.clusterId !== undefined) return this.#otherCluster(address, otherProcess.clusterId, false);
+    if (otherProcess.clusterId !== undefined) return this.#clusterMismatchError(address, otherProcess.clusterId, false);
     // The node itself may be starting there, so this is not reported, and never final.
     const problem = `is not a running node of ${this.#describe(this.clusterId ?? '')}, so nothing was sent to it`;
     this.lastRejection = new PeerError(address, problem, 'gone');
@@ -113,7 +115,7 @@ export class ClusterGuard {
     if (this.lastRejection?.address === `${host}:${port}`) this.lastRejection = undefined;
   }
 
-  #otherCluster(address: NodeAddress, actualId: string, isAdvertised: boolean): PeerError {
+  #clusterMismatchError(address: NodeAddress, actualId: string, isAdvertised: boolean): PeerError {
     const cause =
       isAdvertised && !this.#verifiedAddresses.has(`${address.host}:${address.port}`)
         ? `the cluster's advertised.listeners are wrong for this machine, or another broker has reused the port; for a tunnel, add --connect-to ${hostPortText(address)}=localhost:PORT`

@@ -80,14 +80,14 @@ export class Network {
   }
 
   /** The open connection to a node, if there is one. */
-  ready(node: Node): Connection | undefined {
+  readyConnection(node: Node): Connection | undefined {
     const state = this.#states.get(node.id);
     if (state === undefined || !isSameAddress(state.node, node)) return undefined;
-    return this.#usable(state);
+    return this.#connectionUnlessIdle(state);
   }
 
   /** Closes a connection after `connections.max.idle.ms`, because a load balancer may have dropped it silently. */
-  #usable(state: NodeConnectionState): Connection | undefined {
+  #connectionUnlessIdle(state: NodeConnectionState): Connection | undefined {
     const { connection } = state;
     const { maxIdleMs } = this.#config;
     if (connection === undefined || maxIdleMs < 0 || !connection.hasResponded || connection.idleMs <= maxIdleMs)
@@ -140,7 +140,7 @@ export class Network {
   connect(node: Node): Promise<Connection> {
     if (this.#isClosed) return Promise.reject(closedError());
     const state = this.#stateOf(node);
-    const connection = this.#usable(state);
+    const connection = this.#connectionUnlessIdle(state);
     if (connection !== undefined) return Promise.resolve(connection);
     state.opening ??= this.#open(state);
     return state.opening;
@@ -151,22 +151,24 @@ export class Network {
     let best: Node | undefined;
     let fewest = Number.POSITIVE_INFINITY;
     for (const node of nodes) {
-      const count = this.ready(node)?.inFlightCount ?? Number.POSITIVE_INFINITY;
+      const count = this.readyConnection(node)?.inFlightCount ?? Number.POSITIVE_INFINITY;
       if (count < fewest) [best, fewest] = [node, count];
     }
     if (best !== undefined) return best;
-    const triable = nodes.filter((node) => this.backoffMs(node) === 0);
+    const connectableNodes = nodes.filter((node) => this.backoffMs(node) === 0);
     const nowMs = this.#environment.clock.monotonicMs();
-    const quick = triable.filter(({ id }) => nowMs < (this.#states.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY));
+    const responsiveNodes = connectableNodes.filter(
+      ({ id }) => nowMs < (this.#states.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY),
+    );
     // Calls that start together share one connection.
-    const opening = quick.find(({ id }) => this.#states.get(id)?.opening !== undefined);
+    const opening = responsiveNodes.find(({ id }) => this.#states.get(id)?.opening !== undefined);
     if (opening !== undefined) return opening;
-    const candidates = quick.length > 0 ? quick : triable;
+    const candidates = responsiveNodes.length > 0 ? responsiveNodes : connectableNodes;
     return candidates[this.#environment.random.int(Math.max(candidates.length, 1))];
   }
 
   /** Assigns the connection of a bootstrap address to the broker that has this address. */
-  adopt(bootstrap: Node, node: Node): void {
+  adoptBootstrapConnection(bootstrap: Node, node: Node): void {
     const from = this.#states.get(bootstrap.id);
     const connection = from?.connection;
     if (from === undefined || connection === undefined || this.#states.get(node.id)?.connection !== undefined) return;
@@ -222,7 +224,7 @@ export class Network {
     const abort = new AbortController();
     this.#attempts.add(abort);
     state.slowFromMs = startedMs + SLOW_CONNECTION_MS;
-    this.#report(state.node, 'connecting', { setupTimeoutMs: this.#config.setupTimeoutMs });
+    this.#emitConnectionEvent(state.node, 'connecting', { setupTimeoutMs: this.#config.setupTimeoutMs });
     const tracker = this.#guard.reachability;
     const isBootstrap = state.node.id < 0;
     const isNew = !isBootstrap && tracker?.hasAccepted(state.node) === false;
@@ -233,7 +235,7 @@ export class Network {
       const onAccepted = (): void => {
         state.isAccepted = true;
         tracker?.onAccepted(state.node, startedMs);
-        this.#report(state.node, 'accepted');
+        this.#emitConnectionEvent(state.node, 'accepted');
       };
       const attempt = {
         setupTimeoutMs,
@@ -257,8 +259,8 @@ export class Network {
       state.unresponsiveSinceMs ??= startedMs;
       connection.onClose = (error) => this.#handleDisconnect(state, connection, error);
       // With SASL the node has already responded to requests.
-      if (connection.hasResponded) this.#report(state.node, 'serving');
-      else connection.onFirstResponse = () => this.#report(state.node, 'serving');
+      if (connection.hasResponded) this.#emitConnectionEvent(state.node, 'serving');
+      else connection.onFirstResponse = () => this.#emitConnectionEvent(state.node, 'serving');
       return connection;
     } catch (failure) {
       const error = state.isAccepted ? failure : await this.#classifyConnectError(state, failure);
@@ -266,7 +268,7 @@ export class Network {
         this.#backOff(state, error);
         throw error.reason === 'other-broker' ? error : this.#fatalIfNoBrokerLeft(state.node, error);
       }
-      this.#report(state.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
+      this.#emitConnectionEvent(state.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       state.unresponsiveSinceMs = error instanceof PeerError ? (state.unresponsiveSinceMs ?? startedMs) : undefined;
       // With TLS 1.2, a broker that rejects a certificate disconnects before the client's handshake is done.
       const usesTls = this.#config.securityProtocol.endsWith('SSL');
@@ -362,7 +364,7 @@ export class Network {
     state.connection = undefined;
     if (connection.hasResponded || hasReason(error, 'other-cluster')) state.unresponsiveSinceMs = undefined;
     else {
-      this.#report(state.node, 'failed', { error, isBroker: true });
+      this.#emitConnectionEvent(state.node, 'failed', { error, isBroker: true });
       this.#suspect(state, 'SASL', error);
     }
     this.#backOff(state, error);
@@ -398,12 +400,16 @@ export class Network {
     }
   }
 
-  #report({ id, host, port }: Node, state: ConnectionEvent['state'], more: Partial<ConnectionEvent> = {}): void {
+  #emitConnectionEvent(
+    { id, host, port }: Node,
+    state: ConnectionEvent['state'],
+    details: Partial<ConnectionEvent> = {},
+  ): void {
     if (this.#isClosed) return;
     if (state === 'serving') this.#ruledOut.add('TLS').add('SASL').add('certificate');
     if (state === 'serving' && id < 0) this.#guard.reachability?.onBootstrapServed({ host, port });
     const isTls = this.#config.securityProtocol.endsWith('SSL');
-    this.#environment.logger.onConnectionEvent?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
+    this.#environment.logger.onConnectionEvent?.({ host, port, isTls, isBootstrap: id < 0, state, ...details });
   }
 
   #backOff(state: NodeConnectionState, error: unknown): void {

@@ -68,15 +68,15 @@ export async function openConnection(
   const versionCache = environment.guard?.versions ?? new ApiVersionsCache();
   const { host, reusesMemory, pool } = environment;
   let onBytes = (_chunk: Buffer): void => {};
-  const isHost = host !== undefined && (node.id < 0 || node.id === host.nodeId);
-  const opened = isHost
+  const isInProcessBroker = host !== undefined && (node.id < 0 || node.id === host.nodeId);
+  const opened = isInProcessBroker
     ? { socket: host.connect(), address: 'this broker' }
     : await connectToAny(node, config, environment, attempt, (chunk) => onBytes(chunk));
   const clientSaslConfig = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
-  const saslConfig = isHost ? undefined : (host?.route.saslConfig ?? clientSaslConfig);
+  const saslConfig = isInProcessBroker ? undefined : (host?.connectOptions.saslConfig ?? clientSaslConfig);
   // Check after connecting, so that another process cannot take the port in between.
   const rejection =
-    saslConfig === undefined ? undefined : environment.guard?.checkOwner(tunnelTo(config.tunnels, node) ?? node);
+    saslConfig === undefined ? undefined : environment.guard?.checkPortOwner(tunnelTo(config.tunnels, node) ?? node);
   if (rejection !== undefined) {
     opened.socket.on('error', () => {}).destroy();
     throw rejection;
@@ -90,11 +90,11 @@ export async function openConnection(
       onBytes = receive;
       return opened.socket.on('data', receive);
     },
-    ...(pool && { allocate: pool.take, copiesAll: true }),
+    ...(pool && { allocate: pool.take, alwaysCopy: true }),
     ...(reusesMemory && { allocate: reusingAllocator() }),
   });
   const version = olderVersion ?? versionCache.initialVersionFor(node);
-  const mayFallBack = !isHost && version > 0 && versionCache.isUnknown(node);
+  const mayFallBack = !isInProcessBroker && version > 0 && versionCache.isUnknown(node);
   const newVersionTimeoutMs =
     NEW_VERSION_TIMEOUT_MS + SETUP_TIME_MULTIPLIER * (environment.clock.monotonicMs() - startedMs);
   const timeoutMs = Math.min(
@@ -179,7 +179,7 @@ async function connectToAny(
   if (environment.connector !== undefined) return { socket: environment.connector(name, port), address: name };
   const addresses = await resolve(name, environment);
   let lastError: KafkaError = disconnectError(`${name} has no address`);
-  const withTls = environment.host?.route.withTls;
+  const withTls = environment.host?.connectOptions.withTls;
   const isPlain = withTls === undefined && !config.securityProtocol.endsWith('SSL');
   const readOptions = isPlain && (environment.reusesMemory || environment.pool) ? sharedReadBuffer(receive) : {};
   const unreachable: string[] = [];

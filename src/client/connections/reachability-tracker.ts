@@ -152,30 +152,30 @@ export class ReachabilityTracker {
     const [bootstrapAddress, cluster] = [this.#lastBootstrap, this.#advertised];
     if (bootstrapAddress === undefined || cluster === undefined || this.unreachable !== undefined) return;
     const { brokers, bootstrap, tunnels } = cluster;
-    const dialed = (address: NodeAddress): NodeAddress => tunnelTo(tunnels, address) ?? address;
-    const bootstrapKeys = bootstrap.map((address) => canonicalAddress(dialed(address)));
+    const dialAddressOf = (address: NodeAddress): NodeAddress => tunnelTo(tunnels, address) ?? address;
+    const bootstrapKeys = bootstrap.map((address) => canonicalAddress(dialAddressOf(address)));
     if (
       brokers.length === 0 ||
-      brokers.some((one) => this.hasAccepted(one) || bootstrapKeys.includes(canonicalAddress(dialed(one))))
+      brokers.some((one) => this.hasAccepted(one) || bootstrapKeys.includes(canonicalAddress(dialAddressOf(one))))
     )
       return;
-    const lookups = Promise.any(brokers.map((broker) => this.resolve(dialed(broker).host)));
+    const lookups = Promise.any(brokers.map((broker) => this.resolve(dialAddressOf(broker).host)));
     const isResolved = await withTimeout(
       this.#clock,
       FINAL_LOOKUP_TIMEOUT_MS,
       lookups.then(Boolean, () => false),
     );
     const isLocal = [bootstrapAddress, ...brokers].some((address) =>
-      connectsToLoopback(dialed(address).host.toLowerCase()),
+      connectsToLoopback(dialAddressOf(address).host.toLowerCase()),
     );
     if (isResolved === undefined || (isResolved && !isLocal)) return;
     const done = new AbortController();
     const { signal } = done;
     // The clients are closed, so only a connection can show that the cluster is still there.
     const refetchBrokers = async () =>
-      (await this.#probe(dialed(bootstrapAddress), signal)) === undefined ? brokers : undefined;
-    const view = { ...cluster, setupTimeoutMs: this.probeTimeoutMs, signal, refetchBrokers };
-    await withTimeout(this.#clock, 2 * this.probeTimeoutMs, this.#probeBrokers(bootstrapAddress, brokers, view));
+      (await this.#probe(dialAddressOf(bootstrapAddress), signal)) === undefined ? brokers : undefined;
+    const context = { ...cluster, setupTimeoutMs: this.probeTimeoutMs, signal, refetchBrokers };
+    await withTimeout(this.#clock, 2 * this.probeTimeoutMs, this.#probeBrokers(bootstrapAddress, brokers, context));
     done.abort();
   }
 
@@ -183,10 +183,10 @@ export class ReachabilityTracker {
    * Probes the brokers that are reached like this one: through tunnels, or directly. Sets {@link unreachable}, and
    * never rejects.
    */
-  probeAdvertised(broker: NodeAddress, view: ProbeContext): Promise<void> {
-    const hasTunnel = (address: NodeAddress): boolean => tunnelTo(view.tunnels, address) !== undefined;
-    const sameRoute = view.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
-    const bootstrapKeys = view.bootstrap.map(hostPortText);
+  probeAdvertised(broker: NodeAddress, context: ProbeContext): Promise<void> {
+    const hasTunnel = (address: NodeAddress): boolean => tunnelTo(context.tunnels, address) !== undefined;
+    const sameRoute = context.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
+    const bootstrapKeys = context.bootstrap.map(hostPortText);
     const isKnownGood = (other: NodeAddress): boolean =>
       this.hasAccepted(other) || bootstrapKeys.includes(hostPortText(other));
     if (
@@ -196,7 +196,7 @@ export class ReachabilityTracker {
       this.unreachable?.isFinal === true
     )
       return Promise.resolve();
-    this.#probing ??= this.#probeBrokers(this.#lastBootstrap, sameRoute, view).finally(() => {
+    this.#probing ??= this.#probeBrokers(this.#lastBootstrap, sameRoute, context).finally(() => {
       this.#probing = undefined;
     });
     return this.#probing;
@@ -205,46 +205,49 @@ export class ReachabilityTracker {
   async #probeBrokers(
     bootstrapAddress: NodeAddress,
     brokers: readonly NodeAddress[],
-    view: ProbeContext,
+    context: ProbeContext,
   ): Promise<void> {
     const startedMs = this.#clock.monotonicMs();
-    const dialed = (broker: NodeAddress): NodeAddress => tunnelTo(view.tunnels, broker) ?? broker;
+    const dialAddressOf = (broker: NodeAddress): NodeAddress => tunnelTo(context.tunnels, broker) ?? broker;
     const done = new AbortController();
     const reasons = new Map<NodeAddress, string>();
     const probes = brokers.map(async (broker) => {
-      const reason = await this.#probe(dialed(broker), done.signal);
+      const reason = await this.#probe(dialAddressOf(broker), done.signal);
       if (reason === undefined) this.onAccepted(broker, startedMs);
       else throw reasons.set(broker, reason);
     });
     const settled = new Promise<true>((resolve) => {
       const end = (): void => resolve(true);
-      view.signal.addEventListener('abort', end, { once: true, signal: done.signal });
+      context.signal.addEventListener('abort', end, { once: true, signal: done.signal });
       Promise.any(probes).then(end, end);
     });
     const report = async (isComplete: boolean): Promise<void> => {
-      const isObsolete = (): boolean => view.signal.aborted || brokers.some((broker) => this.hasAccepted(broker));
+      const isObsolete = (): boolean => context.signal.aborted || brokers.some((broker) => this.hasAccepted(broker));
       // The whole cluster may have stopped or moved since its first response.
-      const advertised = isObsolete() ? undefined : await view.refetchBrokers(bootstrapAddress).catch(() => undefined);
-      const tried = view.brokers.map(hostPortText);
+      const advertised = isObsolete()
+        ? undefined
+        : await context.refetchBrokers(bootstrapAddress).catch(() => undefined);
+      const tried = context.brokers.map(hostPortText);
       if (!advertised?.length || isObsolete() || !advertised.every((one) => tried.includes(hostPortText(one)))) return;
       const unreachable = brokers.map((one) => ({
         host: one.host,
         port: one.port,
         reason: reasons.get(one) ?? NO_RESPONSE,
       }));
-      const isFinal = isComplete && brokers.length === view.brokers.length;
-      const diagnosis = { brokers: unreachable, isFinal, ...describe(bootstrapAddress, unreachable, view) };
+      const isFinal = isComplete && brokers.length === context.brokers.length;
+      const diagnosis = { brokers: unreachable, isFinal, ...describe(bootstrapAddress, unreachable, context) };
       this.unreachable = diagnosis;
       this.#onUnreachable(diagnosis);
     };
     // An address does not count as unresponsive during its DNS lookup.
-    const lookups = Promise.allSettled(brokers.map((broker) => this.resolve(dialed(broker).host)));
-    await withTimeout(this.#clock, view.setupTimeoutMs, Promise.race([lookups, settled]), true);
+    const lookups = Promise.allSettled(brokers.map((broker) => this.resolve(dialAddressOf(broker).host)));
+    await withTimeout(this.#clock, context.setupTimeoutMs, Promise.race([lookups, settled]), true);
     if (
-      (await withTimeout(this.#clock, Math.min(this.probeTimeoutMs, view.setupTimeoutMs), settled, true)) === undefined
+      (await withTimeout(this.#clock, Math.min(this.probeTimeoutMs, context.setupTimeoutMs), settled, true)) ===
+      undefined
     ) {
       await report(false);
-      const remainingMs = startedMs + view.setupTimeoutMs - this.#clock.monotonicMs();
+      const remainingMs = startedMs + context.setupTimeoutMs - this.#clock.monotonicMs();
       await withTimeout(this.#clock, Math.max(0, remainingMs), settled, true);
     }
     await report(true);

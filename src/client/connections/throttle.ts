@@ -16,7 +16,7 @@ function quotasOf(apiName: string): string {
 }
 
 /** The next response arrives within this time after throttling ends. */
-const RESPONSE_MS = 1000;
+const RESPONSE_GRACE_MS = 1000;
 
 export class ThrottleTracker {
   readonly #clock: Clock;
@@ -48,9 +48,9 @@ export class ThrottleTracker {
    */
   deadline(timeoutMs: number): () => number {
     const startMs = this.#clock.nowMs();
-    const earlierMs = this.#totalMs - Math.max(0, this.#countedUntilMs - startMs);
+    const throttledBeforeStartMs = this.#totalMs - Math.max(0, this.#countedUntilMs - startMs);
     const maxMs = Math.max(timeoutMs, this.#config.throttledTimeoutMs);
-    return () => startMs + Math.min(timeoutMs + this.#totalMs - earlierMs, maxMs);
+    return () => startMs + Math.min(timeoutMs + this.#totalMs - throttledBeforeStartMs, maxMs);
   }
 
   get isActive(): boolean {
@@ -60,7 +60,7 @@ export class ThrottleTracker {
   /** Describes the current throttling by a broker, or by any broker; undefined when there is none. */
   describe(broker?: Node): string | undefined {
     for (const [address, { apiName, untilMs }] of this.#throttles) {
-      if (untilMs + RESPONSE_MS < this.#clock.nowMs()) continue;
+      if (untilMs + RESPONSE_GRACE_MS < this.#clock.nowMs()) continue;
       if (broker !== undefined && address !== `${broker.host}:${broker.port}`) continue;
       const client = JSON.stringify(this.#config.clientId);
       return safeLine(`${address} throttles the client ${client} for exceeding a quota (${quotasOf(apiName)})`);

@@ -16,7 +16,7 @@ export type RecordVisitor = (cursor: RecordCursor, topic: string, partition: num
 export type StartOffset = number | 'earliest' | 'latest';
 
 /** One completed fetch that is being delivered, and one that was prefetched. */
-const MAX_CHUNKS = 2;
+const MAX_COMPLETED_FETCHES = 2;
 
 /** An assigned partition: its position, its fetched records, and the reasons not to fetch it. */
 export class AssignedPartition implements TopicPartition {
@@ -49,9 +49,9 @@ export class AssignedPartition implements TopicPartition {
   isPaused = false;
   isFetching = false;
   /** The number of completed fetches that are not fully delivered. */
-  chunkCount = 0;
+  completedFetchCount = 0;
   /** Increases when running requests for this partition become obsolete. */
-  generation = 0;
+  seekGeneration = 0;
   /** Monotonic time before which the partition is not fetched again. */
   retryAtMs = 0;
   /** The preferred read replica, and the time at which it expires (KIP-392). */
@@ -74,7 +74,7 @@ export class AssignedPartition implements TopicPartition {
   isFetchable(nowMs: number): boolean {
     const isReady =
       this.position !== undefined && !this.isPaused && !this.isFetching && this.fetchOffset < this.endOffset;
-    return isReady && this.chunkCount < MAX_CHUNKS && this.retryAtMs <= nowMs;
+    return isReady && this.completedFetchCount < MAX_COMPLETED_FETCHES && this.retryAtMs <= nowMs;
   }
 
   /** The broker to fetch from: the chosen replica, the one that the leader prefers, or else the leader. */
@@ -130,8 +130,8 @@ export class AssignedPartition implements TopicPartition {
     this.wasTruncated = false;
     this.positionEpoch = leaderEpoch;
     this.fetchEpoch = leaderEpoch;
-    this.generation++;
-    this.chunkCount = 0;
+    this.seekGeneration++;
+    this.completedFetchCount = 0;
     this.retryAtMs = 0;
     this.needsLeader = false;
     this.preferredReplica = -1;
@@ -163,7 +163,7 @@ export interface Assignment extends TopicPartition {
 }
 
 /** The record batches of one partition from one response. They are delivered record by record. */
-export class FetchChunk {
+export class CompletedFetch {
   readonly partition: AssignedPartition;
   /** True when all records were delivered. */
   isDone = false;
@@ -172,7 +172,7 @@ export class FetchChunk {
   /** Why the next record cannot be decoded. This fetch is then stale, and the position stays before that record. */
   error: unknown;
   readonly records: Buffer;
-  readonly #generation: number;
+  readonly #seekGeneration: number;
   readonly #checkCrcs: boolean;
   readonly #filter: BatchFilter;
   readonly #cursor = new RecordCursor();
@@ -188,14 +188,14 @@ export class FetchChunk {
   ) {
     this.partition = partition;
     this.records = records;
-    this.#generation = partition.generation;
+    this.#seekGeneration = partition.seekGeneration;
     this.#checkCrcs = checkCrcs;
     this.#filter = new BatchFilter(aborted);
   }
 
   /** True when the partition has moved to another position since the fetch. */
   get isStale(): boolean {
-    return this.#generation !== this.partition.generation;
+    return this.#seekGeneration !== this.partition.seekGeneration;
   }
 
   /** True when more than control batches is left. */

@@ -3,7 +3,7 @@ import type { KafkaClient } from '../client.ts';
 import { longestWaitOf, OperationWait } from '../waits.ts';
 
 /** The time between two checks, and by which a fetch must be overdue. */
-const CHECK_MS = 2000;
+const CHECK_INTERVAL_MS = 2000;
 
 /** The brokers for which a fetcher has a pending request, or a pending attempt to connect. */
 export class BusyBrokers {
@@ -41,15 +41,15 @@ export function dropFencedBrokers(client: KafkaClient, busy: BusyBrokers): void 
   const check = async (): Promise<void> => {
     if (client.isClosed) return;
     const nowMs = clock.nowMs();
-    if (nowMs - (busy.longestWait?.sinceMs ?? nowMs) > CHECK_MS) {
+    if (nowMs - (busy.longestWait?.sinceMs ?? nowMs) > CHECK_INTERVAL_MS) {
       // The client's own connections may lead to the hung broker, and so may its only bootstrap address.
       const probe = client.createSibling(client.knownNodes);
-      await probe.fetchMetadata([], nowMs + 2 * CHECK_MS).catch(() => {});
+      await probe.fetchMetadata([], nowMs + 2 * CHECK_INTERVAL_MS).catch(() => {});
       probe.close();
       if (probe.metadata.isReady && probe.metadata.clusterId === client.metadata.clusterId)
         client.network.disconnectOthers([...probe.metadata.brokers.values()]);
     }
-    clock.schedule(CHECK_MS, check, true);
+    clock.schedule(CHECK_INTERVAL_MS, check, true);
   };
-  clock.schedule(CHECK_MS, check, true);
+  clock.schedule(CHECK_INTERVAL_MS, check, true);
 }

@@ -23,11 +23,11 @@ export class FetchErrorHandler {
   readonly #mayReset: boolean;
   readonly #actions: FetchErrorActions;
 
-  /** @param hasPolicy false for `auto.offset.reset=none` */
-  constructor(client: KafkaClient, options: FetcherOptions, hasPolicy: boolean, actions: FetchErrorActions) {
+  /** @param hasResetPolicy false for `auto.offset.reset=none` */
+  constructor(client: KafkaClient, options: FetcherOptions, hasResetPolicy: boolean, actions: FetchErrorActions) {
     this.#client = client;
     this.#options = options;
-    this.#mayReset = hasPolicy || options.resetsToNearest === true;
+    this.#mayReset = hasResetPolicy || options.resetsToNearest === true;
     this.#actions = actions;
   }
 
@@ -93,9 +93,9 @@ export class FetchErrorHandler {
       return false;
     }
     // The records that were fetched before are delivered first, because they change the position.
-    if (partition.chunkCount === 0 && this.#mayReset) return true;
+    if (partition.completedFetchCount === 0 && this.#mayReset) return true;
     this.#actions.backOff(partition);
-    if (partition.chunkCount === 0)
+    if (partition.completedFetchCount === 0)
       this.#actions.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text), partition);
     return false;
   }

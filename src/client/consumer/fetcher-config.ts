@@ -13,7 +13,7 @@ export interface FetcherOptions {
   /** With this, a topic that was created again is read from its beginning. Kafka's consumer keeps its offset. */
   readonly onTopicRecreated?: (partition: TopicPartition) => void;
   /** Nothing is fetched while this many fetched bytes wait for a poll. */
-  readonly maxUnreadBytes?: number;
+  readonly maxBufferedBytes?: number;
   /** Gives a time at which a partition without an offset starts, in place of `auto.offset.reset`. */
   readonly startTimeOf?: (partitionName: string) => number | undefined;
   /** True to stop waiting for a hung broker as soon as the cluster has fenced it. */

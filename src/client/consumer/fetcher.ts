@@ -12,8 +12,8 @@ import { KafkaClient } from '../client.ts';
 import {
   AssignedPartition,
   type Assignment,
+  CompletedFetch,
   completeBatches,
-  FetchChunk,
   type RecordVisitor,
   type StartOffset,
 } from './assigned-partition.ts';
@@ -35,7 +35,7 @@ export type { RecordCursor } from '../../common/records/record-cursor.ts';
 
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
-const LAST_VERSION_WITH_NAMES = 12;
+const LAST_VERSION_WITH_TOPIC_NAMES = 12;
 
 /**
  * Fetches assigned partitions from their leaders, or from the replica that the leader prefers for `client.rack`
@@ -49,14 +49,14 @@ export class Fetcher {
   readonly #options: FetcherOptions;
   #partitions = new Map<string, AssignedPartition>();
   readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
-  readonly #busy = new BusyBrokers();
-  readonly #positions: PositionLookup;
-  readonly #errors: FetchErrorHandler;
-  readonly #refresh: MetadataRefresh;
-  #chunks: FetchChunk[] = [];
+  readonly #busyBrokers = new BusyBrokers();
+  readonly #positionLookup: PositionLookup;
+  readonly #errorHandler: FetchErrorHandler;
+  readonly #metadataRefresh: MetadataRefresh;
+  #completedFetches: CompletedFetch[] = [];
   readonly #error = new PendingError();
   #wake: () => void = () => {};
-  #dueTimer: Timer | undefined;
+  #retryTimer: Timer | undefined;
 
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: FetcherOptions = {}): Promise<Fetcher> {
@@ -69,23 +69,23 @@ export class Fetcher {
     this.client = client;
     this.config = fetcherConfig(client.config.values);
     this.#options = options;
-    client.waits.add(() => this.#busy.longestWait);
-    if (options.dropsFencedBrokers) dropFencedBrokers(client, this.#busy);
-    this.#positions = new PositionLookup(client, this.config, options, (error) => {
+    client.waits.add(() => this.#busyBrokers.longestWait);
+    if (options.dropsFencedBrokers) dropFencedBrokers(client, this.#busyBrokers);
+    this.#positionLookup = new PositionLookup(client, this.config, options, (error) => {
       if (error !== undefined) this.#fail(error);
-      this.#fetch();
+      this.#sendFetches();
     });
-    this.#refresh = new MetadataRefresh(client, this.config.allowAutoCreateTopics, {
+    this.#metadataRefresh = new MetadataRefresh(client, this.config.allowAutoCreateTopics, {
       partitions: () => this.assignment,
-      isComplete: () =>
+      hasAllBrokers: () =>
         [...this.#partitions.values()].every((partition) => this.#nodeOf(partition, this.#monotonicMs())),
-      failed: (error) => this.#fail(error),
-      ended: () => this.#fetch(),
+      onFailure: (error) => this.#fail(error),
+      onFinished: () => this.#sendFetches(),
     });
-    this.#errors = new FetchErrorHandler(client, options, this.config.offsetReset !== 'none', {
+    this.#errorHandler = new FetchErrorHandler(client, options, this.config.offsetReset !== 'none', {
       fail: (error, partition) => this.fail(error, partition),
       backOff: (partition) => this.#backOff(partition),
-      refreshMetadata: () => this.#refresh.start(),
+      refreshMetadata: () => this.#metadataRefresh.start(),
     });
   }
 
@@ -107,14 +107,14 @@ export class Fetcher {
       this.#partitions.set(state.name, state);
     }
     for (const [name, removed] of before) {
-      if (!this.#partitions.has(name)) removed.generation++;
+      if (!this.#partitions.has(name)) removed.seekGeneration++;
     }
     this.#dropStale();
   }
 
   /** Skips the first refresh of the metadata, because the caller has just loaded that of the topics to read. */
   markMetadataFresh(): void {
-    this.#refresh.markFresh();
+    this.#metadataRefresh.markFresh();
   }
 
   get assignment(): readonly TopicPartition[] {
@@ -164,8 +164,8 @@ export class Fetcher {
   }
 
   /** Discards the records that are fetched but not polled. Like every seek, this clears the position's leader epoch. */
-  seekToUnread(): void {
-    for (const { partition, hasRecordsLeft } of this.#chunks) {
+  discardBufferedRecords(): void {
+    for (const { partition, hasRecordsLeft } of this.#completedFetches) {
       if (hasRecordsLeft && partition.position !== undefined) partition.seek(partition.position);
     }
     this.#dropStale();
@@ -180,7 +180,7 @@ export class Fetcher {
   }
 
   #dropStale(): void {
-    this.#chunks = this.#chunks.filter((chunk) => !chunk.isStale);
+    this.#completedFetches = this.#completedFetches.filter((completedFetch) => !completedFetch.isStale);
   }
 
   /**
@@ -194,10 +194,10 @@ export class Fetcher {
   async poll(timeoutMs: number, visit: RecordVisitor, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
     const deadlineMs = this.#monotonicMs() + timeoutMs;
     for (;;) {
-      this.#fetch();
+      this.#sendFetches();
       const count = this.#deliver(visit, maxRecords);
       if (count > 0) {
-        this.#fetch();
+        this.#sendFetches();
         return count;
       }
       this.#error.throwIfSet();
@@ -209,37 +209,37 @@ export class Fetcher {
 
   #deliver(visit: RecordVisitor, maxRecords: number): number {
     let count = 0;
-    for (let i = 0; i < this.#chunks.length && count < maxRecords; ) {
-      const chunk = this.#chunks[i];
-      if (chunk === undefined) break;
-      if (chunk.partition.isPaused && !chunk.isStale) {
+    for (let i = 0; i < this.#completedFetches.length && count < maxRecords; ) {
+      const completedFetch = this.#completedFetches[i];
+      if (completedFetch === undefined) break;
+      if (completedFetch.partition.isPaused && !completedFetch.isStale) {
         i++;
         continue;
       }
-      if (!chunk.isStale) {
-        const { topic, partition, position: offset = 0, positionEpoch: leaderEpoch } = chunk.partition;
+      if (!completedFetch.isStale) {
+        const { topic, partition, position: offset = 0, positionEpoch: leaderEpoch } = completedFetch.partition;
         this.#options.beforeDelivery?.({ topic, partition, offset, leaderEpoch });
-        count += chunk.deliver(visit, maxRecords - count);
-        if (chunk.error !== undefined) this.#fail(chunk.error, chunk.partition);
+        count += completedFetch.deliver(visit, maxRecords - count);
+        if (completedFetch.error !== undefined) this.#fail(completedFetch.error, completedFetch.partition);
       }
-      if (chunk.isDone || chunk.isStale) {
-        if (!chunk.isStale) chunk.partition.chunkCount--;
-        this.#remove(chunk);
-        this.#fetch();
+      if (completedFetch.isDone || completedFetch.isStale) {
+        if (!completedFetch.isStale) completedFetch.partition.completedFetchCount--;
+        this.#remove(completedFetch);
+        this.#sendFetches();
       }
-      if (chunk.wasStopped) break;
+      if (completedFetch.wasStopped) break;
     }
     return count;
   }
 
-  #remove(chunk: FetchChunk): void {
+  #remove(completedFetch: CompletedFetch): void {
     // A seek during the visit has removed it already.
-    const at = this.#chunks.indexOf(chunk);
+    const at = this.#completedFetches.indexOf(completedFetch);
     if (at < 0) return;
-    this.#chunks.splice(at, 1);
+    this.#completedFetches.splice(at, 1);
     const { pool } = this.client.environment;
-    if (pool && !this.#chunks.some(({ records }) => records.buffer === chunk.records.buffer))
-      pool.release(chunk.records);
+    if (pool && !this.#completedFetches.some(({ records }) => records.buffer === completedFetch.records.buffer))
+      pool.release(completedFetch.records);
   }
 
   /** Resolves when a response or an error has arrived, or after `timeoutMs`. */
@@ -270,52 +270,55 @@ export class Fetcher {
   }
 
   // Each fetch calls this again for partitions that are not due yet, because a timer may fire a little early.
-  #fetchWhenDue(delayMs: number): void {
-    this.#dueTimer ??= this.client.schedule(Math.max(1, Math.ceil(delayMs)), () => {
-      this.#dueTimer = undefined;
-      this.#fetch();
+  #scheduleFetch(delayMs: number): void {
+    this.#retryTimer ??= this.client.schedule(Math.max(1, Math.ceil(delayMs)), () => {
+      this.#retryTimer = undefined;
+      this.#sendFetches();
     });
   }
 
   /** Sends a request to every broker that leads fetchable partitions and has no pending request. */
-  #fetch(): void {
+  #sendFetches(): void {
     if (this.client.isClosed || this.#partitions.size === 0 || this.isFailing) return;
-    this.#refresh.startIfStale();
+    this.#metadataRefresh.startIfStale();
     if (this.#options.onTopicRecreated)
       for (const partition of this.#partitions.values()) this.#resetIfRecreated(partition);
-    this.#positions.lookUp(this.#partitions.values());
-    if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
-    for (const [node, partitions] of this.#byNode()) {
-      if (this.#busy.has(node.id)) continue;
-      const connection = this.client.network.ready(node);
+    this.#positionLookup.lookUp(this.#partitions.values());
+    if (this.#bufferedBytes() >= (this.#options.maxBufferedBytes ?? Number.POSITIVE_INFINITY)) return;
+    for (const [node, partitions] of this.#fetchablePartitionsByNode()) {
+      if (this.#busyBrokers.has(node.id)) continue;
+      const connection = this.client.network.readyConnection(node);
       if (connection === undefined) this.#connect(node);
       else this.#send(connection, node, partitions);
     }
   }
 
   /** True when a poll has fetched records to deliver, of this topic or of any. */
-  hasUnread(topic?: string): boolean {
-    return this.#chunks.some(
+  hasBufferedRecords(topic?: string): boolean {
+    return this.#completedFetches.some(
       ({ partition }) => !partition.isPaused && (topic === undefined || partition.topic === topic),
     );
   }
 
-  #unreadBytes(): number {
-    return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
+  #bufferedBytes(): number {
+    return this.#completedFetches.reduce(
+      (sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length),
+      0,
+    );
   }
 
   #nodeOf(partition: AssignedPartition, nowMs: number): Node | undefined {
     return partition.selectReadReplica(this.client.metadata, nowMs, this.#options.replicaId);
   }
 
-  #byNode(): Map<Node, AssignedPartition[]> {
+  #fetchablePartitionsByNode(): Map<Node, AssignedPartition[]> {
     const nodes = new Map<Node, AssignedPartition[]>();
     const nowMs = this.#monotonicMs();
     for (const partition of this.#partitions.values()) {
-      if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
+      if (partition.retryAtMs > nowMs) this.#scheduleFetch(partition.retryAtMs - nowMs);
       if (!partition.isFetchable(nowMs)) continue;
       const node = this.#nodeOf(partition, nowMs);
-      if (node === undefined) this.#refresh.start();
+      if (node === undefined) this.#metadataRefresh.start();
       else getOrInsert(nodes, node, () => []).push(partition);
     }
     return nodes;
@@ -323,11 +326,11 @@ export class Fetcher {
 
   #connect(node: Node): void {
     const backoffMs = this.client.network.backoffMs(node);
-    this.#busy.add(node.id);
+    this.#busyBrokers.add(node.id);
     const retryAfter = (delayMs: number): void => {
       this.client.schedule(delayMs, () => {
-        this.#busy.delete(node.id);
-        this.#fetch();
+        this.#busyBrokers.delete(node.id);
+        this.#sendFetches();
       });
     };
     if (backoffMs > 0) {
@@ -336,14 +339,14 @@ export class Fetcher {
     }
     this.client.network.connect(node).then(
       () => {
-        this.#busy.delete(node.id);
-        this.#fetch();
+        this.#busyBrokers.delete(node.id);
+        this.#sendFetches();
       },
       (error) => {
         if (!isRetriable(error)) this.#fail(error);
         for (const target of this.#partitions.values())
           if (target.preferredReplica === node.id) target.preferredReplica = -1;
-        this.#refresh.start();
+        this.#metadataRefresh.start();
         retryAfter(Math.max(1, this.client.network.backoffMs(node)));
       },
     );
@@ -359,30 +362,33 @@ export class Fetcher {
       const sessionKey = target.sessionKeyFor(metadata.topics.get(topic)?.topicId ?? ZERO_UUID);
       const lastFetchedEpoch = target.epochToCheck(currentLeaderEpoch);
       positions.set(sessionKey, { fetchOffset, currentLeaderEpoch, lastFetchedEpoch, logStartOffset: -1 });
-      generations.set(name, target.generation);
+      generations.set(name, target.seekGeneration);
       target.isFetching = true;
     }
     const hasIds = [...positions.keys()].every((target) => target.topicId !== ZERO_UUID);
-    const version = connection.versions.choose(fetchRequest, hasIds ? {} : { maxVersion: LAST_VERSION_WITH_NAMES });
+    const version = connection.versions.choose(
+      fetchRequest,
+      hasIds ? {} : { maxVersion: LAST_VERSION_WITH_TOPIC_NAMES },
+    );
     const session = this.#sessions.get(node.id) ?? new FetchSession<FetchTarget>();
     this.#sessions.set(node.id, session);
     const body = { ...fetchLimits(this.config), ...session.nextFor(positions, this.config.maxPartitionBytes) };
-    this.#busy.add(node.id, partitions[0], environment.clock.nowMs() + this.config.maxWaitMs);
+    this.#busyBrokers.add(node.id, partitions[0], environment.clock.nowMs() + this.config.maxWaitMs);
     connection.request(fetchRequest, fetchResponse, version, body, config.requestTimeoutMs, (error, response) => {
-      this.#busy.delete(node.id);
+      this.#busyBrokers.delete(node.id);
       for (const target of partitions) target.isFetching = false;
       if (response === undefined) {
         session.handleError(false);
         for (const target of partitions) this.#backOff(target);
         if (error !== undefined && !isRetriable(error)) this.#fail(error);
-        this.#refresh.start();
+        this.#metadataRefresh.start();
       } else if (response.errorCode !== ErrorCode.NONE) {
         session.handleError(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
       } else {
         session.handleResponse(response.sessionId);
         this.#storeResponse(node, response, generations);
       }
-      this.#fetch();
+      this.#sendFetches();
       this.#wake();
     });
   }
@@ -395,12 +401,12 @@ export class Fetcher {
       const topic = name === '' ? metadata.topicName(topicId) : name;
       for (const data of partitions) {
         const partition = this.#partitions.get(partitionName(topic ?? '', data.partitionIndex));
-        if (partition === undefined || generations.get(partition.name) !== partition.generation) continue;
+        if (partition === undefined || generations.get(partition.name) !== partition.seekGeneration) continue;
         const { leaderId, leaderEpoch } = data.currentLeader;
         if (leaderId >= 0) {
           metadata.updateLeader(partition.topic, partition.partition, leaderId, leaderEpoch, endpoints.get(leaderId));
         }
-        if (!this.#isServed(partition, data)) continue;
+        if (!this.#handlePartitionResponse(partition, data)) continue;
         const isLeader = metadata.partition(partition.topic, partition.partition)?.leaderId === id;
         if (partition.recordServingBroker(id, isLeader)) served.push({ ...partition, isLeader });
         this.#storeRecords(partition, data);
@@ -410,11 +416,11 @@ export class Fetcher {
   }
 
   /** Handles errors and redirections, for which it returns false. */
-  #isServed(partition: AssignedPartition, data: PartitionData): boolean {
+  #handlePartitionResponse(partition: AssignedPartition, data: PartitionData): boolean {
     const error = errorOf(data.errorCode);
-    if (error !== undefined) this.#errors.handleError(partition, error);
+    if (error !== undefined) this.#errorHandler.handleError(partition, error);
     else if (data.divergingEpoch.endOffset >= 0)
-      this.#errors.handleDivergingEpoch(partition, data.divergingEpoch.endOffset);
+      this.#errorHandler.handleDivergingEpoch(partition, data.divergingEpoch.endOffset);
     else if (partition.needsLeader) {
       // The offset is valid, so the chosen replica has yet to catch up.
       partition.needsLeader = false;
@@ -439,15 +445,15 @@ export class Fetcher {
     const { records, nextOffset: next, leaderEpoch } = fetched;
     partition.fetchEpoch = leaderEpoch;
     partition.fetchOffset = Math.max(next, partition.fetchOffset);
-    partition.chunkCount++;
+    partition.completedFetchCount++;
     const aborted = this.config.isReadCommitted ? (data.abortedTransactions ?? []) : undefined;
-    this.#chunks.push(new FetchChunk(partition, records, this.config.checkCrcs, aborted));
+    this.#completedFetches.push(new CompletedFetch(partition, records, this.config.checkCrcs, aborted));
   }
 
   #backOff(partition: AssignedPartition): void {
     const backoffMs = this.client.config.retryBackoffMs;
     partition.retryAtMs = this.#monotonicMs() + backoffMs;
-    this.#fetchWhenDue(backoffMs);
+    this.#scheduleFetch(backoffMs);
   }
 
   /** Closes the connections. A running poll returns. */

@@ -7,10 +7,10 @@ export interface RefreshListener {
   /** The partitions that are read now. */
   partitions(): readonly TopicPartition[];
   /** True when the broker to fetch from is known for every partition. */
-  isComplete(): boolean;
-  failed(error: unknown): void;
+  hasAllBrokers(): boolean;
+  onFailure(error: unknown): void;
   /** Called when the next refresh may start. That takes longer while partitions have no leader. */
-  ended(): void;
+  onFinished(): void;
 }
 
 /** Keeps the metadata of a fetcher's topics fresh, with one request at a time. */
@@ -46,12 +46,12 @@ export class MetadataRefresh {
     const topics = [...new Set(this.#listener.partitions().map(({ topic }) => topic))];
     const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
     const done = (error: unknown): void => {
-      if (error !== undefined && !isRetriable(error)) this.#listener.failed(error);
+      if (error !== undefined && !isRetriable(error)) this.#listener.onFailure(error);
       this.markFresh();
-      this.#failures = error === undefined && this.#listener.isComplete() ? 0 : this.#failures + 1;
+      this.#failures = error === undefined && this.#listener.hasAllBrokers() ? 0 : this.#failures + 1;
       client.schedule(this.#failures === 0 ? 0 : client.retryBackoffMs(this.#failures - 1), () => {
         this.#isInProgress = false;
-        this.#listener.ended();
+        this.#listener.onFinished();
       });
     };
     client.fetchMetadata(topics, deadlineMs, this.#mayCreateTopics).then(checkTopicsAllowed).then(done, done);

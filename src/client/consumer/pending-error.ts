@@ -10,10 +10,10 @@ export class PendingError {
    */
   set(error: unknown, partition?: AssignedPartition): void {
     if (this.isSet) return;
-    const generation = partition?.generation;
+    const generation = partition?.seekGeneration;
     const applies = (): boolean =>
       partition === undefined ||
-      (partition.generation === generation && !partition.isPaused && partition.fetchOffset < partition.endOffset);
+      (partition.seekGeneration === generation && !partition.isPaused && partition.fetchOffset < partition.endOffset);
     this.#first = { error, applies };
   }
 

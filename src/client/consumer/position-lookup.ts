@@ -20,7 +20,7 @@ export class PositionLookup {
   readonly #options: FetcherOptions;
   readonly #done: (error?: unknown) => void;
   /** The generation of each partition whose lookup is running. */
-  readonly #running = new Map<AssignedPartition, number>();
+  readonly #inFlightLookups = new Map<AssignedPartition, number>();
   #isNotifying = false;
 
   /** @param done called when there are new positions, and with the error of a lookup that cannot succeed */
@@ -35,24 +35,24 @@ export class PositionLookup {
   lookUp(partitions: Iterable<AssignedPartition>): void {
     const queries: Query[] = [];
     for (const partition of partitions) {
-      const { position, isPaused, generation } = partition;
-      if (position !== undefined || isPaused || this.#running.get(partition) === generation) continue;
-      this.#running.set(partition, generation);
-      queries.push({ partition, generation, timestamp: this.#timestampOf(partition) });
+      const { position, isPaused, seekGeneration } = partition;
+      if (position !== undefined || isPaused || this.#inFlightLookups.get(partition) === seekGeneration) continue;
+      this.#inFlightLookups.set(partition, seekGeneration);
+      queries.push({ partition, generation: seekGeneration, timestamp: this.#timestampOf(partition) });
     }
     if (queries.length === 0) return;
     const end = (error?: unknown): void => {
       for (const { partition, generation } of queries)
-        if (this.#running.get(partition) === generation) this.#running.delete(partition);
+        if (this.#inFlightLookups.get(partition) === generation) this.#inFlightLookups.delete(partition);
       this.#done(error);
     };
     this.#find(queries).then(end, end);
   }
 
   async #find(queries: readonly Query[]): Promise<void> {
-    const undecided = queries.filter((query) => query.timestamp === undefined);
-    if (undecided.length > 0) {
-      const names = undecided.map((query) => query.partition.name).join(', ');
+    const withoutResetPolicy = queries.filter((query) => query.timestamp === undefined);
+    if (withoutResetPolicy.length > 0) {
+      const names = withoutResetPolicy.map((query) => query.partition.name).join(', ');
       const exception = 'org.apache.kafka.clients.consumer.NoOffsetForPartitionException';
       const text = `Undefined offset with no reset policy for partitions: [${names}]`;
       // A permanent error would return immediately; the pause lets other work run.
@@ -69,7 +69,7 @@ export class PositionLookup {
       readCommitted: this.#config.isReadCommitted,
       onResult: (name, result) => {
         const { partition, generation } = byName.get(name) ?? {};
-        if (partition === undefined || partition.generation !== generation) return;
+        if (partition === undefined || partition.seekGeneration !== generation) return;
         if (!(result instanceof KafkaError)) {
           this.#resetPosition(partition, result.offset);
           this.#notify();
@@ -77,7 +77,7 @@ export class PositionLookup {
       },
     });
     // Like Kafka's consumer, this never gives up on a partition.
-    if (queries.some(({ partition, generation }) => partition.generation === generation))
+    if (queries.some(({ partition, generation }) => partition.seekGeneration === generation))
       await this.#client.sleep(this.#client.config.retryBackoffMs);
   }
 

@@ -22,7 +22,7 @@ export class StandaloneConsumer {
     const { clock } = client.environment;
     if (clock.monotonicMs() >= this.#refreshAtMs) {
       if (await this.#subscription.refresh().catch((error) => this.#fetcher.fail(error))) this.#assignAll();
-      const isComplete = client.metadata.isReady && !this.#subscription.isIncomplete;
+      const isComplete = client.metadata.isReady && !this.#subscription.hasMissingTopics;
       this.#refreshAtMs =
         clock.monotonicMs() + (isComplete ? client.config.metadataMaxAgeMs : MISSING_TOPIC_REFRESH_MS);
     }

@@ -74,7 +74,7 @@ export class ProducerBatch {
   /** Sequence number of the first record; -1 until the batch is first sent. */
   baseSequence = -1;
   /** The producer id and epoch in the batch header. */
-  identity: ProducerIdAndEpoch | undefined;
+  producerIdAndEpoch: ProducerIdAndEpoch | undefined;
   #bytes: Buffer | undefined;
 
   constructor(
@@ -92,30 +92,30 @@ export class ProducerBatch {
   }
 
   /** The encoded batch. It is encoded when it is first sent, so that sequence numbers follow the order of sending. */
-  bytesFor(config: ProducerConfig, identity: ProducerIdAndEpoch | undefined): Buffer {
+  bytesFor(config: ProducerConfig, idAndEpoch: ProducerIdAndEpoch | undefined): Buffer {
     if (this.#bytes === undefined) {
-      const baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.builder.recordCount);
-      return this.#encode(config, identity, baseSequence);
+      const baseSequence = idAndEpoch === undefined ? -1 : this.queue.takeSequence(this.builder.recordCount);
+      return this.#encode(config, idAndEpoch, baseSequence);
     }
-    if (identity !== this.identity) {
+    if (idAndEpoch !== this.producerIdAndEpoch) {
       // The epoch changed after a failure, so the sequence numbers start again; or idempotence was turned off.
-      this.identity = identity;
-      this.baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.recordCount);
-      setProducer(this.#bytes, 0, identity?.producerId ?? -1, identity?.epoch ?? -1, this.baseSequence);
+      this.producerIdAndEpoch = idAndEpoch;
+      this.baseSequence = idAndEpoch === undefined ? -1 : this.queue.takeSequence(this.recordCount);
+      setProducer(this.#bytes, 0, idAndEpoch?.producerId ?? -1, idAndEpoch?.epoch ?? -1, this.baseSequence);
       writeCrc(this.#bytes, 0);
     }
     return this.#bytes;
   }
 
-  #encode(config: ProducerConfig, identity: ProducerIdAndEpoch | undefined, baseSequence: number): Buffer {
-    this.identity = identity;
+  #encode(config: ProducerConfig, idAndEpoch: ProducerIdAndEpoch | undefined, baseSequence: number): Buffer {
+    this.producerIdAndEpoch = idAndEpoch;
     this.recordCount = this.builder.recordCount;
     this.baseSequence = baseSequence;
     this.#bytes = this.builder.finish({
       codec: config.codec,
       level: config.compressionLevel,
       isTransactional: config.transactionalId !== undefined,
-      ...(identity && { producerId: identity.producerId, producerEpoch: identity.epoch, baseSequence }),
+      ...(idAndEpoch && { producerId: idAndEpoch.producerId, producerEpoch: idAndEpoch.epoch, baseSequence }),
     });
     return this.#bytes;
   }
@@ -131,8 +131,8 @@ export class ProducerBatch {
       part.builder.appendRecord(cursor);
       part.payloadBytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
     });
-    first.#encode(config, this.identity, this.baseSequence);
-    second.#encode(config, this.identity, incrementSequence(this.baseSequence, firstCount));
+    first.#encode(config, this.producerIdAndEpoch, this.baseSequence);
+    second.#encode(config, this.producerIdAndEpoch, incrementSequence(this.baseSequence, firstCount));
     second.reservedBytes = this.reservedBytes;
     return [first, second].map((part) => Object.assign(part, { attempts: 1 }));
   }
@@ -160,7 +160,7 @@ export class PartitionQueue {
   readonly closed: ProducerBatch[] = [];
   readonly inFlight: ProducerBatch[] = [];
   /** The producer id and epoch for the next batches; undefined without idempotence. */
-  identity: ProducerIdAndEpoch | undefined;
+  producerIdAndEpoch: ProducerIdAndEpoch | undefined;
   /** The last errors since the last delivered batch; undefined when there were none. */
   failures: OperationWait | undefined;
   /** The wall time of that delivery. */
@@ -185,9 +185,9 @@ export class PartitionQueue {
   }
 
   /** Switches to a new producer id or epoch once no batch is in flight. Sequence numbers then start at 0 (KIP-360). */
-  updateIdentity(identity: ProducerIdAndEpoch | undefined): void {
-    if (this.identity === identity || this.inFlight.length > 0) return;
-    this.identity = identity;
+  updateProducerIdAndEpoch(idAndEpoch: ProducerIdAndEpoch | undefined): void {
+    if (this.producerIdAndEpoch === idAndEpoch || this.inFlight.length > 0) return;
+    this.producerIdAndEpoch = idAndEpoch;
     this.#nextSequence = 0;
   }
 
@@ -201,7 +201,11 @@ export class PartitionQueue {
     if (head === undefined || head.retryAtMs > nowMs) return false;
     if (!isIdempotent || this.inFlight.length === 0) return true;
     if (this.deliveredAtMs === 0) return false;
-    return this.identity !== undefined && head.attempts === 0 && this.inFlight.every((batch) => batch.attempts === 1);
+    return (
+      this.producerIdAndEpoch !== undefined &&
+      head.attempts === 0 &&
+      this.inFlight.every((batch) => batch.attempts === 1)
+    );
   }
 
   /** True when no earlier batch waits for its acknowledgement. */

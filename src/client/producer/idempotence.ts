@@ -81,9 +81,10 @@ export class IdempotenceFallback {
 
   /** Handles the error of a batch. True when the batch is to be sent again. */
   acceptsBatchError(batch: ProducerBatch, error: KafkaError): boolean {
-    const { queue, identity } = batch;
+    const { queue, producerIdAndEpoch } = batch;
     const cause = causeOf(error, queue.topic);
-    if (cause === undefined || identity === undefined || this.#config.idempotenceRequiredBy !== undefined) return false;
+    if (cause === undefined || producerIdAndEpoch === undefined || this.#config.idempotenceRequiredBy !== undefined)
+      return false;
     // The oldest batch decides, because it may still need its sequence number for a retry.
     if (!queue.isFirst(batch)) return true;
     // A log in an old format cannot have stored an earlier attempt either.

@@ -55,7 +55,7 @@ export class KeylessPartitioner {
   /** Stays with one partition until it got `batch.size` bytes, then chooses another one (KIP-480). */
   sticky(partitionCount: number, sizeBytes: number): number {
     if (this.#sticky < 0 || this.#stickyBytes >= this.#batchSizeBytes) {
-      this.#sticky = this.#firstFrom(this.#random.int(partitionCount), partitionCount, this.#sticky);
+      this.#sticky = this.#nextAvailablePartition(this.#random.int(partitionCount), partitionCount, this.#sticky);
       this.#stickyBytes = 0;
     }
     this.#stickyBytes += sizeBytes;
@@ -65,12 +65,12 @@ export class KeylessPartitioner {
   /** Chooses one partition after another. The first is random, so that short runs do not all fill the same one. */
   roundRobin(partitionCount: number): number {
     this.#next ??= this.#random.int(partitionCount);
-    const partition = this.#firstFrom(this.#next % partitionCount, partitionCount, -1);
+    const partition = this.#nextAvailablePartition(this.#next % partitionCount, partitionCount, -1);
     this.#next = partition + 1;
     return partition;
   }
 
-  #firstFrom(start: number, partitionCount: number, except: number): number {
+  #nextAvailablePartition(start: number, partitionCount: number, except: number): number {
     let fallback = start;
     for (let i = 0; i < partitionCount; i++) {
       const partition = (start + i) % partitionCount;

@@ -101,7 +101,7 @@ export class Producer {
   /** The topic of the last record, because most producers have only one topic. */
   #lastTopic: TopicQueues | undefined;
   #usedBytes = 0;
-  #unfinishedBatches = 0;
+  #incompleteBatchCount = 0;
   /** Wall-clock time for the records of this event loop iteration; 0 = read the clock again. */
   #cachedNowMs = 0;
   #cachedNowUses = 0;
@@ -130,11 +130,11 @@ export class Producer {
     this.#onBatch = onBatch;
     this.#safeRecordBytes = safeEstimatedSize(config);
     if (config.transactionalId !== undefined) {
-      const batches = { flush: () => this.flush(), pump: () => this.#sender.pump() };
+      const batches = { flush: () => this.flush(), sendReadyBatches: () => this.#sender.sendReadyBatches() };
       this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
     }
     const owner = {
-      delivered: this.#delivered.bind(this),
+      onBatchComplete: this.#onBatchComplete.bind(this),
       onSplit: disableSplitting ? undefined : this.#onSplit.bind(this),
       fallback: onIdempotenceFallback && new IdempotenceFallback(config, onIdempotenceFallback),
     };
@@ -182,7 +182,7 @@ export class Producer {
 
   /** Requests the producer id now, so that the first batch need not wait for it. A failure is reported with that batch. */
   prefetchProducerId(): void {
-    this.#sender.prefetchIdentity();
+    this.#sender.prefetchProducerId();
   }
 
   #topicOf(name: string, partitionCount: number): TopicQueues {
@@ -295,14 +295,14 @@ export class Producer {
     if (queue.open !== undefined) {
       queue.close();
       this.#sender.add(queue);
-      this.#sender.pump();
+      this.#sender.sendReadyBatches();
     }
     this.#checkRecord(keyLength, valueLength, headers);
     this.transactions?.maybeAddPartition(queue);
     const nowMs = this.#nowMs();
     const batch = new ProducerBatch(queue, this.#builders.take(), nowMs);
     queue.open = batch;
-    this.#unfinishedBatches++;
+    this.#incompleteBatchCount++;
     this.#scheduleLinger();
     this.#expiryTimer ??= this.#scheduleExpiry(nowMs + this.config.deliveryTimeoutMs);
     return batch;
@@ -342,7 +342,7 @@ export class Producer {
       }
     }
     if (isAnyOpen) this.#scheduleLinger();
-    this.#sender.pump();
+    this.#sender.sendReadyBatches();
   }
 
   #scheduleExpiry(atMs: number): Timer {
@@ -350,7 +350,8 @@ export class Producer {
       this.#expiryTimer = undefined;
       this.#sender.expire(this.#allQueues());
       const oldest = Math.min(...this.#allQueues().map((queue) => queue.closed[0]?.createdAtMs ?? this.#nowMs()));
-      if (this.#unfinishedBatches > 0) this.#expiryTimer = this.#scheduleExpiry(oldest + this.config.deliveryTimeoutMs);
+      if (this.#incompleteBatchCount > 0)
+        this.#expiryTimer = this.#scheduleExpiry(oldest + this.config.deliveryTimeoutMs);
     });
   }
 
@@ -360,15 +361,15 @@ export class Producer {
 
   /** Counts the second half of a batch that was too large. Batches that have grown beyond `batch.size` shrink again. */
   #onSplit({ queue, sizeBytes }: ProducerBatch): void {
-    this.#unfinishedBatches++;
+    this.#incompleteBatchCount++;
     this.setLargeBatchBytes(queue.topic, Math.min(this.#connectedTopic(queue.topic).batchBytes, sizeBytes >> 1));
   }
 
-  #delivered(batch: ProducerBatch, delivery: BatchDeliveryResult): void {
+  #onBatchComplete(batch: ProducerBatch, delivery: BatchDeliveryResult): void {
     const { builder, queue } = batch;
     const recordCount = batch.recordCount === 0 ? builder.recordCount : batch.recordCount;
     this.#usedBytes -= batch.reservedBytes;
-    this.#unfinishedBatches--;
+    this.#incompleteBatchCount--;
     if (delivery.error !== undefined) this.transactions?.fail(delivery.error);
     this.#onBatch({
       topic: queue.topic,
@@ -385,7 +386,7 @@ export class Producer {
     // Only a response to the first and only attempt guarantees that no socket still holds the bytes.
     if (delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0) this.#builders.release(builder);
     if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.bufferLimitBytes / 2) wake(this.#drainWaiters);
-    if (this.#unfinishedBatches === 0) {
+    if (this.#incompleteBatchCount === 0) {
       this.#expiryTimer?.cancel();
       this.#expiryTimer = undefined;
       wake(this.#flushWaiters);
@@ -409,13 +410,13 @@ export class Producer {
     }
     this.#lingerTimer?.cancel();
     this.#lingerTimer = undefined;
-    this.#sender.pump();
+    this.#sender.sendReadyBatches();
   }
 
   /** Sends all open batches and resolves when every batch has its result. */
   flush(): Promise<void> {
     this.#sendOpenBatches();
-    if (this.#unfinishedBatches === 0) return Promise.resolve();
+    if (this.#incompleteBatchCount === 0) return Promise.resolve();
     return new Promise((resolve) => this.#flushWaiters.push(resolve));
   }
 

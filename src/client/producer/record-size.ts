@@ -19,7 +19,7 @@ function sizeOfHeaders(headers: readonly HeaderToWrite[]): number {
 }
 
 /** The size that Kafka's producer compares with its limits: the largest size of a batch with only this record. */
-function largestSize(keyLength: number, valueLength: number, headers: readonly HeaderToWrite[]): number {
+function sizeUpperBound(keyLength: number, valueLength: number, headers: readonly HeaderToWrite[]): number {
   let size = BATCH_HEADER_SIZE + RECORD_OVERHEAD + sizeOfField(keyLength) + sizeOfField(valueLength);
   size += sizeOfVarint(headers.length);
   for (const { key, value } of headers) size += sizeOfField(Buffer.byteLength(key)) + sizeOfField(value?.length ?? -1);
@@ -43,7 +43,7 @@ export function checkRecordSize(
   valueLength: number,
   headers: readonly HeaderToWrite[],
 ): void {
-  const size = largestSize(keyLength, valueLength, headers);
+  const size = sizeUpperBound(keyLength, valueLength, headers);
   const { maxRequestSize, bufferMemory } = config;
   if (size > maxRequestSize) {
     throw namedError(

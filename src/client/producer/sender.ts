@@ -30,15 +30,15 @@ export interface BatchDeliveryResult {
 }
 
 /** The sender's callbacks into the producer. */
-export interface BatchOwner {
-  delivered(batch: ProducerBatch, delivery: BatchDeliveryResult): void;
+export interface SenderCallbacks {
+  onBatchComplete(batch: ProducerBatch, delivery: BatchDeliveryResult): void;
   /** Called when a batch has been split in two. Without it, a batch that is too large fails as a whole. */
   readonly onSplit: ((batch: ProducerBatch) => void) | undefined;
   /** Without it, batches fail where idempotence is not allowed. */
   readonly fallback: IdempotenceFallback | undefined;
 }
 
-const LAST_VERSION_WITH_NAMES = 12;
+const LAST_VERSION_WITH_TOPIC_NAMES = 12;
 const MAX_EPOCH = 32767;
 
 /** Sends closed batches to the leaders of their partitions, and sends them again after temporary failures. */
@@ -46,34 +46,34 @@ export class ProducerSender {
   readonly #client: KafkaClient;
   readonly #config: ProducerConfig;
   readonly #transactions: ProducerTransactions | undefined;
-  readonly #owner: BatchOwner;
+  readonly #callbacks: SenderCallbacks;
   /** Queues that may have batches to send. */
   readonly #active = new Set<PartitionQueue>();
   /** Topics whose metadata is kept up to date. */
   readonly #topics = new Set<string>();
   readonly #connecting = new Set<number>();
   readonly #topicIds: ReadonlyMap<string, string> | undefined;
-  #identity: ProducerIdAndEpoch | undefined;
+  #producerIdAndEpoch: ProducerIdAndEpoch | undefined;
   #prefetched: Promise<ProducerIdAndEpoch> | undefined;
-  #dueTimer: Timer | undefined;
-  #isGettingIdentity = false;
+  #retryTimer: Timer | undefined;
+  #isRequestingProducerId = false;
   #isRefreshing = false;
   #refreshFailures = 0;
-  #identityFailures = 0;
+  #initProducerIdFailures = 0;
   #fatal: KafkaError | undefined;
 
   constructor(
     client: KafkaClient,
     config: ProducerConfig,
     transactions: ProducerTransactions | undefined,
-    owner: BatchOwner,
+    callbacks: SenderCallbacks,
     topicIds?: ReadonlyMap<string, string>,
   ) {
     this.#topicIds = topicIds;
     this.#client = client;
     this.#config = config;
     this.#transactions = transactions;
-    this.#owner = owner;
+    this.#callbacks = callbacks;
   }
 
   #nowMs(): number {
@@ -86,43 +86,43 @@ export class ProducerSender {
     this.#topics.add(queue.topic);
   }
 
-  #pumpLater(delayMs: number): void {
-    this.#client.schedule(delayMs, () => this.pump());
+  #scheduleSend(delayMs: number): void {
+    this.#client.schedule(delayMs, () => this.sendReadyBatches());
   }
 
   // Called again on every send attempt for batches that are still backing off, because a timer may fire a little early
   // by the wall clock.
-  #pumpWhenDue(delayMs: number): void {
-    this.#dueTimer ??= this.#client.schedule(Math.max(1, delayMs), () => {
-      this.#dueTimer = undefined;
-      this.pump();
+  #scheduleRetry(delayMs: number): void {
+    this.#retryTimer ??= this.#client.schedule(Math.max(1, delayMs), () => {
+      this.#retryTimer = undefined;
+      this.sendReadyBatches();
     });
   }
 
   /** Sends all batches that can be sent now. */
-  pump(): void {
+  sendReadyBatches(): void {
     if (this.#active.size === 0 || this.#client.isClosed) return;
     // A batch that was in flight when the topic was found to be recreated must not be retried.
     if (this.#topicIds !== undefined && this.#fatal !== undefined) this.#failWaiting(this.#fatal);
     if (this.#transactions !== undefined) {
-      this.#identity = this.#transactions.identity;
+      this.#producerIdAndEpoch = this.#transactions.producerIdAndEpoch;
       if (this.#transactions.failure !== undefined) this.#failWaiting(this.#transactions.failure);
-    } else if (this.#needsIdentity) this.#getIdentity();
+    } else if (this.#needsProducerId) this.#requestProducerId();
     const nowMs = this.#nowMs();
     for (const [leader, queues] of this.#byLeader(nowMs)) {
-      const connection = this.#client.network.ready(leader);
+      const connection = this.#client.network.readyConnection(leader);
       if (connection === undefined) this.#connect(leader);
-      else if (!this.#needsIdentity) this.#sendTo(connection, queues, nowMs);
+      else if (!this.#needsProducerId) this.#sendTo(connection, queues, nowMs);
     }
   }
 
-  get #needsIdentity(): boolean {
-    const isIdempotent = this.#config.isIdempotent && !this.#owner.fallback?.appliesToCluster;
-    return isIdempotent && this.#identity === undefined && this.#transactions === undefined;
+  get #needsProducerId(): boolean {
+    const isIdempotent = this.#config.isIdempotent && !this.#callbacks.fallback?.appliesToCluster;
+    return isIdempotent && this.#producerIdAndEpoch === undefined && this.#transactions === undefined;
   }
 
-  prefetchIdentity(): void {
-    if (!this.#needsIdentity || this.#isGettingIdentity) return;
+  prefetchProducerId(): void {
+    if (!this.#needsProducerId || this.#isRequestingProducerId) return;
     this.#prefetched ??= initProducerId(this.#client, this.#config.maxBlockMs);
     this.#prefetched.catch(() => {});
   }
@@ -136,7 +136,7 @@ export class ProducerSender {
         continue;
       }
       const dueMs = (queue.closed[0]?.retryAtMs ?? 0) - nowMs;
-      if (dueMs > 0) this.#pumpWhenDue(dueMs);
+      if (dueMs > 0) this.#scheduleRetry(dueMs);
       if (!queue.mayDrain(nowMs, this.#config.isIdempotent) || this.#transactions?.isSendAllowed(queue) === false)
         continue;
       const leader = metadata.leader(queue.topic, queue.partition);
@@ -153,20 +153,20 @@ export class ProducerSender {
     if (this.#connecting.has(node.id)) return;
     const backoffMs = this.#client.network.backoffMs(node);
     if (backoffMs > 0) {
-      this.#pumpLater(backoffMs);
+      this.#scheduleSend(backoffMs);
       return;
     }
     this.#connecting.add(node.id);
     this.#client.network.connect(node).then(
       () => {
         this.#connecting.delete(node.id);
-        this.pump();
+        this.sendReadyBatches();
       },
       (error) => {
         this.#connecting.delete(node.id);
         if (error instanceof KafkaError && !isRetriable(error)) this.failAll(error);
         this.#refreshMetadata();
-        this.#pumpLater(Math.max(1, this.#client.network.backoffMs(node)));
+        this.#scheduleSend(Math.max(1, this.#client.network.backoffMs(node)));
       },
     );
   }
@@ -177,7 +177,7 @@ export class ProducerSender {
       if (connection.inFlightCount >= this.#config.maxInFlight) {
         // Only a Produce response triggers the next send, but other requests count as in flight too.
         if (queues.every(({ inFlight }) => inFlight.length === 0))
-          this.#pumpWhenDue(this.#client.config.retryBackoffMs);
+          this.#scheduleRetry(this.#client.config.retryBackoffMs);
         return;
       }
       const batches = this.#drain(queues, nowMs);
@@ -190,7 +190,7 @@ export class ProducerSender {
     const batches: ProducerBatch[] = [];
     let size = 0;
     for (const queue of queues) {
-      queue.updateIdentity(this.#owner.fallback?.appliesTo(queue) ? undefined : this.#identity);
+      queue.updateProducerIdAndEpoch(this.#callbacks.fallback?.appliesTo(queue) ? undefined : this.#producerIdAndEpoch);
       const head = queue.closed[0];
       if (head === undefined || !queue.mayDrain(nowMs, this.#config.isIdempotent)) continue;
       if (size > 0 && size + head.sizeBytes > this.#config.maxRequestSize) continue;
@@ -207,7 +207,7 @@ export class ProducerSender {
     const hasIds = batches.every(
       (batch) => (metadata.topics.get(batch.queue.topic)?.topicId ?? ZERO_UUID) !== ZERO_UUID,
     );
-    const maxVersion = this.#transactions?.maxProduceVersion ?? (hasIds ? undefined : LAST_VERSION_WITH_NAMES);
+    const maxVersion = this.#transactions?.maxProduceVersion ?? (hasIds ? undefined : LAST_VERSION_WITH_TOPIC_NAMES);
     const version = connection.versions.choose(produceRequest, { maxVersion });
     const { transactionalId = null, acks, requestTimeoutMs: timeoutMs } = this.#config;
     const body = { transactionalId, acks, timeoutMs, topicData: this.#topicData(batches) };
@@ -218,7 +218,7 @@ export class ProducerSender {
           if (error === undefined) this.#complete(batch, -1, -1);
           else this.#handleFailure(batch, error);
         }
-        if (isAsync) this.pump();
+        if (isAsync) this.sendReadyBatches();
       });
       isAsync = true;
       return;
@@ -227,7 +227,7 @@ export class ProducerSender {
       if (response === undefined) {
         for (const batch of batches) this.#handleFailure(batch, error ?? timeoutError('no response'));
       } else this.#handleResponse(batches, response);
-      this.pump();
+      this.sendReadyBatches();
     });
   }
 
@@ -236,7 +236,7 @@ export class ProducerSender {
     for (const batch of batches) {
       const { topic, partition: index } = batch.queue;
       batch.attempts++;
-      const data = { index, records: batch.bytesFor(this.#config, batch.queue.identity) };
+      const data = { index, records: batch.bytesFor(this.#config, batch.queue.producerIdAndEpoch) };
       getOrInsert(topics, topic, () => []).push(data);
     }
     return [...topics].map(([name, partitionData]) => ({
@@ -282,13 +282,13 @@ export class ProducerSender {
     removeFrom(queue.inFlight, batch);
     batch.isPossiblyPersisted ||= POSSIBLY_PERSISTED_ERRORS.has(error.errorName);
     const canSplit = batch.recordCount > 1 && !batch.isPossiblyPersisted;
-    if (TOO_LARGE_ERRORS.has(error.errorName) && canSplit && this.#owner.onSplit !== undefined) {
+    if (TOO_LARGE_ERRORS.has(error.errorName) && canSplit && this.#callbacks.onSplit !== undefined) {
       for (const half of batch.split(this.#config)) queue.reenqueue(half);
-      this.#owner.onSplit(batch);
+      this.#callbacks.onSplit(batch);
       this.#active.add(queue);
       return;
     }
-    if (!this.#client.isClosed && this.#owner.fallback?.acceptsBatchError(batch, error)) {
+    if (!this.#client.isClosed && this.#callbacks.fallback?.acceptsBatchError(batch, error)) {
       queue.reenqueue(batch);
       this.#active.add(queue);
       return;
@@ -299,7 +299,7 @@ export class ProducerSender {
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
     if (!this.#mayRetry(batch, error)) {
       if (isRetriable(error)) this.#client.waits.markFailed(queue.waitOf(batch), error);
-      const explained = this.#owner.fallback?.explain(error, queue.topic) ?? error;
+      const explained = this.#callbacks.fallback?.explain(error, queue.topic) ?? error;
       this.#failBatch(batch, this.#client.isClosed ? closedForcefully() : explained);
       return;
     }
@@ -307,7 +307,7 @@ export class ProducerSender {
     batch.retryAtMs = this.#nowMs() + backoffMs;
     batch.queue.reenqueue(batch);
     this.#active.add(batch.queue);
-    this.#pumpWhenDue(backoffMs);
+    this.#scheduleRetry(backoffMs);
   }
 
   #mayRetry(batch: ProducerBatch, error: KafkaError): boolean {
@@ -324,22 +324,23 @@ export class ProducerSender {
 
   #failBatch(batch: ProducerBatch, error: KafkaError): void {
     if (this.#config.isIdempotent) this.#bumpEpoch(batch);
-    this.#owner.delivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
+    this.#callbacks.onBatchComplete(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
   }
 
   // A gap in the sequence numbers requires a new epoch (KIP-360). With transactions only the coordinator gives one.
   #bumpEpoch(batch: ProducerBatch): void {
-    const identity = this.#identity;
-    if (identity === undefined || batch.identity !== identity || this.#transactions !== undefined) return;
-    this.#identity = identity.epoch < MAX_EPOCH ? { ...identity, epoch: identity.epoch + 1 } : undefined;
+    const idAndEpoch = this.#producerIdAndEpoch;
+    if (idAndEpoch === undefined || batch.producerIdAndEpoch !== idAndEpoch || this.#transactions !== undefined) return;
+    this.#producerIdAndEpoch =
+      idAndEpoch.epoch < MAX_EPOCH ? { ...idAndEpoch, epoch: idAndEpoch.epoch + 1 } : undefined;
   }
 
   #complete(batch: ProducerBatch, baseOffset: number, logAppendTimeMs: number): void {
     removeFrom(batch.queue.inFlight, batch);
     batch.queue.failures = undefined;
     batch.queue.deliveredAtMs = this.#nowMs();
-    this.#owner.fallback?.onDelivered(batch);
-    this.#owner.delivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
+    this.#callbacks.fallback?.onDelivered(batch);
+    this.#callbacks.onBatchComplete(batch, { error: undefined, baseOffset, logAppendTimeMs });
   }
 
   /** Fails the batches that are older than delivery.timeout.ms and not in flight. */
@@ -355,7 +356,7 @@ export class ProducerSender {
         const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
         const error = this.#client.waits.timeout(queue.waitOf(head), text);
         if (head.attempts > 0) this.#failBatch(head, error);
-        else this.#owner.delivered(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
+        else this.#callbacks.onBatchComplete(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
       }
     }
   }
@@ -370,7 +371,7 @@ export class ProducerSender {
     for (const queue of this.#active) {
       queue.close();
       for (const batch of queue.closed.splice(0))
-        this.#owner.delivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
+        this.#callbacks.onBatchComplete(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
     }
     this.#active.clear();
   }
@@ -407,7 +408,7 @@ export class ProducerSender {
       const waitMs = isSuccess && hasLeaders ? 0 : this.#client.retryBackoffMs(this.#refreshFailures);
       this.#client.schedule(waitMs, () => {
         this.#isRefreshing = false;
-        this.pump();
+        this.sendReadyBatches();
       });
     };
     this.fetchMetadata(topics, this.#nowMs() + this.#config.requestTimeoutMs).then(
@@ -416,28 +417,28 @@ export class ProducerSender {
     );
   }
 
-  #getIdentity(): void {
-    if (this.#isGettingIdentity) return;
-    this.#isGettingIdentity = true;
+  #requestProducerId(): void {
+    if (this.#isRequestingProducerId) return;
+    this.#isRequestingProducerId = true;
     const request = this.#prefetched ?? initProducerId(this.#client, this.#config.maxBlockMs);
     this.#prefetched = undefined;
     request.then(
-      (identity) => {
-        this.#isGettingIdentity = false;
-        this.#identityFailures = 0;
-        this.#identity = identity;
-        this.pump();
+      (idAndEpoch) => {
+        this.#isRequestingProducerId = false;
+        this.#initProducerIdFailures = 0;
+        this.#producerIdAndEpoch = idAndEpoch;
+        this.sendReadyBatches();
       },
       (error) => {
-        this.#isGettingIdentity = false;
+        this.#isRequestingProducerId = false;
         if (!isRetriable(error)) {
           const failure = error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error));
-          if (this.#owner.fallback?.acceptsInitError(failure)) this.pump();
-          else this.failAll(this.#owner.fallback?.explain(failure) ?? failure);
+          if (this.#callbacks.fallback?.acceptsInitError(failure)) this.sendReadyBatches();
+          else this.failAll(this.#callbacks.fallback?.explain(failure) ?? failure);
           return;
         }
         for (const queue of this.#active) queue.failures = queue.wait?.recordError(error);
-        this.#pumpLater(this.#client.retryBackoffMs(this.#identityFailures++));
+        this.#scheduleSend(this.#client.retryBackoffMs(this.#initProducerIdFailures++));
       },
     );
   }

@@ -18,17 +18,17 @@ import type { ProducerConfig } from './config.ts';
 /** Version 6 is unstable in Kafka 4.4. */
 export const MAX_INIT_PRODUCER_ID_VERSION = 5;
 // The version of a request tells the broker which protocol the producer follows (KIP-890).
-const LAST_PRODUCE_VERSION_WITH_EXPLICIT_ADDS = 11;
+const LAST_PRODUCE_VERSION_BEFORE_TXN_V2 = 11;
 const LAST_END_TXN_VERSION_WITH_SAME_EPOCH = 4;
 const LAST_ADD_PARTITIONS_VERSION_OF_CLIENTS = 3;
-const FIRST_LEVEL_WITH_IMPLICIT_ADDS = 2;
+const TRANSACTION_V2_LEVEL = 2;
 
 /** The functions of a producer that its transactions use. */
-interface Batches {
+interface BatchSender {
   /** Resolves when every batch has its result. */
   flush(): Promise<void>;
   /** Sends the queued batches that have become ready. */
-  pump(): void;
+  sendReadyBatches(): void;
 }
 
 /** A commit or abort that has timed out keeps its state: it may have happened, so only the same call may follow. */
@@ -45,20 +45,20 @@ type State = 'UNINITIALIZED' | 'READY' | 'IN_TRANSACTION' | 'COMMITTING_TRANSACT
  */
 export class ProducerTransactions {
   /** undefined before {@link init}. */
-  identity: ProducerIdAndEpoch | undefined;
+  producerIdAndEpoch: ProducerIdAndEpoch | undefined;
   /** The first failure in the open transaction. Nothing more is sent then. */
   failure: KafkaError | undefined;
   readonly #client: KafkaClient;
   readonly #config: ProducerConfig;
   readonly #coordinator: Coordinator;
-  readonly #batches: Batches;
+  readonly #batches: BatchSender;
   #state: State = 'UNINITIALIZED';
-  #hasImplicitAdds = false;
+  #isTransactionV2 = false;
   /** The partitions of the open transaction, each with true when its batches may be sent. */
   readonly #partitions = new Map<PartitionQueue, boolean>();
-  #adding: Promise<void> | undefined;
+  #pendingAddPartitions: Promise<void> | undefined;
 
-  constructor(client: KafkaClient, config: ProducerConfig, transactionalId: string, batches: Batches) {
+  constructor(client: KafkaClient, config: ProducerConfig, transactionalId: string, batches: BatchSender) {
     this.#client = client;
     this.#config = config;
     this.#coordinator = new Coordinator(client, transactionalId, CoordinatorType.TRANSACTION);
@@ -68,7 +68,7 @@ export class ProducerTransactions {
   /** Fences earlier producers with the same id and aborts their open transaction. */
   async init(): Promise<void> {
     this.#checkState('INITIALIZING', 'UNINITIALIZED');
-    await this.#takeNewEpoch();
+    await this.#initProducerId();
     this.#state = 'READY';
   }
 
@@ -96,12 +96,12 @@ export class ProducerTransactions {
     await this.#flushFor('ABORTING_TRANSACTION');
     await this.#endTxn(false);
     // A failed batch leaves a gap in the sequence numbers, which needs a new epoch (KIP-360).
-    if (this.failure !== undefined && !this.#hasImplicitAdds) await this.#takeNewEpoch();
+    if (this.failure !== undefined && !this.#isTransactionV2) await this.#initProducerId();
     this.#becomeReady();
   }
 
   get maxProduceVersion(): number | undefined {
-    return this.#hasImplicitAdds ? undefined : LAST_PRODUCE_VERSION_WITH_EXPLICIT_ADDS;
+    return this.#isTransactionV2 ? undefined : LAST_PRODUCE_VERSION_BEFORE_TXN_V2;
   }
 
   /** Makes a partition part of the open transaction. Throws when there is none, or when it has failed. */
@@ -114,7 +114,7 @@ export class ProducerTransactions {
           : `while in state ${this.#state}`;
       throw illegalState(`Cannot add partition ${queue.topic}-${queue.partition} to transaction ${when}`);
     }
-    if (!this.#partitions.has(queue)) this.#partitions.set(queue, this.#hasImplicitAdds);
+    if (!this.#partitions.has(queue)) this.#partitions.set(queue, this.#isTransactionV2);
   }
 
   /** Marks the open transaction as failed, because one of its records is lost. */
@@ -125,13 +125,13 @@ export class ProducerTransactions {
   /** True when batches of a partition may be sent. Otherwise it sends AddPartitionsToTxn first. */
   isSendAllowed(queue: PartitionQueue): boolean {
     if (this.#partitions.get(queue) === true) return true;
-    this.#adding ??= this.#addPartitions()
+    this.#pendingAddPartitions ??= this.#addPartitions()
       .catch((error: unknown) => {
         this.failure ??= error instanceof KafkaError ? error : namedError('UNKNOWN_SERVER_ERROR', String(error));
       })
       .then(() => {
-        this.#adding = undefined;
-        this.#batches.pump();
+        this.#pendingAddPartitions = undefined;
+        this.#batches.sendReadyBatches();
       });
     return false;
   }
@@ -146,7 +146,7 @@ export class ProducerTransactions {
     this.#checkState(state, 'IN_TRANSACTION', state);
     this.#state = state;
     await this.#batches.flush();
-    await this.#adding;
+    await this.#pendingAddPartitions;
   }
 
   #becomeReady(): void {
@@ -156,11 +156,11 @@ export class ProducerTransactions {
   }
 
   #producerFields() {
-    const { producerId = -1, epoch = -1 } = this.identity ?? {};
+    const { producerId = -1, epoch = -1 } = this.producerIdAndEpoch ?? {};
     return { transactionalId: this.#coordinator.key, producerId, producerEpoch: epoch };
   }
 
-  #takeNewEpoch(): Promise<void> {
+  #initProducerId(): Promise<void> {
     const body = { ...this.#producerFields(), transactionTimeoutMs: this.#config.transactionTimeoutMs };
     return this.#call('InitProducerId', async () => {
       const level = await this.#coordinator.featureLevel('transaction.version');
@@ -171,8 +171,8 @@ export class ProducerTransactions {
         throw new ClientError('org.apache.kafka.common.KafkaException', 'INVALID_TRANSACTION_TIMEOUT', text);
       }
       checkCode(response.errorCode);
-      this.identity = { producerId: response.producerId, epoch: response.producerEpoch };
-      this.#hasImplicitAdds = level >= FIRST_LEVEL_WITH_IMPLICIT_ADDS;
+      this.producerIdAndEpoch = { producerId: response.producerId, epoch: response.producerEpoch };
+      this.#isTransactionV2 = level >= TRANSACTION_V2_LEVEL;
     });
   }
 
@@ -207,12 +207,12 @@ export class ProducerTransactions {
     // The coordinator does not know about a transaction without partitions.
     if (![...this.#partitions.values()].includes(true)) return;
     const body = { ...this.#producerFields(), committed };
-    const bounds = this.#hasImplicitAdds ? {} : { maxVersion: LAST_END_TXN_VERSION_WITH_SAME_EPOCH };
+    const bounds = this.#isTransactionV2 ? {} : { maxVersion: LAST_END_TXN_VERSION_WITH_SAME_EPOCH };
     await this.#call(`EndTxn(${committed})`, async () => {
       const response = await this.#coordinator.send(endTxnRequest, endTxnResponse, body, bounds);
       checkCode(response.errorCode);
       if (Number(response.producerId) >= 0)
-        this.identity = { producerId: response.producerId, epoch: response.producerEpoch };
+        this.producerIdAndEpoch = { producerId: response.producerId, epoch: response.producerEpoch };
     });
   }
 

@@ -21,7 +21,7 @@ export interface Sampled {
 interface Bucket<T> {
   readonly firstStep: number;
   lastStep: number;
-  readonly owners: T[];
+  readonly sources: T[];
   readonly values: number[];
 }
 
@@ -34,7 +34,7 @@ export type SampleSeries = readonly number[];
  * evicted.
  */
 export class MetricHistory<T extends Sampled> {
-  readonly #valuesOf: (owner: T) => readonly number[];
+  readonly #valuesOf: (source: T) => readonly number[];
   readonly #maxSamples: number;
   /** Oldest first. */
   readonly #buckets: Bucket<T>[] = [];
@@ -43,23 +43,23 @@ export class MetricHistory<T extends Sampled> {
   firstKnownStep = 0;
 
   /** @param valuesOf returns the current values of an object, always the same number of them */
-  constructor(valuesOf: (owner: T) => readonly number[], maxSamples = MAX_SAMPLES) {
+  constructor(valuesOf: (source: T) => readonly number[], maxSamples = MAX_SAMPLES) {
     this.#valuesOf = valuesOf;
     this.#maxSamples = maxSamples;
   }
 
   /** Must be called before the values of an object change. */
-  beforeChange(owner: T, timeMs: number): void {
+  beforeChange(source: T, timeMs: number): void {
     const step = stepOf(timeMs);
-    if (step !== owner.sampledStep) this.#sample(owner, step);
+    if (step !== source.sampledStep) this.#sample(source, step);
   }
 
-  #sample(owner: T, step: number): void {
-    owner.sampledStep = step;
+  #sample(source: T, step: number): void {
+    source.sampledStep = step;
     if (step < this.firstKnownStep) return;
     const bucket = this.#bucketOf(step);
-    bucket.owners.push(owner);
-    bucket.values.push(...this.#valuesOf(owner));
+    bucket.sources.push(source);
+    bucket.values.push(...this.#valuesOf(source));
     if (++this.sampleCount > this.#maxSamples && !this.#merge()) this.#evictOldest();
   }
 
@@ -68,7 +68,7 @@ export class MetricHistory<T extends Sampled> {
     const at = buckets.findLastIndex(({ firstStep }) => firstStep <= step);
     const known = buckets[at];
     if (known !== undefined && step <= known.lastStep) return known;
-    const bucket = { firstStep: step, lastStep: step, owners: [], values: [] };
+    const bucket = { firstStep: step, lastStep: step, sources: [], values: [] };
     buckets.splice(at + 1, 0, bucket);
     while (buckets[0] !== undefined && buckets[0].lastStep < step - STEP_COUNT) this.#evictOldest();
     return bucket;
@@ -77,7 +77,7 @@ export class MetricHistory<T extends Sampled> {
   #evictOldest(): void {
     const oldest = this.#buckets.shift();
     if (oldest === undefined) return;
-    this.sampleCount -= oldest.owners.length;
+    this.sampleCount -= oldest.sources.length;
     this.firstKnownStep = oldest.lastStep + 1;
   }
 
@@ -90,13 +90,13 @@ export class MetricHistory<T extends Sampled> {
     const at = lengths.indexOf(Math.min(MAX_MERGED_STEPS, ...lengths));
     const [older, newer] = [buckets[at], buckets[at + 1]];
     if (older === undefined || newer === undefined) return false;
-    const known = new Set(older.owners);
-    const width = newer.values.length / newer.owners.length;
+    const known = new Set(older.sources);
+    const width = newer.values.length / newer.sources.length;
     const countBefore = this.sampleCount;
-    newer.owners.forEach((owner, i) => {
-      if (known.has(owner)) this.sampleCount--;
+    newer.sources.forEach((source, i) => {
+      if (known.has(source)) this.sampleCount--;
       else {
-        older.owners.push(owner);
+        older.sources.push(source);
         older.values.push(...newer.values.slice(i * width, (i + 1) * width));
       }
     });
@@ -109,18 +109,18 @@ export class MetricHistory<T extends Sampled> {
    * The time series of each metric of the selected objects, from `firstStep` to `lastStep`. Objects that have not
    * changed since `firstStep` are omitted. Values within merged steps are interpolated linearly.
    */
-  read(firstStep: number, lastStep: number, isSelected: (owner: T) => boolean): Map<T, SampleSeries[]> {
+  read(firstStep: number, lastStep: number, isSelected: (source: T) => boolean): Map<T, SampleSeries[]> {
     const found = new Map<T, { readonly series: number[][]; after: readonly number[] }>();
     // Backwards, because the values after a bucket are those before the next one.
     for (const bucket of this.#buckets.filter((candidate) => candidate.lastStep >= firstStep).reverse()) {
-      const width = bucket.values.length / bucket.owners.length;
+      const width = bucket.values.length / bucket.sources.length;
       const stepCount = bucket.lastStep - bucket.firstStep + 1;
       const lastIndex = Math.min(bucket.lastStep, lastStep) - firstStep;
-      for (let i = bucket.owners.length - 1; i >= 0; i--) {
-        const owner = bucket.owners[i];
-        if (owner === undefined || !isSelected(owner)) continue;
+      for (let i = bucket.sources.length - 1; i >= 0; i--) {
+        const source = bucket.sources[i];
+        if (source === undefined || !isSelected(source)) continue;
         const before = bucket.values.slice(i * width, (i + 1) * width);
-        const entry = found.get(owner) ?? { series: before.map((): number[] => []), after: this.#valuesOf(owner) };
+        const entry = found.get(source) ?? { series: before.map((): number[] => []), after: this.#valuesOf(source) };
         entry.series.forEach((points, column) => {
           const [from = 0, to = 0] = [before[column], entry.after[column]];
           while (points.length <= lastIndex) points.push(from);
@@ -134,9 +134,9 @@ export class MetricHistory<T extends Sampled> {
             points[index] = from + Math.round(((to - from) * (firstStep + index - bucket.firstStep)) / stepCount);
         });
         entry.after = before;
-        found.set(owner, entry);
+        found.set(source, entry);
       }
     }
-    return new Map(Array.from(found, ([owner, { series }]) => [owner, series]));
+    return new Map(Array.from(found, ([source, { series }]) => [source, series]));
   }
 }

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 
-let knownVersion: string | undefined;
+let cachedVersion: string | undefined;
 
 /** The version of the running code. It is read once, because the package may be upgraded under a running broker. */
 export function packageVersion(): string {
-  knownVersion ??= readVersion();
-  return knownVersion ?? 'unknown';
+  cachedVersion ??= readVersion();
+  return cachedVersion ?? 'unknown';
 }
 
 /** The path to package.json differs between the source and the bundles, which have their own. */

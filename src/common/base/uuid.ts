@@ -39,10 +39,10 @@ for (let i = 0; i < DIGITS.length; i++) DIGIT_OF[DIGITS.charCodeAt(i)] = i;
  * several times as long, and a response may contain thousands of UUIDs.
  */
 export function writeUuid(uuid: Uuid, target: Uint8Array, at: number): void {
-  let seen = uuid.length === 22 ? 0 : 64;
+  let combinedBits = uuid.length === 22 ? 0 : 64;
   const digit = (i: number): number => {
     const value = DIGIT_OF[uuid.charCodeAt(i)] ?? 64;
-    seen |= value;
+    combinedBits |= value;
     return value;
   };
   let to = at;
@@ -55,7 +55,7 @@ export function writeUuid(uuid: Uuid, target: Uint8Array, at: number): void {
   }
   const last = (digit(20) << 6) | digit(21);
   target[to] = last >> 4;
-  if (seen >= 64 || (last & 15) !== 0) {
+  if (combinedBits >= 64 || (last & 15) !== 0) {
     throw new RangeError(`a UUID is 22 characters of URL-safe base64, received ${JSON.stringify(uuid)}`);
   }
 }

@@ -26,7 +26,7 @@ export interface ConfigDefinitionOptions {
   /** The names that set this config, in order of precedence. */
   readonly synonyms?: readonly string[];
   /** The broker config with the default for a topic or group config. */
-  readonly brokerName?: string;
+  readonly brokerConfigName?: string;
 }
 
 export interface ConfigDefinition {
@@ -38,7 +38,7 @@ export interface ConfigDefinition {
   readonly updateMode: UpdateMode;
   readonly internal: boolean;
   readonly synonyms: readonly string[];
-  readonly brokerName: string | undefined;
+  readonly brokerConfigName: string | undefined;
 }
 
 /** A definition with its name and value type as TypeScript types. */
@@ -64,7 +64,7 @@ function definer<V>(type: ConfigType) {
     updateMode: options.updateMode ?? 'read-only',
     internal: options.internal ?? false,
     synonyms: options.synonyms ?? [name],
-    brokerName: options.brokerName,
+    brokerConfigName: options.brokerConfigName,
   });
 }
 

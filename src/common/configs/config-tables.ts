@@ -122,8 +122,8 @@ const MS_PER_UNIT: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** Converts the value of a broker config to the unit of the topic config that it is the default for. */
-export function inTopicUnits(brokerName: string, value: string): string {
-  const factor = MS_PER_UNIT.get(brokerName);
+export function inTopicUnits(brokerConfigName: string, value: string): string {
+  const factor = MS_PER_UNIT.get(brokerConfigName);
   if (factor === undefined) return value;
   const count = /^[+-]?\d+$/.test(value.trim()) ? Number(value) : 0;
   return String(count * factor);

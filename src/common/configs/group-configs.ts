@@ -12,10 +12,10 @@ import { anyList, atLeast, shareAutoOffsetReset } from './validators.ts';
 /** Gives a group config its default from the broker config `group.NAME`. */
 const fromBroker = (definition: ConfigDefinition): ConfigDefinition => ({
   ...definition,
-  brokerName: `group.${definition.name}`,
+  brokerConfigName: `group.${definition.name}`,
 });
 
-/** The configs of a group. `brokerName` is the broker config with the default. */
+/** The configs of a group. `brokerConfigName` is the broker config with the default. */
 export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
   fromBroker(intConfig('consumer.assignment.interval.ms', '1000', { check: atLeast(0) })),
   fromBroker(booleanConfig('consumer.assignor.offload.enable', 'true', { internal: true })),
@@ -35,7 +35,7 @@ export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
   fromBroker(intConfig('share.session.timeout.ms', '45000', { check: atLeast(1) })),
   fromBroker(longConfig('streams.acceptable.recovery.lag', '10000', { check: atLeast(0), internal: true })),
   fromBroker(intConfig('streams.assignment.interval.ms', '1000', { check: atLeast(0) })),
-  stringConfig('streams.assignor.name', null, { brokerName: 'group.streams.assignors' }),
+  stringConfig('streams.assignor.name', null, { brokerConfigName: 'group.streams.assignors' }),
   fromBroker(booleanConfig('streams.assignor.offload.enable', 'true', { internal: true })),
   fromBroker(intConfig('streams.heartbeat.interval.ms', '5000', { check: atLeast(1) })),
   fromBroker(intConfig('streams.initial.rebalance.delay.ms', '3000', { check: atLeast(0) })),

@@ -9,7 +9,7 @@ interface Leniency {
   /** What Apache Kafka does. */
   readonly kafka: string;
   /** The applications that pass here and fail on Kafka. */
-  readonly noticedBy: string;
+  readonly affectedClients: string;
   /** The broker properties to which ottla gives a more lenient default. */
   readonly properties?: readonly string[];
 }
@@ -18,63 +18,63 @@ const TABLE = {
   'new-topic': {
     here: 'Metadata waits for a topic that it creates, also for a deleted topic that is named again',
     kafka: 'answers UNKNOWN_TOPIC_OR_PARTITION, and creates the topic afterwards',
-    noticedBy: "kafkajs's `subscribe`, NestJS, kafka-go's `Writer`",
+    affectedClients: "kafkajs's `subscribe`, NestJS, kafka-go's `Writer`",
   },
   'new-coordinator': {
     here: 'the first FindCoordinator for groups, transactions or share state waits for its internal topic',
     kafka: 'answers COORDINATOR_NOT_AVAILABLE, and creates the topic afterwards',
-    noticedBy: 'clients without retries',
+    affectedClients: 'clients without retries',
   },
   'first-producer-id': {
     here: "a broker's first InitProducerId waits for a block of producer ids",
     kafka: 'answers COORDINATOR_LOAD_IN_PROGRESS, and gets the block afterwards',
-    noticedBy: 'idempotent and transactional producers without retries',
+    affectedClients: 'idempotent and transactional producers without retries',
   },
   'instant-transactions': {
     here: 'the markers of a transaction are written at once, and the next transaction waits for them',
     kafka: 'writes the markers some milliseconds after the commit, and answers CONCURRENT_TRANSACTIONS until then',
-    noticedBy: 'programs that read records or offsets right after the commit',
+    affectedClients: 'programs that read records or offsets right after the commit',
   },
   'large-commit': {
     here: 'an OffsetCommit of more than `message.max.bytes` is stored in parts',
     kafka: 'answers UNKNOWN_SERVER_ERROR',
-    noticedBy: 'consumers with about 10,000 partitions, or with long metadata',
+    affectedClients: 'consumers with about 10,000 partitions, or with long metadata',
   },
   'first-rebalance': {
     here: 'a new classic or streams group gets its partitions at once',
     kafka: 'waits 3 s for more members',
-    noticedBy: 'tests that write right after a consumer has started at `latest`; short timeouts',
+    affectedClients: 'tests that write right after a consumer has started at `latest`; short timeouts',
     properties: ['group.initial.rebalance.delay.ms'],
   },
   'share-assignment': {
     here: 'a member of a share group that waits for partitions is told to send its next heartbeat early, and new partitions are assigned at once',
     kafka: 'lets it wait for the heartbeat interval of 5 s, and for `share.assignment.interval.ms`',
-    noticedBy: 'tests that write right after a share consumer has started; short timeouts',
+    affectedClients: 'tests that write right after a share consumer has started; short timeouts',
   },
   'quick-groups': {
     here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once',
     kafka: 'has a heartbeat of 5 s, assigns once a second, and resolves patterns every 10 s',
-    noticedBy: 'tests with a second member or a new topic; short timeouts',
+    affectedClients: 'tests with a second member or a new topic; short timeouts',
   },
   'repeated-tasks': {
     here: 'a member of a streams group that has missed a change of its tasks within an epoch gets them again',
     kafka: 'tells each change once, so the member keeps its old tasks, or is removed after the rebalance timeout',
-    noticedBy: 'Kafka Streams applications that lose the response to a heartbeat',
+    affectedClients: 'Kafka Streams applications that lose the response to a heartbeat',
   },
   'short-fetch': {
     here: 'a fetch waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
     kafka: 'waits as long as the client asks',
-    noticedBy: 'tests that stop an idle consumer, which takes 5 s in kafkajs',
+    affectedClients: 'tests that stop an idle consumer, which takes 5 s in kafkajs',
   },
   'whole-batches': {
     here: 'a response to Fetch or ShareFetch has only whole batches',
     kafka: 'fills the byte limit, so that the last batch can be cut',
-    noticedBy: 'clients and proxies that cannot read a cut batch',
+    affectedClients: 'clients and proxies that cannot read a cut batch',
   },
   'small-internal-topics': {
     here: 'the internal topics of `startBroker` without `dataDir` have one partition',
     kafka: 'gives them 50',
-    noticedBy: 'programs that read partition 0 of `__consumer_offsets`',
+    affectedClients: 'programs that read partition 0 of `__consumer_offsets`',
     properties: [
       'offsets.topic.num.partitions',
       'transaction.state.log.num.partitions',
@@ -84,7 +84,7 @@ const TABLE = {
   'quick-failover': {
     here: 'a cluster notices a dead broker after 3 s, and elects a controller sooner',
     kafka: 'notices it after 9 s',
-    noticedBy: 'clients that give up in less than 9 s',
+    affectedClients: 'clients that give up in less than 9 s',
     properties: [
       'broker.session.timeout.ms',
       'broker.heartbeat.interval.ms',
@@ -95,18 +95,18 @@ const TABLE = {
   'topology-descriptions': {
     here: 'the descriptions of the topologies of streams groups are kept',
     kafka: 'keeps them only with a plugin',
-    noticedBy: 'programs that ask a broker for a topology',
+    affectedClients: 'programs that ask a broker for a topology',
     properties: ['group.streams.topology.description.plugin.class'],
   },
   'users-on-controllers': {
     here: 'controllers serve DescribeUserScramCredentials',
     kafka: 'answers UNKNOWN_SERVER_ERROR',
-    noticedBy: 'admin clients with `bootstrap.controllers`',
+    affectedClients: 'admin clients with `bootstrap.controllers`',
   },
   'package-loggers': {
     here: 'a package such as `org.apache.kafka.raft` is a logger',
     kafka: 'answers INVALID_CONFIG, unless its `log4j2.yaml` names the package',
-    noticedBy: 'scripts that change log levels',
+    affectedClients: 'scripts that change log levels',
   },
 } as const satisfies Readonly<Record<string, Leniency>>;
 

@@ -131,10 +131,14 @@ export class Loggers {
   readonly #loggers = new Map<string, ComponentLogger>();
 
   /**
-   * @param hasPackages true to accept packages as loggers that Apache Kafka rejects (the leniency `package-loggers`)
+   * @param allowsPackageLoggers true to accept packages as loggers that Apache Kafka rejects (the leniency `package-loggers`)
    */
-  constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG', hasPackages = true) {
-    this.names = hasPackages ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !NON_KAFKA_LOGGERS.includes(name));
+  constructor(
+    output: Logger,
+    rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG',
+    allowsPackageLoggers = true,
+  ) {
+    this.names = allowsPackageLoggers ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !NON_KAFKA_LOGGERS.includes(name));
     this.#output = output;
     this.#levels = new Map([[ROOT_LOGGER, rootLevel]]);
   }

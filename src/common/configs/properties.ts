@@ -8,7 +8,7 @@ export type Properties = Map<string, string>;
 
 export const MAX_PROPERTIES_BYTES = 4 * 1024 * 1024;
 const NOT_ASCII = /\P{ASCII}/u;
-const BLANK = /[ \t\f]/;
+const WHITESPACE = /[ \t\f]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
 /** A line that looks empty or like a comment, although it begins with an invisible character. */
 const BLANK_OR_COMMENT = /^[\s\p{Cf}\p{Cc}]*(?:[#!]|$)/u;
@@ -34,9 +34,9 @@ function entryOf(text: string, line: number): Entry {
     end += text[end] === '\\' ? 2 : 1;
   }
   let start = end;
-  while (BLANK.test(text[start] ?? '')) start++;
+  while (WHITESPACE.test(text[start] ?? '')) start++;
   if (text[start] === '=' || text[start] === ':') start++;
-  while (BLANK.test(text[start] ?? '')) start++;
+  while (WHITESPACE.test(text[start] ?? '')) start++;
   return { name: text.slice(0, end), value: text.slice(start), line };
 }
 
@@ -83,7 +83,7 @@ export function parseProperties(text: string, file = 'The properties file'): Pro
 /**
  * Parses the entries, and rejects a setting that looks right but would be ignored because of an invisible character.
  */
-function visibleEntries(text: string, file: string): Entry[] {
+function validatedEntries(text: string, file: string): Entry[] {
   // Plain ASCII hides nothing, and the patterns below take long to compile.
   if (!/[^\n\r -~]/.test(text) && !text.includes('\\')) return entriesOf(text);
   const bomIndex = text.indexOf('\ufeff');
@@ -144,7 +144,7 @@ export interface PropertiesOptions {
  */
 export function decodeProperties(bytes: Buffer, file: string, { warn }: PropertiesOptions = {}): Properties {
   const decoded = decodeTextWithEncoding(bytes, { name: file, invalidUtf8: 'latin1' });
-  const properties = propertiesOf(visibleEntries(decoded.text, file), file);
+  const properties = propertiesOf(validatedEntries(decoded.text, file), file);
   const warning = warn && encodingWarning(bytes, decoded, properties);
   if (warning !== undefined) warn?.(safeLine(`${file} ${warning}`));
   return properties;

@@ -10,14 +10,14 @@ import {
   type ParsedConfigValue,
 } from './config-definition.ts';
 
-function number(name: string, value: ParsedConfigValue | null): number {
+function requireNumber(name: string, value: ParsedConfigValue | null): number {
   if (typeof value === 'number') return value;
   throw invalidConfig(name, String(value), 'Value must be non-null');
 }
 
 export function atLeast(min: number): ConfigCheck {
   return (name, value, type) => {
-    if (number(name, value) < min)
+    if (requireNumber(name, value) < min)
       throw invalidConfig(name, formatConfigValue(value, type), `Value must be at least ${min}`);
   };
 }
@@ -26,7 +26,7 @@ export function between(min: number, max: number): ConfigCheck {
   const checkMin = atLeast(min);
   return (name, value, type) => {
     checkMin(name, value, type);
-    if (number(name, value) > max) {
+    if (requireNumber(name, value) > max) {
       throw invalidConfig(name, formatConfigValue(value, type), `Value must be no more than ${max}`);
     }
   };
@@ -34,7 +34,7 @@ export function between(min: number, max: number): ConfigCheck {
 
 /** Allows -1 (gzip's default) and 1 to 9. */
 export const gzipLevel: ConfigCheck = (name, value, type) => {
-  const level = number(name, value);
+  const level = requireNumber(name, value);
   if (level !== -1 && (level < 1 || level > 9)) {
     throw invalidConfig(name, formatConfigValue(value, type), 'Value must be between 1 and 9 or equal to -1');
   }

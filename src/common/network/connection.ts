@@ -77,7 +77,7 @@ export interface NodeConnectionOptions {
   /** Allocates memory for responses that span several chunks; see {@link FrameSplitter}. */
   readonly allocate?: (sizeBytes: number) => Buffer;
   /** True to give every response its memory from `allocate`. */
-  readonly copiesAll?: boolean;
+  readonly alwaysCopy?: boolean;
 }
 
 /**
@@ -113,10 +113,10 @@ export class Connection {
   #nextCorrelationId = 0;
   /** The monotonic time of the last response, or of the last request without one. */
   #lastUsedMs = 0;
-  #closedBy: KafkaError | undefined;
+  #closeError: KafkaError | undefined;
   #closeController: AbortController | undefined;
   /** Set when the SASL session has a limited lifetime. */
-  #renewal: { readonly fromMs: number; readonly reauthenticate: () => Promise<void> } | undefined;
+  #reauthentication: { readonly fromMs: number; readonly reauthenticate: () => Promise<void> } | undefined;
   /** Set while the connection reauthenticates. */
   #awaitingAuth: QueuedRequest[] | undefined;
   /** Set while requests wait for {@link peerCheck}. */
@@ -131,14 +131,14 @@ export class Connection {
     this.node = node;
     this.clientId = clientId;
     this.#environment = environment;
-    this.#splitter = new FrameSplitter(maxResponseBytes, (frame) => this.#receive(frame), allocate, options.copiesAll);
+    this.#splitter = new FrameSplitter(maxResponseBytes, (frame) => this.#receive(frame), allocate, options.alwaysCopy);
     this.#stream = open((chunk) => this.#push(chunk));
     this.#stream.on('error', (error) => this.close(this.#disconnectError(connectError(error))));
     this.#stream.on('close', () => this.close(this.#disconnectError(undefined)));
   }
 
   get isOpen(): boolean {
-    return this.#closedBy === undefined;
+    return this.#closeError === undefined;
   }
 
   /** The number of requests without a response yet. */
@@ -163,8 +163,8 @@ export class Connection {
   }
 
   /** Makes the first request after a monotonic time wait for reauthentication (KIP-368). An idle connection does nothing. */
-  renewSessionFrom(fromMs: number, reauthenticate: () => Promise<void>): void {
-    this.#renewal = { fromMs, reauthenticate };
+  reauthenticateAfter(fromMs: number, reauthenticate: () => Promise<void>): void {
+    this.#reauthentication = { fromMs, reauthenticate };
   }
 
   /** The remaining throttle time; 0 when the client is not throttled. */
@@ -221,7 +221,7 @@ export class Connection {
         return done(failure, undefined);
       }
       const isChecked = this.peerCheck === undefined || SASL_API_KEYS.includes(request.apiKey);
-      if (!isChecked && !this.#passesCheck(decoded)) return done(this.#closedBy, undefined);
+      if (!isChecked && !this.#verifyPeer(decoded)) return done(this.#closeError, undefined);
       if (!this.hasResponded) {
         this.hasResponded = true;
         this.onFirstResponse();
@@ -232,7 +232,7 @@ export class Connection {
     });
   }
 
-  #passesCheck(response: object): boolean {
+  #verifyPeer(response: object): boolean {
     const rejection = this.peerCheck?.verify(response);
     this.peerCheck = undefined;
     if (rejection !== undefined) this.close(rejection);
@@ -274,7 +274,7 @@ export class Connection {
     timeoutMs: number,
     done: ResponseCallback<Buffer>,
   ): void {
-    const chunks = this.#closedBy ?? this.#encode(request, version, body);
+    const chunks = this.#closeError ?? this.#encode(request, version, body);
     if (chunks instanceof KafkaError) {
       done(chunks, undefined);
       return;
@@ -305,7 +305,7 @@ export class Connection {
     body: Body<Q>,
     done: (error: KafkaError | undefined) => void,
   ): void {
-    const chunks = this.#closedBy ?? this.#encode(request, version, body);
+    const chunks = this.#closeError ?? this.#encode(request, version, body);
     if (chunks instanceof KafkaError) {
       done(chunks);
       return;
@@ -323,13 +323,13 @@ export class Connection {
 
   /** The list in which a request must wait; undefined when it can be sent. Begins a reauthentication that is due. */
   #queueFor(apiKey: number): QueuedRequest[] | undefined {
-    const renewal = this.#renewal;
+    const renewal = this.#reauthentication;
     if (this.#awaitingAuth !== undefined)
       return SASL_API_KEYS.includes(apiKey) ? undefined : (this.#awaitingCheck ?? this.#awaitingAuth);
     if (this.#awaitingCheck !== undefined) return this.#awaitingCheck;
     if (renewal === undefined || this.#environment.clock.monotonicMs() < renewal.fromMs) return undefined;
     const queued: QueuedRequest[] = [];
-    this.#renewal = undefined;
+    this.#reauthentication = undefined;
     this.#awaitingAuth = queued;
     renewal.reauthenticate().then(
       () => {
@@ -435,8 +435,8 @@ export class Connection {
 
   /** Closes the connection. Requests without a response fail with `error`. Does nothing when it is already closed. */
   close(error: KafkaError = disconnectError('The connection was closed by the client.')): void {
-    if (this.#closedBy !== undefined) return;
-    this.#closedBy = error;
+    if (this.#closeError !== undefined) return;
+    this.#closeError = error;
     this.#throttleTimer?.cancel();
     this.pacer?.close();
     this.#stream.destroy();

@@ -12,7 +12,7 @@ export class FrameSplitter {
   readonly #maxFrameBytes: number;
   readonly #onFrame: (frame: Buffer) => void;
   readonly #allocate: (sizeBytes: number) => Buffer;
-  readonly #copiesAll: boolean;
+  readonly #alwaysCopy: boolean;
   readonly #sizeBytes = Buffer.alloc(4);
   /** The number of bytes in `#sizeBytes`, when the size field itself spans chunks. */
   #sizeFilled = 0;
@@ -26,15 +26,15 @@ export class FrameSplitter {
    * @param onFrame gets each frame without its size field; it may keep the buffer if `allocate` allows that
    * @param allocate returns a buffer of exactly this size for a frame that spans chunks. For a large frame it is called
    *   several times, and each buffer replaces the one before.
-   * @param copiesAll true to copy every frame, because the memory of the chunks is used again
+   * @param alwaysCopy true to copy every frame, because the memory of the chunks is used again
    */
   constructor(
     maxFrameBytes: number,
     onFrame: (frame: Buffer) => void,
     allocate: (sizeBytes: number) => Buffer = Buffer.allocUnsafeSlow,
-    copiesAll = false,
+    alwaysCopy = false,
   ) {
-    this.#copiesAll = copiesAll;
+    this.#alwaysCopy = alwaysCopy;
     this.#maxFrameBytes = maxFrameBytes;
     this.#onFrame = onFrame;
     this.#allocate = allocate;
@@ -53,7 +53,7 @@ export class FrameSplitter {
   #readFrame(chunk: Buffer, at: number): number {
     const size = this.#checkSize(chunk.readInt32BE(at));
     const start = at + 4;
-    if (chunk.length - start < size || this.#copiesAll) {
+    if (chunk.length - start < size || this.#alwaysCopy) {
       this.#startPartial(size);
       return start;
     }

@@ -15,7 +15,7 @@ export interface NodeListenerAddress {
 }
 
 /** The security settings of the connections to one listener of other nodes. */
-export interface NodeRoute {
+export interface NodeConnectOptions {
   /** Adds TLS to the streams of a connector. */
   readonly withTls?: (connector: Connector) => Connector;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the listener requires authentication. */
@@ -23,7 +23,7 @@ export interface NodeRoute {
 }
 
 /** The security settings for the inter-broker listener and for the controller listener. */
-export type NodeRoutes = Readonly<Record<'broker' | 'controller', NodeRoute>>;
+export type InterNodeConnectOptions = Readonly<Record<'broker' | 'controller', NodeConnectOptions>>;
 
 export interface NodeNetworkOptions {
   readonly clock: Clock;
@@ -31,7 +31,7 @@ export interface NodeNetworkOptions {
   readonly connector: Connector;
   readonly logger?: Pick<Logger, 'info' | 'error'>;
   /** Default: neither TLS nor SASL. */
-  readonly routes?: NodeRoutes;
+  readonly connectOptions?: InterNodeConnectOptions;
   /** The known addresses of a node on all listeners, for {@link NodeNetwork.isolateFrom}. */
   addressesOf(nodeId: number): readonly { readonly host: string; readonly port: number }[];
 }
@@ -49,7 +49,7 @@ interface OpenStream {
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
   readonly #streams = new Set<OpenStream>();
-  readonly #links = new Set<NodeLink>();
+  readonly #channels = new Set<NodeChannel>();
   /** The reason of the last failed authentication at each address. */
   readonly #authFailures = new Map<string, string>();
   #blockedNodes: ReadonlySet<number> = new Set();
@@ -76,37 +76,48 @@ export class NodeNetwork {
    * @param destination the current address of the node; undefined while it is not known
    * @param reusesMemory true when responses are valid only until `done` returns
    */
-  link(clientId: string, destination: () => NodeListenerAddress | undefined, reusesMemory = false): NodeLink {
-    return this.#link(this.brokerRoute, { clientId, destination, reusesMemory });
+  brokerChannel(
+    clientId: string,
+    destination: () => NodeListenerAddress | undefined,
+    reusesMemory = false,
+  ): NodeChannel {
+    return this.#createChannel(this.brokerConnectOptions, { clientId, destination, reusesMemory });
   }
 
   /** The security settings of this node's connections to brokers. */
-  get brokerRoute(): NodeRoute {
-    return this.#options.routes?.broker ?? {};
+  get brokerConnectOptions(): NodeConnectOptions {
+    return this.#options.connectOptions?.broker ?? {};
   }
 
   /** Creates a channel to one controller, like {@link brokerChannel}. */
-  controllerLink(clientId: string, destination: () => NodeListenerAddress | undefined): NodeLink {
-    return this.#link(this.#options.routes?.controller ?? {}, { clientId, destination, reusesMemory: false });
+  controllerChannel(clientId: string, destination: () => NodeListenerAddress | undefined): NodeChannel {
+    return this.#createChannel(this.#options.connectOptions?.controller ?? {}, {
+      clientId,
+      destination,
+      reusesMemory: false,
+    });
   }
 
-  #link(route: NodeRoute, options: Pick<NodeLinkOptions, 'clientId' | 'destination' | 'reusesMemory'>): NodeLink {
-    const link = new NodeLink({
+  #createChannel(
+    connectOptions: NodeConnectOptions,
+    options: Pick<NodeChannelOptions, 'clientId' | 'destination' | 'reusesMemory'>,
+  ): NodeChannel {
+    const channel = new NodeChannel({
       ...options,
       clock: this.#options.clock,
-      connector: route.withTls?.(this.connector) ?? this.connector,
-      saslConfig: route.saslConfig,
-      onAuthentication: (address, error) => this.#logAuthentication(address, route, error),
-      onClosed: () => this.#links.delete(link),
+      connector: connectOptions.withTls?.(this.connector) ?? this.connector,
+      saslConfig: connectOptions.saslConfig,
+      onAuthentication: (address, error) => this.#logAuthentication(address, connectOptions, error),
+      onClosed: () => this.#channels.delete(channel),
     });
-    this.#links.add(link);
-    return link;
+    this.#channels.add(channel);
+    return channel;
   }
 
   // All channels to a node keep retrying, so only a change is logged.
   #logAuthentication(
     { host, port }: NodeListenerAddress,
-    { saslConfig }: NodeRoute,
+    { saslConfig }: NodeConnectOptions,
     error: KafkaError | undefined,
   ): void {
     const address = `${host}:${port}`;
@@ -144,7 +155,7 @@ export class NodeNetwork {
 
   close(): void {
     this.#isClosed = true;
-    for (const link of [...this.#links]) link.close();
+    for (const channel of [...this.#channels]) channel.close();
     for (const { stream } of [...this.#streams]) stream.destroy();
   }
 }
@@ -156,7 +167,7 @@ function failedStream(reason: string): Duplex {
   return stream;
 }
 
-interface NodeLinkOptions {
+interface NodeChannelOptions {
   readonly clientId: string;
   readonly destination: () => NodeListenerAddress | undefined;
   readonly reusesMemory: boolean;
@@ -168,13 +179,13 @@ interface NodeLinkOptions {
 }
 
 /** A request channel to one node. It connects on demand, and reconnects after a failure. */
-export class NodeLink {
-  readonly #options: NodeLinkOptions;
+export class NodeChannel {
+  readonly #options: NodeChannelOptions;
   #connection: PeerConnection | undefined;
   #address: NodeListenerAddress | undefined;
   #isClosed = false;
 
-  constructor(options: NodeLinkOptions) {
+  constructor(options: NodeChannelOptions) {
     this.#options = options;
   }
 

@@ -1,5 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { oncePerKey } from '../base/once-per-key.ts';
+import { memoize } from '../base/once-per-key.ts';
 
 /** The properties of an error code in Kafka's clients. */
 export interface ErrorInfo {
@@ -375,7 +375,7 @@ export function errorInfo(error: ErrorName | number): ErrorInfo {
 }
 
 /** Most classes are named after their error: NOT_CONTROLLER has NotControllerException. */
-const defaultExceptionName = oncePerKey(
+const defaultExceptionName = memoize(
   (name: ErrorName) =>
     `${name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Exception`,
 );

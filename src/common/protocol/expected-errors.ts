@@ -69,7 +69,7 @@ export const INTERACTIVE_COMMAND_TOLERANCE: Tolerance = { times: 4, forMs: 0 };
  * count.
  */
 export const FAILOVER_TOLERANCE: Tolerance = { times: 5, forMs: 30_000 };
-const seconds = (count: number): Tolerance => ({ times: 2, forMs: count * 1000 });
+const tolerateSeconds = (count: number): Tolerance => ({ times: 2, forMs: count * 1000 });
 
 /** A producer gets these when another one has taken its transactional id, or its transaction has timed out. */
 export const PRODUCER_FENCED_ERRORS: readonly ErrorName[] = [
@@ -169,16 +169,16 @@ const TABLE: readonly Row[] = [
     errors: UNKNOWN_TOPIC_ERRORS,
     when: ({ topic, clientId, circumstance }) =>
       circumstance === 'survey' || (isNamedLikeStreamsTopic(topic ?? '') && STREAMS_CLIENT_ID.test(clientId)),
-    tolerance: seconds(60),
+    tolerance: tolerateSeconds(60),
   },
   {
     apis: /^Metadata$/,
     errors: ['UNKNOWN_TOPIC_OR_PARTITION'],
     when: ({ circumstance }) => circumstance !== 'auto-creation',
-    tolerance: seconds(0),
+    tolerance: tolerateSeconds(0),
   },
   { apis: MUTATING_APIS, errors: UNKNOWN_TOPIC_ERRORS, tolerance: INTERACTIVE_COMMAND_TOLERANCE },
-  { errors: UNKNOWN_TOPIC_ERRORS, tolerance: seconds(10) },
+  { errors: UNKNOWN_TOPIC_ERRORS, tolerance: tolerateSeconds(10) },
 
   // Leaders and coordinators move. A cluster needs some seconds to notice a dead broker.
   {
@@ -202,25 +202,29 @@ const TABLE: readonly Row[] = [
       ...(['FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH', 'FETCH_SESSION_TOPIC_ID_ERROR'] as const),
       ...(['SHARE_SESSION_NOT_FOUND', 'INVALID_SHARE_SESSION_EPOCH'] as const),
     ],
-    tolerance: seconds(30),
+    tolerance: tolerateSeconds(30),
   },
   // A consumer follows its auto.offset.reset.
-  { apis: /^Fetch$/, errors: ['OFFSET_OUT_OF_RANGE'], tolerance: seconds(10) },
+  { apis: /^Fetch$/, errors: ['OFFSET_OUT_OF_RANGE'], tolerance: tolerateSeconds(10) },
 
   // A rebalance may wait for max.poll.interval.ms, which is five minutes by default.
-  { errors: ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS'], tolerance: seconds(330) },
+  { errors: ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS'], tolerance: tolerateSeconds(330) },
   // A member joins again, unless the group is of another type.
   { errors: ['GROUP_ID_NOT_FOUND'], when: ({ circumstance }) => circumstance === 'join', tolerance: null },
-  { errors: LOST_MEMBERSHIP_ERRORS, when: ({ api }) => !MUTATING_APIS.test(api), tolerance: seconds(10) },
+  { errors: LOST_MEMBERSHIP_ERRORS, when: ({ api }) => !MUTATING_APIS.test(api), tolerance: tolerateSeconds(10) },
 
   // A producer sends its batches again after one of them has failed, or aborts its transaction.
-  { errors: [...SEQUENCE_ERRORS, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], tolerance: seconds(30) },
+  { errors: [...SEQUENCE_ERRORS, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], tolerance: tolerateSeconds(30) },
   // Such a producer sends the records again in smaller batches.
-  { errors: ['MESSAGE_TOO_LARGE'], when: ({ circumstance }) => circumstance === 'divisible', tolerance: seconds(10) },
+  {
+    errors: ['MESSAGE_TOO_LARGE'],
+    when: ({ circumstance }) => circumstance === 'divisible',
+    tolerance: tolerateSeconds(10),
+  },
   // A restarted producer fences its old process. A second fencing of the same id is not normal.
-  { errors: PRODUCER_FENCED_ERRORS, tolerance: seconds(10) },
+  { errors: PRODUCER_FENCED_ERRORS, tolerance: tolerateSeconds(10) },
   // A transaction may stay open for a minute by default, and a quota makes a client wait.
-  { errors: ['UNSTABLE_OFFSET_COMMIT', 'THROTTLING_QUOTA_EXCEEDED'], tolerance: seconds(90) },
+  { errors: ['UNSTABLE_OFFSET_COMMIT', 'THROTTLING_QUOTA_EXCEEDED'], tolerance: tolerateSeconds(90) },
 
   // The user sees the error of a mistyped command.
   { when: ({ api }) => READ_ONLY_APIS.test(api) || MUTATING_APIS.test(api), tolerance: INTERACTIVE_COMMAND_TOLERANCE },

@@ -16,11 +16,11 @@ export interface ErrorResource {
   readonly transactionalId: string | null;
 }
 
-export interface OutcomeVisitor {
+export interface ErrorCodeVisitor {
   /** Returns the name of a topic; newer responses have only ids. */
   topicName(topicId: Uuid): string;
   /** Called for each error code, including NONE. */
-  outcome(code: number, resource: ErrorResource, message: string | null): void;
+  onErrorCode(code: number, resource: ErrorResource, message: string | null): void;
 }
 
 const NO_RESOURCE: ErrorResource = { topic: null, partition: null, group: null, transactionalId: null };
@@ -36,12 +36,12 @@ export function isErrorCodeField(name: string, { kind }: Field): boolean {
  * Visits each error code of a response, except one that only repeats the code of the enclosing struct. A handler may
  * put a `reason` beside a code, for a cause that Kafka's response does not carry.
  */
-export function visitOutcomes(
+export function visitErrorCodes(
   schema: MessageSchema,
   version: number,
   request: object,
   response: object,
-  visitor: OutcomeVisitor,
+  visitor: ErrorCodeVisitor,
 ): void {
   const { keyType, v3AndBelowTransactionalId } = request as Struct;
   const resourceIn = (value: Struct, outer: ErrorResource): ErrorResource => {
@@ -74,7 +74,7 @@ export function visitOutcomes(
     for (const { name, messageName, versions } of codes) {
       const code = Number(value[name] ?? 0);
       if (!includesVersion(versions, version) || (outerCode !== 0 && (code === outerCode || code === 0))) continue;
-      visitor.outcome(
+      visitor.onErrorCode(
         code,
         resource,
         code === 0 ? null : (nonEmptyString(value['reason']) ?? nonEmptyString(value[messageName])),

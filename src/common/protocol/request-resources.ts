@@ -25,12 +25,12 @@ function groupTopicFields(partitions: string): ResourceFields[] {
   return [{ groups: 'groups', topics: 'topics', partitions }];
 }
 
-const writes = (request: ResourceFields[], response = request): ApiResourceFields => ({
+const mutatingApi = (request: ResourceFields[], response = request): ApiResourceFields => ({
   request,
   response,
   isReadOnly: false,
 });
-const reads = (request: ResourceFields[], response = request): ApiResourceFields => ({
+const readOnlyApi = (request: ResourceFields[], response = request): ApiResourceFields => ({
   request,
   response,
   isReadOnly: true,
@@ -39,60 +39,60 @@ const reads = (request: ResourceFields[], response = request): ApiResourceFields
 const TOPICS = topicFields('topics', 'partitions');
 const INDEXES = topicFields('topics', 'partitionIndexes');
 const RESPONSES = topicFields('responses', 'partitions');
-const DESCRIBED_GROUPS = reads([{ groups: 'groupIds' }], [{ groups: 'groups' }]);
+const DESCRIBED_GROUPS = readOnlyApi([{ groups: 'groupIds' }], [{ groups: 'groups' }]);
 
 /** The APIs with lists of groups, transactional ids or topics, by name. */
 export const RESOURCE_FIELDS_BY_API: ReadonlyMap<string, ApiResourceFields> = new Map(
   Object.entries({
-    Produce: writes(topicFields('topicData', 'partitionData'), topicFields('responses', 'partitionResponses')),
-    Fetch: reads(TOPICS, RESPONSES),
-    ListOffsets: reads(TOPICS),
+    Produce: mutatingApi(topicFields('topicData', 'partitionData'), topicFields('responses', 'partitionResponses')),
+    Fetch: readOnlyApi(TOPICS, RESPONSES),
+    ListOffsets: readOnlyApi(TOPICS),
     // It may create the topics.
-    Metadata: writes(topicFields('topics'), TOPICS),
-    OffsetCommit: writes(TOPICS),
-    OffsetFetch: reads(
+    Metadata: mutatingApi(topicFields('topics'), TOPICS),
+    OffsetCommit: mutatingApi(TOPICS),
+    OffsetFetch: readOnlyApi(
       [...INDEXES, ...groupTopicFields('partitionIndexes')],
       [...TOPICS, ...groupTopicFields('partitions')],
     ),
-    FindCoordinator: reads([{ groups: 'coordinatorKeys' }], [{ groups: 'coordinators' }]),
-    DescribeGroups: reads([{ groups: 'groups' }]),
-    CreateTopics: writes(topicFields('topics')),
-    DeleteTopics: writes([...topicFields('topics'), ...topicFields('topicNames')], topicFields('responses')),
-    DeleteRecords: writes(TOPICS),
-    OffsetForLeaderEpoch: reads(TOPICS),
-    AddPartitionsToTxn: writes(
+    FindCoordinator: readOnlyApi([{ groups: 'coordinatorKeys' }], [{ groups: 'coordinators' }]),
+    DescribeGroups: readOnlyApi([{ groups: 'groups' }]),
+    CreateTopics: mutatingApi(topicFields('topics')),
+    DeleteTopics: mutatingApi([...topicFields('topics'), ...topicFields('topicNames')], topicFields('responses')),
+    DeleteRecords: mutatingApi(TOPICS),
+    OffsetForLeaderEpoch: readOnlyApi(TOPICS),
+    AddPartitionsToTxn: mutatingApi(
       topicFields('v3AndBelowTopics', 'partitions'),
       topicFields('resultsByTopicV3AndBelow', 'resultsByPartition'),
     ),
-    TxnOffsetCommit: writes(TOPICS),
-    DescribeConfigs: reads(topicFields('resources'), topicFields('results')),
-    AlterConfigs: writes(topicFields('resources'), topicFields('responses')),
-    AlterReplicaLogDirs: writes(
+    TxnOffsetCommit: mutatingApi(TOPICS),
+    DescribeConfigs: readOnlyApi(topicFields('resources'), topicFields('results')),
+    AlterConfigs: mutatingApi(topicFields('resources'), topicFields('responses')),
+    AlterReplicaLogDirs: mutatingApi(
       [{ outer: 'dirs', topics: 'topics', partitions: 'partitions' }],
       topicFields('results', 'partitions'),
     ),
-    DescribeLogDirs: reads(TOPICS, []),
-    CreatePartitions: writes(topicFields('topics'), topicFields('results')),
-    DeleteGroups: writes([{ groups: 'groupsNames' }], [{ groups: 'results' }]),
-    ElectLeaders: writes(
+    DescribeLogDirs: readOnlyApi(TOPICS, []),
+    CreatePartitions: mutatingApi(topicFields('topics'), topicFields('results')),
+    DeleteGroups: mutatingApi([{ groups: 'groupsNames' }], [{ groups: 'results' }]),
+    ElectLeaders: mutatingApi(
       topicFields('topicPartitions', 'partitions'),
       topicFields('replicaElectionResults', 'partitionResult'),
     ),
-    IncrementalAlterConfigs: writes(topicFields('resources'), topicFields('responses')),
-    AlterPartitionReassignments: writes(TOPICS, RESPONSES),
-    ListPartitionReassignments: reads(INDEXES, []),
-    OffsetDelete: writes(TOPICS),
-    DescribeProducers: reads(INDEXES, TOPICS),
-    DescribeTransactions: reads([{ transactions: 'transactionalIds' }], [{ transactions: 'transactionStates' }]),
+    IncrementalAlterConfigs: mutatingApi(topicFields('resources'), topicFields('responses')),
+    AlterPartitionReassignments: mutatingApi(TOPICS, RESPONSES),
+    ListPartitionReassignments: readOnlyApi(INDEXES, []),
+    OffsetDelete: mutatingApi(TOPICS),
+    DescribeProducers: readOnlyApi(INDEXES, TOPICS),
+    DescribeTransactions: readOnlyApi([{ transactions: 'transactionalIds' }], [{ transactions: 'transactionStates' }]),
     ConsumerGroupDescribe: DESCRIBED_GROUPS,
-    DescribeTopicPartitions: reads(topicFields('topics'), TOPICS),
+    DescribeTopicPartitions: readOnlyApi(topicFields('topics'), TOPICS),
     ShareGroupDescribe: DESCRIBED_GROUPS,
-    ShareFetch: writes(TOPICS, RESPONSES),
-    ShareAcknowledge: writes(TOPICS, RESPONSES),
+    ShareFetch: mutatingApi(TOPICS, RESPONSES),
+    ShareAcknowledge: mutatingApi(TOPICS, RESPONSES),
     StreamsGroupDescribe: DESCRIBED_GROUPS,
-    DescribeShareGroupOffsets: reads(groupTopicFields('partitions')),
-    AlterShareGroupOffsets: writes(TOPICS, RESPONSES),
-    DeleteShareGroupOffsets: writes(topicFields('topics'), topicFields('responses')),
+    DescribeShareGroupOffsets: readOnlyApi(groupTopicFields('partitions')),
+    AlterShareGroupOffsets: mutatingApi(TOPICS, RESPONSES),
+    DeleteShareGroupOffsets: mutatingApi(topicFields('topics'), topicFields('responses')),
   }),
 );
 

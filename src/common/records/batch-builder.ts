@@ -123,7 +123,7 @@ export class BatchBuilder {
     const keyLength = key === null ? -1 : key.length;
     const valueLength = value === null ? -1 : value.length;
     if (headers.length === 0) {
-      this.#begin(offsetDelta, timestamp, keyLength, valueLength, 1);
+      this.#beginRecord(offsetDelta, timestamp, keyLength, valueLength, 1);
       if (key !== null) this.#copy(key, 0, keyLength);
       this.#end = writeVarint(this.#buffer, valueLength, this.#end);
       if (value !== null) this.#copy(value, 0, valueLength);
@@ -131,7 +131,7 @@ export class BatchBuilder {
       return;
     }
     const encoded = encodeHeaders(headers);
-    this.#begin(offsetDelta, timestamp, keyLength, valueLength, encoded.length);
+    this.#beginRecord(offsetDelta, timestamp, keyLength, valueLength, encoded.length);
     if (key !== null) this.#copy(key, 0, keyLength);
     this.#end = writeVarint(this.#buffer, valueLength, this.#end);
     if (value !== null) this.#copy(value, 0, valueLength);
@@ -141,7 +141,7 @@ export class BatchBuilder {
   /** Adds a record without a key. Its value is `source` from `start` to `end`, which is copied only once. */
   appendSlice(timestamp: number, source: Uint8Array, start: number, end: number): void {
     const valueLength = end - start;
-    this.#begin(this.#offsetDelta + 1, timestamp, -1, valueLength, 1);
+    this.#beginRecord(this.#offsetDelta + 1, timestamp, -1, valueLength, 1);
     this.#end = writeVarint(this.#buffer, valueLength, this.#end);
     this.#copy(source, start, end);
     this.#buffer[this.#end++] = 0;
@@ -159,7 +159,7 @@ export class BatchBuilder {
     headers = NO_HEADERS,
   ): void {
     const encoded = headers.length === 0 ? undefined : encodeHeaders(headers);
-    this.#begin(this.#offsetDelta + 1, timestamp, keyLength, valueLength, encoded?.length ?? 1);
+    this.#beginRecord(this.#offsetDelta + 1, timestamp, keyLength, valueLength, encoded?.length ?? 1);
     if (keyLength > 0) this.#copy(keySource, keyStart, keyStart + keyLength);
     this.#end = writeVarint(this.#buffer, valueLength, this.#end);
     if (valueLength > 0) this.#copy(source, valueStart, valueStart + valueLength);
@@ -171,7 +171,7 @@ export class BatchBuilder {
   appendRecord(cursor: RecordCursor, offsetDelta = this.#offsetDelta + 1): void {
     const { buffer, keyLength, valueLength, headersStart, end } = cursor;
     const countStart = headersStart - sizeOfVarint(cursor.headerCount);
-    this.#begin(offsetDelta, cursor.timestamp, keyLength, valueLength, end - countStart);
+    this.#beginRecord(offsetDelta, cursor.timestamp, keyLength, valueLength, end - countStart);
     if (keyLength > 0) this.#copy(buffer, cursor.keyStart, cursor.keyStart + keyLength);
     this.#end = writeVarint(this.#buffer, valueLength, this.#end);
     if (valueLength > 0) this.#copy(buffer, cursor.valueStart, cursor.valueStart + valueLength);
@@ -179,7 +179,13 @@ export class BatchBuilder {
   }
 
   // Writes a record up to its key length. `tailBytes` is the size of everything after the value.
-  #begin(offsetDelta: number, timestamp: number, keyLength: number, valueLength: number, tailBytes: number): void {
+  #beginRecord(
+    offsetDelta: number,
+    timestamp: number,
+    keyLength: number,
+    valueLength: number,
+    tailBytes: number,
+  ): void {
     const keyBytes = Math.max(keyLength, 0);
     const valueBytes = Math.max(valueLength, 0);
     this.#reserve(MAX_RECORD_OVERHEAD + keyBytes + valueBytes + tailBytes);
@@ -211,10 +217,10 @@ export class BatchBuilder {
     const capacity = Math.max(this.#initialBytes, needed, this.#buffer.length * 2);
     const larger = Buffer.allocUnsafe(capacity);
     if (this.#recordCount > 0) this.#buffer.copy(larger, 0, 0, this.#end);
-    this.#use(larger);
+    this.#setBuffer(larger);
   }
 
-  #use(buffer: Buffer): void {
+  #setBuffer(buffer: Buffer): void {
     this.#buffer = buffer;
     this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
   }
@@ -300,7 +306,7 @@ export class BatchBuilder {
   /** Resets the builder and reuses the buffer of the last finished batch, which must no longer be in use. */
   recycle(): void {
     this.reset();
-    if (this.#lastFinishedBuffer.length > this.#buffer.length) this.#use(this.#lastFinishedBuffer);
+    if (this.#lastFinishedBuffer.length > this.#buffer.length) this.#setBuffer(this.#lastFinishedBuffer);
     this.#lastFinishedBuffer = EMPTY_BUFFER;
   }
 

@@ -7,11 +7,11 @@ import { compressSync, uncompressSync } from './portable/snappy-block.ts';
  * length and raw snappy. Raw snappy without a container can be read too, because librdkafka may send it.
  */
 
-const portable = { compressSync, uncompressSync };
-type Snappy = typeof import('snappy') | typeof portable;
+const fallback = { compressSync, uncompressSync };
+type Snappy = typeof import('snappy') | typeof fallback;
 
 // The library is loaded on first use, because this takes about 10 ms and 6 MB.
-const library = nativeOr<Snappy>('snappy', portable);
+const library = nativeOr<Snappy>('snappy', fallback);
 
 const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]);
 const XERIAL_HEADER = Buffer.concat([XERIAL_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])]);

@@ -6,7 +6,7 @@ import type {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponseInput,
 } from '../protocol/messages/38-create-delegation-token.ts';
-import { ANONYMOUS, type KafkaPrincipal, principalText } from './principal.ts';
+import { ANONYMOUS, formatPrincipal, type KafkaPrincipal } from './principal.ts';
 
 /**
  * The secret of a token. It is never stored: every node computes it from `delegation.token.secret.key`. In Base64 it is
@@ -24,7 +24,7 @@ export function tokenHmac(secretKey: string, tokenId: string): Buffer {
  */
 export function mayManageTokens(principal: KafkaPrincipal, securityProtocol: string | undefined): boolean {
   if (principal.isTokenAuthenticated === true || securityProtocol === 'PLAINTEXT') return false;
-  return securityProtocol !== 'SSL' || principalText(principal) !== principalText(ANONYMOUS);
+  return securityProtocol !== 'SSL' || formatPrincipal(principal) !== formatPrincipal(ANONYMOUS);
 }
 
 /** The owner of a new token: the user that the request names, else its sender. */

@@ -14,6 +14,6 @@ export const ANONYMOUS: KafkaPrincipal = { type: 'User', name: 'ANONYMOUS' };
 export const THIS_NODE: KafkaPrincipal = { type: 'Node', name: 'local' };
 
 /** The form in ACLs and in `super.users`: `User:alice`. */
-export function principalText({ type, name }: KafkaPrincipal): string {
+export function formatPrincipal({ type, name }: KafkaPrincipal): string {
   return `${type}:${name}`;
 }

@@ -11,7 +11,13 @@ import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { DEFAULT_BROKER, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../instance.ts';
 import { checkDirectory, checkDirectoryKind, checkNewName } from '../instance-names.ts';
-import { canonicalDirectory, damagedRecords, digestOf, readInstanceRecords, recordPath } from '../instance-records.ts';
+import {
+  canonicalDirectory,
+  corruptRecordFiles,
+  digestOf,
+  readInstanceRecords,
+  recordPath,
+} from '../instance-records.ts';
 import { nameOfDirectory } from '../instances.ts';
 import { portOfAddress } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
@@ -88,7 +94,7 @@ function lostOptionsOf(name: string, node: InstanceNode | undefined, { env }: Li
   const hasLog = existsSync(brokerLogPath(name, undefined, env) ?? '');
   const isLost = node
     ? node.entry || hasLog || existsSync(recordPath(node.directory, env) ?? '')
-    : hasLog && damagedRecords(env).length > 0;
+    : hasLog && corruptRecordFiles(env).length > 0;
   return isLost ? `the options of broker "${name}" were not recorded, or its record is damaged` : undefined;
 }
 

@@ -25,7 +25,7 @@ const POLL_MS = 10;
 /** Reading the registry entries of all nodes may spawn a process, so it is done less often. */
 const REGISTRY_POLL_MS = 250;
 /** The time for an election. A node that needs longer waits for other nodes. */
-const QUORUM_MS = 3000;
+const QUORUM_WAIT_MS = 3000;
 
 /** Opens the log of a broker that starts, and returns its descriptor. */
 export function beginLog(path: string, clock: Clock): number {
@@ -116,7 +116,7 @@ export class DetachedBroker extends Launch<StartupInfo> {
       if (this.exitDescription !== undefined) return 'exited';
       if (this.announcement !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
-      if (registeredAtMs !== undefined && nowMs > registeredAtMs + QUORUM_MS) return 'waiting';
+      if (registeredAtMs !== undefined && nowMs > registeredAtMs + QUORUM_WAIT_MS) return 'waiting';
       if (registeredAtMs === undefined && nowMs > nextCheckMs) {
         nextCheckMs = nowMs + REGISTRY_POLL_MS;
         const entry = startedNodes(env).find(({ pid }) => pid === this.pid);

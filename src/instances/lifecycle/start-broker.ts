@@ -8,7 +8,7 @@ import { removeLog, rotateLogIfFull } from '../../common/base/system/files/log-f
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../common/base/system/files/temporary-directory.ts';
 import { findProcess } from '../../common/base/system/processes/process-identity.ts';
 import { commandName } from '../../local/cluster/processes/command-name.ts';
-import { takeLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
+import { acquireLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../local/cluster/processes/liveness.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejectionError } from '../error.ts';
@@ -126,7 +126,7 @@ export async function launchUnlessRunning<T>(
   };
   try {
     for (const name of plan.lockNames)
-      releases.push(await takeLauncherLock(name, context.clock, () => false).catch(throwLockError));
+      releases.push(await acquireLauncherLock(name, context.clock, () => false).catch(throwLockError));
     for (plan = replan(); plan.node?.state === 'starting' && !hasLostData(plan.node); plan = replan())
       await sleep(context.clock, POLL_MS);
     return (await findRunningBroker(plan)) ?? (await launch(await finalPlan(plan, inputs), release, replan));

@@ -94,12 +94,12 @@ function optionsToReuse(
   { report }: LifecycleContext,
 ): ClusterOptions {
   const [last = {}]: ClusterOptions[] = clustersOf(existing);
-  const isByName = name !== undefined && PERSISTENT_OPTIONS.every((option) => options[option] === undefined);
+  const hasOnlyName = name !== undefined && PERSISTENT_OPTIONS.every((option) => options[option] === undefined);
   const isReused =
     extendsLastOptions ||
     options.dataDir === undefined ||
-    (isByName && existing.directory === realDirectory(directory));
-  if (!existing.isMissing || (isByName && isReused && last.spec === undefined)) throw lostClusterError(existing);
+    (hasOnlyName && existing.directory === realDirectory(directory));
+  if (!existing.isMissing || (hasOnlyName && isReused && last.spec === undefined)) throw lostClusterError(existing);
   if (last.spec && !last.composeNotes && isReused) {
     report(`${existing.name} starts with the options of its last start; "ottla purge ${existing.name}" forgets them`);
     return last;

@@ -32,7 +32,7 @@ export async function writeStartSeed(
     if (hasPendingMarker(target.directory?.()))
       reportAll(await (await import('../../services/test-api/seeds/resume.ts')).resumeAtStartup(session, startedMs));
     if (seed !== undefined)
-      reportAll(await (await import('../../services/test-api/seeds/seed.ts')).seedAtStart(session, seed));
+      reportAll(await (await import('../../services/test-api/seeds/seed.ts')).seedAtStartup(session, seed));
   } finally {
     unhook();
   }

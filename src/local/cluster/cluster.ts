@@ -4,7 +4,7 @@ import { unregisterBroker } from '../../client/admin/cluster/cluster.ts';
 import { settleAll } from '../../common/base/async/settle-all.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
-import { prepareLocks } from '../../common/base/system/files/file-lock.ts';
+import { preloadLockBinding } from '../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
 import { propertiesText } from '../../common/configs/properties.ts';
@@ -24,9 +24,9 @@ import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { certificatesOf, withSecurity, writeFilesForClients } from './security/access.ts';
 import { storeUsers, usersWithChangedPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
-import { withContainerPortLike } from './spec/container-ports.ts';
-import { type ClusterPlan, listenersLike, makeNode, planCluster } from './spec/plan.ts';
-import { claimPorts, nextFreePort, withFreeControllerPorts } from './spec/ports.ts';
+import { withContainerPortIfEnabled } from './spec/container-ports.ts';
+import { type ClusterPlan, cloneSecuredListeners, makeNode, planCluster } from './spec/plan.ts';
+import { nextFreePort, probePorts, withFreeControllerPorts } from './spec/ports.ts';
 import { initialControllers, nodeProperties } from './spec/server-properties.ts';
 import { writeTestApiPermission } from './test-api-permission.ts';
 
@@ -200,7 +200,7 @@ export class Cluster {
       throw new ClusterError(`the cluster cannot start: ${recoveryHint(this)}`);
     const moved = await withFreeControllerPorts(this.nodes, stopped);
     if (moved !== undefined) this.#writeSpec({ ...this.#spec, nodes: moved });
-    await claimPorts(stopped.flatMap(portsOf));
+    await probePorts(stopped.flatMap(portsOf));
     const { variables } = this.#spec;
     if (stopped.length === this.nodes.length) this.#storeVariables(this.#variables);
     try {
@@ -246,7 +246,7 @@ export class Cluster {
     try {
       for (const node of nodes) launches.set(node.id, this.#startNode(node, changes));
       // The exit of a node is detected through its lock.
-      prepareLocks();
+      preloadLockBinding();
       await waitUntilReady(this, awaited, launches, isCancelled);
     } finally {
       for (const [id, launch] of launches) this.launches.set(id, launch);
@@ -364,7 +364,7 @@ export class Cluster {
     const node = this.node(id);
     this.#recordIdleSince(1);
     this.#environment.checkPorts?.(portsOf(node), this.layout.directory);
-    if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
+    if (this.process(id).state() === 'stopped') await probePorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
     await this.#launch([node], this.#userChanges(), awaited, () => false);
     if (awaited.length > 0) await this.#finishUserChanges([node]);
@@ -404,9 +404,12 @@ export class Cluster {
       );
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
     const last = Math.max(...this.nodes.map((node) => node.port ?? 0));
-    const [claimed] = await claimPorts([port ?? (await nextFreePort(last + 1))]);
-    const newNode = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
-    const node = await withContainerPortLike(this.nodes, newNode);
+    const [claimed] = await probePorts([port ?? (await nextFreePort(last + 1))]);
+    const newNode = {
+      ...makeNode(id, claimed, undefined, random, false),
+      ...(await cloneSecuredListeners(this.nodes)),
+    };
+    const node = await withContainerPortIfEnabled(this.nodes, newNode);
     const before = this.#spec;
     this.#writeSpec({ ...before, nodes: [...this.nodes, node] });
     try {

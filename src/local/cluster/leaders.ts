@@ -46,7 +46,7 @@ export async function electPreferredLeaders(
   isCancelled: () => boolean = () => false,
 ): Promise<void> {
   await pollUntil(
-    client.polling(CATCH_UP_TIMEOUT_MS, POLL_MS),
+    client.pollOptions(CATCH_UP_TIMEOUT_MS, POLL_MS),
     () => isCancelled() || ignoreKafkaError(electOnce(client, brokerIds)),
   );
 }

@@ -1,4 +1,4 @@
-import { guardFrozenProcess } from '../../common/base/system/processes/detached.ts';
+import { startPauseWatchdog } from '../../common/base/system/processes/detached.ts';
 import type { Cluster } from './cluster.ts';
 import { ClusterError, type NodeRole } from './layout.ts';
 import type { NodeState } from './processes/node-process.ts';
@@ -108,7 +108,7 @@ export class ClusterNodes implements NodeControl {
     process.pause();
     const identity = process.identity();
     if (this.#stopsWithParent && identity !== undefined && !this.#watchdogs.has(id))
-      this.#watchdogs.set(id, guardFrozenProcess(identity));
+      this.#watchdogs.set(id, startPauseWatchdog(identity));
   }
 
   async resume(id: number): Promise<void> {

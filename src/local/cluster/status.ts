@@ -160,7 +160,7 @@ async function fetchReplicaStats(
 
 interface ClusterView extends ReplicaStats {
   readonly views: readonly BrokerView[];
-  readonly best: BrokerView | undefined;
+  readonly freshest: BrokerView | undefined;
   readonly problem: string | undefined;
   readonly unaware: readonly number[];
 }
@@ -169,11 +169,16 @@ async function fetchClusterView(cluster: Cluster, alive: readonly NodeSpec[], ti
   const views = (await queryBrokers(cluster, alive, timeoutMs)).sort(byFreshness);
   const newestEpoch = views[0]?.quorum?.leaderEpoch ?? -1;
   const staleViews = views.filter(({ quorum }) => quorum === undefined || quorum.leaderEpoch < newestEpoch);
-  const summary = { views, best: views[0], unaware: staleViews.map(({ node }) => node.id).sort((a, b) => a - b) };
+  const summary = { views, freshest: views[0], unaware: staleViews.map(({ node }) => node.id).sort((a, b) => a - b) };
   let problem = views.length === 0 ? 'no broker is running' : undefined;
   for (const view of views) {
     try {
-      return { ...summary, best: view, ...(await fetchReplicaStats(cluster, view, timeoutMs)), problem: view.problem };
+      return {
+        ...summary,
+        freshest: view,
+        ...(await fetchReplicaStats(cluster, view, timeoutMs)),
+        problem: view.problem,
+      };
     } catch (error) {
       problem ??= problemOf(error);
     }
@@ -194,8 +199,12 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
   );
   // Without a majority there is no election to wait for.
   const effectiveTimeoutMs = 2 * present > all ? timeoutMs : Math.min(timeoutMs, GRACE_MS);
-  const { views, best, counts, totals, problem, unaware } = await fetchClusterView(cluster, alive, effectiveTimeoutMs);
-  const { unfenced, quorum } = best ?? { unfenced: undefined, quorum: undefined };
+  const { views, freshest, counts, totals, problem, unaware } = await fetchClusterView(
+    cluster,
+    alive,
+    effectiveTimeoutMs,
+  );
+  const { unfenced, quorum } = freshest ?? { unfenced: undefined, quorum: undefined };
   const logEndOffsets = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),
   );
@@ -235,7 +244,7 @@ function withoutSecrets(node: NodeSpec): NodeSpec {
 }
 
 /** Returns a status with the present state of the processes. Nodes that were added later are left out. */
-export function withProcesses(status: ClusterStatus, cluster: Cluster): ClusterStatus {
+export function withCurrentProcessStates(status: ClusterStatus, cluster: Cluster): ClusterStatus {
   // The cluster may have lost a node since then.
   const present = status.nodes.filter(({ node }) => cluster.nodes.some(({ id }) => id === node.id));
   const nodes = present.map((nodeStatus): NodeStatus => {

@@ -27,7 +27,7 @@ import type { HttpServiceOptions } from './service.ts';
 const TIMEOUT_MS = 8000;
 const EXTERNAL_TIMEOUT_MS = 4000;
 /** The time that controllers get to elect a new leader. */
-const ELECTION_MS = 5000;
+const ELECTION_WAIT_MS = 5000;
 const POLL_MS = 100;
 
 const NO_RESPONSE = 'The cluster did not respond in time. It may have no active controller. See Doctor.';
@@ -81,12 +81,12 @@ export class HttpApp {
       broker: broker?.view,
       localBroker: broker && {
         operations: broker.operations,
-        allowsControl: options.allowsControl === true,
+        allowsDisruptiveCalls: options.allowsControl === true,
         findings: () => this.findings(),
       },
-      httpOf: (nodeId) => {
+      httpTargetOf: (nodeId) => {
         const address = broker && interBrokerAddress(broker.view, nodeId);
-        return broker && address && { address, route: broker.gateway.brokerRoute, clock };
+        return broker && address && { address, route: broker.gateway.brokerConnectOptions, clock };
       },
       clientProperties,
       clientEnvironment,
@@ -98,16 +98,16 @@ export class HttpApp {
       fetchClient: () => this.#sharedClient('fetch'),
       permissions: async () =>
         broker === undefined ? getAuthorizedOperations(await this.#sharedClient()) : ALL_ALLOWED,
-      controller: () => this.#controllerClient(),
+      controllerClient: () => this.#controllerClient(),
       registry: () => this.#sharedRegistry(),
-      externalRegistry: schemaRegistry && (() => this.#sharedSource(schemaRegistry)),
+      externalRegistry: schemaRegistry && (() => this.#sharedExternalRegistry(schemaRegistry)),
       decoder: () => this.#decoder(),
       onClose: (run) => void this.#closeCallbacks.push(run),
     };
     this.#mounts = MOUNTS.map((mount) => mount(this.#context));
     // A path that matches no mount gets the strictest rule.
     const access = webUiAccess(commandPrefix, this.#context.bootstrapServers);
-    this.#unknownPaths = { owns: () => true, access, handler: { handle: () => NOT_FOUND } };
+    this.#unknownPaths = { matches: () => true, access, handler: { handle: () => NOT_FOUND } };
   }
 
   /** Runs the doctor, bypassing its cache. */
@@ -142,7 +142,7 @@ export class HttpApp {
   async #controllerClient(): Promise<KafkaClient> {
     const client = await this.#sharedClient();
     // The broker would queue the change, and apply it long after the user saw it fail.
-    if (!(await pollUntil(client.polling(ELECTION_MS, POLL_MS), () => hasController(this.#context))))
+    if (!(await pollUntil(client.pollOptions(ELECTION_WAIT_MS, POLL_MS), () => hasController(this.#context))))
       throw new HttpError(503, NO_CONTROLLER);
     return client.forController;
   }
@@ -152,7 +152,7 @@ export class HttpApp {
     return this.#registry;
   }
 
-  #sharedSource(access: RegistryConnection): Promise<HttpSource> {
+  #sharedExternalRegistry(access: RegistryConnection): Promise<HttpSource> {
     const { clock } = this.#context;
     this.#externalRegistry ??= import('../../schema-registry/index.ts').then(
       (registry) => new registry.HttpSource(access, clock),
@@ -167,7 +167,7 @@ export class HttpApp {
   }
 
   mountOf(head: RequestHead): Mount {
-    const mount = this.#mounts.find(({ owns }) => owns(head)) ?? this.#unknownPaths;
+    const mount = this.#mounts.find(({ matches }) => matches(head)) ?? this.#unknownPaths;
     const handle: Mount['handler']['handle'] = async (request) => {
       const profile = this.#context.clientProperties.get(READ_ONLY_SETTING);
       if (profile !== undefined && !isReadOnly(request))

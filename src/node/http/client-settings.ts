@@ -46,7 +46,7 @@ export function internalClientEnvironment(
   const [, type, name] = /^([^:]*):(.*)$/s.exec(superUser) ?? [];
   const principal = type === undefined || name === undefined ? undefined : { type, name };
   const connect = () => new InProcessStream(gateway.connectInProcess(clientId, principal), clock);
-  return { addressOf, host: { nodeId: node.nodeId, connect, route: gateway.brokerRoute } };
+  return { addressOf, host: { nodeId: node.nodeId, connect, connectOptions: gateway.brokerConnectOptions } };
 }
 
 /** Replaces the address that this broker advertises. */

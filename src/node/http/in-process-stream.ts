@@ -16,7 +16,7 @@ export class InProcessStream extends Duplex {
   // The client uses its buffers again, and the broker changes batches in place.
   readonly #splitter = new FrameSplitter(MAX_FRAME_BYTES, (frame) => this.#frames.push(Buffer.from(frame)));
   readonly #closeListeners = new Set<() => void>();
-  readonly #link = {
+  readonly #channel = {
     isConnected: () => !this.destroyed,
     onClose: (run: () => void) => {
       if (this.destroyed) run();
@@ -66,7 +66,7 @@ export class InProcessStream extends Duplex {
     const disconnect = (reason: string): void => void this.destroy(new Error(reason));
     const sink = { send: (chunks: Uint8Array[]) => finish(Buffer.concat(chunks)), noResponse: finish, disconnect };
     try {
-      this.#handleFrame(frame, sink, this.#link);
+      this.#handleFrame(frame, sink, this.#channel);
     } catch (error) {
       disconnect(String(error));
     }

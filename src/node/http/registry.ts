@@ -8,7 +8,7 @@ import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } fro
 import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } from '../../schema-registry/index.ts';
 import type { WebUiContext } from '../../services/web-ui/context.ts';
 
-const FORWARDED = 'x-ottla-forwarded';
+const FORWARDED_HEADER = 'x-ottla-forwarded';
 const FORWARD_TIMEOUT_MS = 10_000;
 /** The registry's path prefixes. */
 const REGISTRY_PATH =
@@ -41,7 +41,7 @@ const ACCESS: AccessRule = {
 export function schemaRegistryMount(context: WebUiContext): Mount {
   return {
     // Schema Registry clients request `/` as a liveness check.
-    owns: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && acceptsJson(request)),
+    matches: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && acceptsJson(request)),
     access: ACCESS,
     handler: { handle: (request) => handleRegistryRequest(request, context) },
   };
@@ -62,7 +62,7 @@ async function handleRegistryRequest(message: CheckedRequest, context: WebUiCont
     await describeCluster(await context.admin());
   }
   const body = await message.body();
-  const isForwarded = headers[FORWARDED] !== undefined;
+  const isForwarded = headers[FORWARDED_HEADER] !== undefined;
   const response = await (await context.registry()).handle({ method, path, query, body, isForwarded });
   return { content: response.body, contentType: response.contentType, status: response.status };
 }
@@ -72,8 +72,8 @@ async function proxyToExternalRegistry(
   { method, path, query }: CheckedRequest,
   { client, displayName }: HttpSource,
 ): Promise<HttpResult> {
-  const isPlain = /^\/(?:subjects|schemas)(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[^/\\]+)*$/i.test(path);
-  if (method !== 'GET' || !isPlain)
+  const isAllowedPath = /^\/(?:subjects|schemas)(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[^/\\]+)*$/i.test(path);
+  if (method !== 'GET' || !isAllowedPath)
     throw new HttpError(403, `This web UI only shows the subjects and schemas of ${displayName}.`);
   const { status, body } = await client.get(query.size === 0 ? path : `${path}?${query}`);
   return { content: body, contentType: 'application/vnd.schemaregistry.v1+json', status };
@@ -96,16 +96,16 @@ export async function openRegistry(context: WebUiContext): Promise<SchemaRegistr
  * Forwards a request to another broker's registry with this broker's credentials; the user was already authorized here.
  */
 async function forward(
-  { broker, httpOf }: WebUiContext,
+  { broker, httpTargetOf }: WebUiContext,
   nodeId: number,
   { method, path, query, body }: RegistryRequest,
 ): Promise<RegistryResponse> {
-  const other = httpOf(nodeId);
+  const other = httpTargetOf(nodeId);
   if (other === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${nodeId} is gone`);
   return sendRequest(other, {
     method,
     path: query.size === 0 ? path : `${path}?${query}`,
-    headers: { [FORWARDED]: String(broker?.node.nodeId) },
+    headers: { [FORWARDED_HEADER]: String(broker?.node.nodeId) },
     body,
     timeoutMs: FORWARD_TIMEOUT_MS,
   });

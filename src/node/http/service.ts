@@ -106,7 +106,7 @@ export class HttpService {
   async #mountOf(request: RequestHead): Promise<Mount> {
     if (this.#options.isDiagnosticsOnly && !isDiagnosticsRequest(request))
       throw new HttpError(403, DIAGNOSTICS_ONLY, { [REJECTION_HEADER]: 'restricted' });
-    return this.#files.owns(request) ? this.#files : (await this.#loadApp()).mountOf(request);
+    return this.#files.matches(request) ? this.#files : (await this.#loadApp()).mountOf(request);
   }
 
   #loadApp(): Promise<HttpApp> {

@@ -17,7 +17,9 @@ export function securityFlagsOf({ users, noUsers, tls, acls }: StartOptions): Pa
 
 /** The given options that the cluster passes on to its nodes. */
 export function nodeFlagsOf(options: Readonly<Partial<Record<keyof StartOptions, unknown>>>): NodeFlags {
-  const forwarded = START_OPTIONS.filter(([name, { isForNodes }]) => isForNodes && options[name] !== undefined);
+  const forwarded = START_OPTIONS.filter(
+    ([name, { isForwardedToNodes }]) => isForwardedToNodes && options[name] !== undefined,
+  );
   return Object.fromEntries(forwarded.map(([name, option]) => [flagOf(option), options[name] as NodeFlags[string]]));
 }
 

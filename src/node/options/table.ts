@@ -32,7 +32,7 @@ export type StartFunction = 'startBroker' | 'startCluster';
 export type StartEntryPoint = StartCommand | StartFunction;
 
 /** The types of values, after a command line or the library has read them. */
-interface Values {
+interface ValueTypes {
   switch: boolean;
   text: string;
   texts: readonly string[];
@@ -50,21 +50,21 @@ interface Values {
   logger: Logger;
   callback: (error: unknown) => void;
 }
-export type ValueType = keyof Values;
+export type ValueType = keyof ValueTypes;
 
-type TextByCommand = Readonly<Partial<Record<StartCommand, string>>>;
+type HelpByCommand = Readonly<Partial<Record<StartCommand, string>>>;
 
-interface Details {
+interface OptionDetails {
   /** The text in `--help`. An option without one is hidden. */
-  readonly help?: string | TextByCommand;
+  readonly help?: string | HelpByCommand;
   /** The commands that take the flag with `--no-` in front, each with its help. That flag gives the value false. */
-  readonly off?: TextByCommand;
+  readonly negatedHelp?: HelpByCommand;
   /** The value of a flag that is given without one. */
   readonly preset?: string;
   /** A switch that this option turns on. */
   readonly implies?: string;
   /** True when a cluster persists the option, and passes it to each node's `ottla serve`. */
-  readonly isForNodes?: true;
+  readonly isForwardedToNodes?: true;
   /** With OTTLA_USE, an option that a test relies on is rejected. One that does not change its result is ignored with a warning. */
   readonly onExternalCluster?: 'rejected' | 'ignored';
   /** True when errors must not echo an invalid value, because it may hold a password or a key. */
@@ -73,7 +73,7 @@ interface Details {
   readonly hint?: string;
 }
 
-export interface StartOption<Type extends ValueType = ValueType> extends Details {
+export interface StartOption<Type extends ValueType = ValueType> extends OptionDetails {
   readonly type: Type;
   /** The flag in commander's notation. It is empty for an option that only the library has. */
   readonly flag: string;
@@ -84,7 +84,7 @@ function option<Type extends ValueType>(
   type: Type,
   flag: string,
   acceptedBy: readonly StartEntryPoint[],
-  details: Details = {},
+  details: OptionDetails = {},
 ): StartOption<Type> {
   return { type, flag, acceptedBy, ...details };
 }
@@ -140,12 +140,12 @@ const TABLE = {
   }),
   allowControl: option('switch', '--allow-control', ['serve', 'cluster', 'compose', ...LIBRARY], {
     help: 'Let tests clear data, inject faults and force actions on persistent data',
-    off: { cluster: 'Turn off --allow-control' },
+    negatedHelp: { cluster: 'Turn off --allow-control' },
   }),
   likeKafka: option('switch', '--like-kafka', ALL, {
     help: 'Behave like Apache Kafka where ottla is more lenient',
-    off: { serve: 'Turn off --like-kafka', cluster: 'Turn off --like-kafka', compose: 'Turn off --like-kafka' },
-    isForNodes: true,
+    negatedHelp: { serve: 'Turn off --like-kafka', cluster: 'Turn off --like-kafka', compose: 'Turn off --like-kafka' },
+    isForwardedToNodes: true,
   }),
 
   users: option('users', '--user <name[:password]>', ALL_BUT_COMPOSE, {
@@ -163,13 +163,13 @@ const TABLE = {
   }),
   tls: option('switch', '--tls', ALL_BUT_COMPOSE, {
     help: 'Require TLS, with a generated certificate that is kept with the data',
-    off: { serve: 'Turn off TLS', cluster: 'Turn off TLS' },
+    negatedHelp: { serve: 'Turn off TLS', cluster: 'Turn off TLS' },
     onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
   acls: option('acls', '--acls', ALL_BUT_COMPOSE, {
     help: 'Enforce ACLs; the first user is a super user',
-    off: {
+    negatedHelp: {
       serve: 'Turn off ACLs',
       cluster: 'Turn off ACLs',
       compose: 'Start although the data had ACLs, and the file has no authorizer',
@@ -180,7 +180,7 @@ const TABLE = {
 
   containers: option('switch', '--containers', ALL, {
     help: 'Accept clients in containers, at host.docker.internal',
-    off: { cluster: 'Turn off --containers', compose: 'Turn off --containers' },
+    negatedHelp: { cluster: 'Turn off --containers', compose: 'Turn off --containers' },
     onExternalCluster: 'rejected',
   }),
   containersPort: option('port', '--containers-port <port>', ['serve', 'cluster', 'exec'], {
@@ -192,7 +192,7 @@ const TABLE = {
       serve: 'Open the web UI to other machines',
       cluster: 'Serve the web UI again after --no-page',
     },
-    off: {
+    negatedHelp: {
       serve: 'Turn off the web UI, schema registry and metrics',
       cluster: 'Turn off the web UI, schema registry and metrics',
     },
@@ -260,7 +260,7 @@ const TABLE = {
 export type StartOptionName = keyof typeof TABLE;
 
 /** The parsed startup options. */
-export type StartOptions = { readonly [Name in StartOptionName]?: Values[(typeof TABLE)[Name]['type']] };
+export type StartOptions = { readonly [Name in StartOptionName]?: ValueTypes[(typeof TABLE)[Name]['type']] };
 
 /** The options as given on a command line. Four are still unparsed strings. */
 export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'users' | 'seed'> {

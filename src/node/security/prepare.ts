@@ -50,7 +50,7 @@ export function securityDowngradeWarning(
   { node, hasAcls }: BrokerView,
   secured: SecuredBroker | undefined,
 ): string | undefined {
-  if (secured !== undefined) return secured.warning();
+  if (secured !== undefined) return secured.downgradeWarning();
   // An Apache Kafka data directory has no security state file, but stored ACLs imply an authorizer.
   if (!hasAcls()) return undefined;
   return `${node.logDirs[0]} has ACLs, but this start has no authorizer, so anyone who can reach the port has full access`;

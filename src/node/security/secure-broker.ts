@@ -38,9 +38,9 @@ export interface SecuredBroker {
   /** The settings for the clients of the started broker; undefined when none of the three options is used. */
   listenerSecurityOf(server: BrokerServer): ClientSecurityInfo | undefined;
   /** Throws KafkaError INVALID_CONFIG for a start without the authentication or ACLs that the directory had. */
-  check(view: Pick<BrokerView, 'node' | 'requiresAuthentication'>): void;
+  checkDowngrade(view: Pick<BrokerView, 'node' | 'requiresAuthentication'>): void;
   /** The warning for a started broker that is less protected than before. */
-  warning(): string | undefined;
+  downgradeWarning(): string | undefined;
 }
 
 /**
@@ -53,8 +53,8 @@ export function secureBroker(
   environment: SecurityEnvironment,
 ): SecuredBroker {
   validateSecurityFlags(flags);
-  const hasOptions = isSecured(flags);
-  if (hasOptions) checkIsStandalone(userProperties);
+  const hasSecurityFlags = isSecured(flags);
+  if (hasSecurityFlags) checkIsStandalone(userProperties);
   const { fileSystem, clock, random } = environment;
   const { users } = flags;
   const directories = dataDirsOf(userProperties).map((path) => resolve(path));
@@ -72,14 +72,14 @@ export function secureBroker(
   const previous = readSecurityState(fileSystem, stateDirectory);
   const nodePassword = previous?.nodePassword ?? makeNodePassword(random);
   const certificates = withStorageErrors(() => {
-    if (hasOptions) checkClientFiles(fileSystem, directory);
+    if (hasSecurityFlags) checkClientFiles(fileSystem, directory);
     if (users.length > 0) makePrivateDirectories(environment, directories);
     if (!flags.tls) return undefined;
     fileSystem.makeDirectory(directory);
     const hosts = [...hostsOf(userProperties), ...extraHosts];
     return ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
   });
-  const properties = hasOptions
+  const properties = hasSecurityFlags
     ? securedProperties(userProperties, { ...flags, nodePassword, certificates })
     : userProperties;
   const names = users.map(({ name }) => name);
@@ -94,18 +94,23 @@ export function secureBroker(
   };
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
     const features = securityFeaturesOf(server.view, launcherListener);
-    const isByProperties =
+    const usesKafkaProperties =
       users.length === 0 && (features.login || features.acls || (previous?.isByProperties ?? !flags.tls));
-    return { nodePassword, userNames, ...featuresToRecord(previous, features, downgrade), isByProperties };
+    return {
+      nodePassword,
+      userNames,
+      ...featuresToRecord(previous, features, downgrade),
+      isByProperties: usesKafkaProperties,
+    };
   };
   let warning: string | undefined;
-  const check: SecuredBroker['check'] = (view) => {
+  const checkDowngrade: SecuredBroker['checkDowngrade'] = (view) => {
     warning =
       previous &&
       checkSecurityDowngrade(stateDirectory, previous, securityFeaturesOf(view, launcherListener), downgrade);
   };
   const beforeOpening = (server: BrokerServer): void => {
-    check(server.view);
+    checkDowngrade(server.view);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) saveState(stateOf(server, [...names, ...droppedNames]));
   };
@@ -118,7 +123,7 @@ export function secureBroker(
       server.logger.warn(`${name} is no longer given with --user, and can no longer authenticate`);
     saveState(stateOf(server, users.length === 0 ? storedNames : names));
     withStorageErrors(() => {
-      if (!hasOptions) return resetClientFiles(server, directory, environment);
+      if (!hasSecurityFlags) return resetClientFiles(server, directory, environment);
       const changed = [...properties].filter(([name, value]) => userProperties.get(name) !== value);
       const head = `${GENERATED_FILE_HEADER} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
       const path = join(directory, SECURITY_FILE_NAMES.server);
@@ -138,9 +143,9 @@ export function secureBroker(
     users.length === 0 ? undefined : { users: toStore, clientUser: users[0], droppedNames, storedNames };
   return {
     options: { properties, userChanges, beforeOpening, beforeServing },
-    listenerSecurityOf: (server) => (hasOptions ? listenerSecurityOf(server) : undefined),
-    check,
-    warning: () => warning,
+    listenerSecurityOf: (server) => (hasSecurityFlags ? listenerSecurityOf(server) : undefined),
+    checkDowngrade,
+    downgradeWarning: () => warning,
   };
 }
 
@@ -153,9 +158,9 @@ function resetClientFiles(
   directory: string,
   { fileSystem }: SecurityEnvironment,
 ): void {
-  const isOurs = (path: string): boolean => fileSystem.exists(path) && !isUserFile(fileSystem, path);
+  const isGenerated = (path: string): boolean => fileSystem.exists(path) && !isUserFile(fileSystem, path);
   if (firstListener.securityProtocol !== 'PLAINTEXT') return;
-  if (!Object.values(clientFilesIn(directory)).every(isOurs)) return;
+  if (!Object.values(clientFilesIn(directory)).every(isGenerated)) return;
   writeClientFiles(fileSystem, directory, { ...UNSECURED_LISTENER, bootstrapServers });
 }
 
@@ -174,11 +179,11 @@ function makePrivateDirectories({ fileSystem }: SecurityEnvironment, directories
 
 // Each node would generate its own CA and inter-node password.
 function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
-  const hasOthers =
+  const isMultiNode =
     listOf(properties.get('process.roles') ?? 'broker,controller').length < 2 ||
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
-  if (!hasOthers) return;
+  if (!isMultiNode) return;
   const hint = "use ottla cluster start, or Kafka's own properties (docs/guides/security.md)";
   throw configError(
     `--user and --tls protect a single broker, but this node has others; ${hint}`,

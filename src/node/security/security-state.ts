@@ -72,7 +72,7 @@ export function readSecurityState(fileSystem: FileSystem, directory: string): Se
   }
   try {
     const stored = JSON.parse(text) as Partial<SecurityState>;
-    const { nodePassword, userNames, acls = false, isByProperties = false } = stored;
+    const { nodePassword, userNames, acls = false, isByProperties: usesKafkaProperties = false } = stored;
     if (nodePassword && Array.isArray(userNames)) {
       // The files of 0.2.0 have neither `login` nor `tls`.
       const { login = userNames.length > 0, tls = fileSystem.exists(join(directory, SECURITY_FILE_NAMES.ca)) } = stored;
@@ -83,7 +83,7 @@ export function readSecurityState(fileSystem: FileSystem, directory: string): Se
         loginEverywhere: stored.loginEverywhere ?? login,
         tls,
         acls,
-        isByProperties,
+        isByProperties: usesKafkaProperties,
       };
     }
   } catch {
@@ -119,12 +119,12 @@ export function securityFeaturesOf(
 
 /** The security features to record after startup. A feature is dropped only when the user turned it off explicitly. */
 export function featuresToRecord(
-  before: SecurityFeatures | undefined,
+  previous: SecurityFeatures | undefined,
   current: SecurityFeatures,
   { noUsers, noTls, noAcls }: AllowedDowngrade,
 ): SecurityFeatures {
   const isRetained = (name: keyof SecurityFeatures, isTurnedOff: boolean): boolean =>
-    current[name] || (before?.[name] === true && !isTurnedOff);
+    current[name] || (previous?.[name] === true && !isTurnedOff);
   return {
     login: isRetained('login', noUsers),
     loginEverywhere: isRetained('loginEverywhere', noUsers),
@@ -139,24 +139,24 @@ export function featuresToRecord(
  */
 export function checkSecurityDowngrade(
   directory: string,
-  before: SecurityState,
+  previous: SecurityState,
   current: SecurityFeatures,
   downgrade: AllowedDowngrade,
 ): string | undefined {
   const optionNames = OPTION_NAMES[downgrade.optionStyle];
-  const expected = featuresToRecord(before, current, downgrade);
+  const expected = featuresToRecord(previous, current, downgrade);
   const lostAuthentication = expected.login !== current.login || expected.loginEverywhere !== current.loginEverywhere;
   const lostAcls = expected.acls !== current.acls;
   const lostTls = expected.tls !== current.tls;
   if (!lostAuthentication && !lostAcls && !lostTls) return undefined;
   const users =
-    downgrade.optionStyle === 'command' ? before.userNames.map((name) => `--user ${name}`) : [optionNames.users];
+    downgrade.optionStyle === 'command' ? previous.userNames.map((name) => `--user ${name}`) : [optionNames.users];
   const options = [
     ...(lostAuthentication ? users : []),
     ...(lostTls ? [optionNames.tls] : []),
     ...(lostAcls ? [optionNames.acls] : []),
   ];
-  const missing = before.isByProperties
+  const missing = previous.isByProperties
     ? 'the properties that it had'
     : options.join(downgrade.optionStyle === 'command' ? ' ' : ', ');
   const [loss, optOut] = lostAuthentication
@@ -165,6 +165,6 @@ export function checkSecurityDowngrade(
       ? ['ACLs, and now every user would have full access', optionNames.noAcls]
       : ['TLS, and now the traffic is not encrypted', optionNames.noTls];
   const text = `${directory} was served with ${loss}. Add ${missing}, or ${optOut} if this is intended`;
-  if ((before.isByProperties && downgrade.hasExplicitListeners) || !(lostAuthentication || lostAcls)) return text;
+  if ((previous.isByProperties && downgrade.hasExplicitListeners) || !(lostAuthentication || lostAcls)) return text;
   throw new KafkaError('INVALID_CONFIG', text);
 }

@@ -56,7 +56,7 @@ export class RestCall {
   /** Runs CPU-heavy work, first yielding to the event loop if this iteration has taken long. */
   readonly runStep: SteppedTaskScheduler['run'];
   readonly runSteps: SteppedTaskScheduler['runAll'];
-  readonly #results: Map<string, unknown>;
+  readonly #memoCache: Map<string, unknown>;
   readonly #request: RegistryRequest;
   readonly context: string;
   readonly #parameters: readonly string[];
@@ -64,7 +64,7 @@ export class RestCall {
   constructor(
     request: RegistryRequest,
     { parameters, context }: RouteMatch,
-    results: Map<string, unknown>,
+    memoCache: Map<string, unknown>,
     registry: Pick<RestCall, 'state' | 'schemas' | 'clusterId' | 'runStep' | 'runSteps'>,
   ) {
     this.#request = request;
@@ -75,15 +75,15 @@ export class RestCall {
     this.clusterId = registry.clusterId;
     this.runStep = registry.runStep;
     this.runSteps = registry.runSteps;
-    this.#results = results;
+    this.#memoCache = memoCache;
   }
 
   /**
    * Caches an expensive result across retries of the request. The key must cover everything that the result depends on.
    */
   memoize<T>(key: string, compute: () => T): T {
-    if (!this.#results.has(key)) this.#results.set(key, compute());
-    return this.#results.get(key) as T;
+    if (!this.#memoCache.has(key)) this.#memoCache.set(key, compute());
+    return this.#memoCache.get(key) as T;
   }
 
   /** A parameter of the path, by its position. */

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../common/base/json-object.ts';
 import { invalidSchema, notSupported, schemaTooLarge } from '../errors.ts';
 import { guidOf, type SchemaContent } from '../guid.ts';
-import { objectIn } from '../json.ts';
+import { getObjectField } from '../json.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH, type ParsedSchema, type Strictness } from '../types.ts';
 import type { RestCall } from './call.ts';
@@ -92,8 +92,8 @@ export async function parseCandidate(
       key,
       text: stored,
       references,
-      metadata: objectIn(requestFields, 'metadata'),
-      ruleSet: objectIn(requestFields, 'ruleSet'),
+      metadata: getObjectField(requestFields, 'metadata'),
+      ruleSet: getObjectField(requestFields, 'ruleSet'),
       isExplicit: { metadata: requestFields.metadata !== undefined, ruleSet: requestFields.ruleSet !== undefined },
     };
   } catch (error) {
@@ -151,7 +151,7 @@ export function withInheritedMetadata({ state }: RestCall, candidate: CandidateS
   const previous = state.versions(candidate.subject, false).at(-1);
   const { metadata, ruleSet, isExplicit } = candidate;
   const mergeWithConfig = (defaults: string, value: JsonObject | undefined, overrides: string) =>
-    mergeMetadata(mergeMetadata(objectIn(config, defaults), value), objectIn(config, overrides));
+    mergeMetadata(mergeMetadata(getObjectField(config, defaults), value), getObjectField(config, overrides));
   return {
     ...candidate,
     metadata: mergeWithConfig(

@@ -156,13 +156,13 @@ function hasRuleOfType({ ruleSet }: StoredSchema, type: string): boolean {
 }
 
 /** The versions with an id. Ids are counted in each context, which the query can name by a subject. */
-function withId(call: RestCall): readonly StoredSchema[] {
-  return call.state.withIdFor(call.id, call.subjectOf(call.queryParam('subject')));
+function versionsWithId(call: RestCall): readonly StoredSchema[] {
+  return call.state.findByIdForSubject(call.id, call.subjectOf(call.queryParam('subject')));
 }
 
 function findById(call: RestCall): StoredSchema {
   const subjects = call.state.candidateSubjects(call.subjectOf(call.queryParam('subject')));
-  const versions = withId(call);
+  const versions = versionsWithId(call);
   const schema = versions.find(({ subject }) => subjects.includes(subject)) ?? versions[0];
   if (schema === undefined) throw schemaNotFound(call.id);
   return schema;
@@ -183,7 +183,7 @@ export const getTextById = async (call: RestCall): Promise<PlainText> =>
   new PlainText(await textOf(call, findById(call)));
 
 export function listVersionsOfId(call: RestCall): { subject: string; version: number }[] {
-  const versions = withId(call);
+  const versions = versionsWithId(call);
   if (versions.length === 0) throw schemaNotFound();
   return call.paginate(
     versions
@@ -206,7 +206,7 @@ export function listIdsOfGuid(call: RestCall): { context: string; id: number }[]
 }
 
 export function getByGuid(call: RestCall): Promise<JsonObject> {
-  const [schema] = call.state.withGuid(call.pathParam(0), call.context);
+  const [schema] = call.state.findByGuid(call.pathParam(0), call.context);
   if (schema === undefined) throw schemaNotFound(call.pathParam(0));
   return schemaFields(call, schema);
 }

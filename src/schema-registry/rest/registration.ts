@@ -24,7 +24,7 @@ import { asInteger, optional } from './request-fields.ts';
 const MAX_VERSIONS = 10_000;
 const MAX_TOTAL_LENGTH = 256 * 1024 * 1024;
 const MAX_ID = 2 ** 31 - 1;
-const CONFIG_PARTS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'];
+const INHERITED_CONFIG_FIELDS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'];
 
 /** Registers a schema as the next version of a subject. An already registered schema returns its existing version. */
 export async function register(call: RestCall): Promise<WriteResult> {
@@ -56,7 +56,7 @@ export async function register(call: RestCall): Promise<WriteResult> {
   const withoutId = { ...content, version, guid: guidOf(content), isDeleted: false };
   const schema = { ...withoutId, id: idFor(call, withoutId) };
   return {
-    records: [...recordsBefore(call, schema, all), schemaRecord(schema)],
+    records: [...prerequisiteRecords(call, schema, all), schemaRecord(schema)],
     body: await registerResponse(call, schema),
   };
 }
@@ -87,7 +87,7 @@ async function findRegistered(
     },
   );
   const config = call.state.effectiveConfig(requested.subject);
-  const exactMatch = CONFIG_PARTS.some((part) => part in config)
+  const exactMatch = INHERITED_CONFIG_FIELDS.some((part) => part in config)
     ? undefined
     : await findMatchingVersion(call, requested, allowed);
   return exactMatch ?? findMatchingVersion(call, inherited, allowed);
@@ -106,12 +106,12 @@ function idFor({ state }: RestCall, { subject, guid, id, type }: StoredSchema): 
   // The type is no part of a GUID, and some texts are valid in two formats.
   const isSame = (owner: StoredSchema): boolean => owner.guid === guid && owner.type === type;
   if (id === NO_ID) {
-    const next = state.withId(state.idOf(guid, context) ?? NO_ID, context).find(isSame)?.id ?? state.nextId(context);
+    const next = state.findById(state.idOf(guid, context) ?? NO_ID, context).find(isSame)?.id ?? state.nextId(context);
     if (next > MAX_ID)
       throw notPermitted(`The context ${context} has no ids left: a schema was imported with id ${MAX_ID}`);
     return next;
   }
-  if (!state.withId(id, context).every(isSame))
+  if (!state.findById(id, context).every(isSame))
     throw notPermitted(`Overwrite new schema with id ${id} is not permitted.`);
   return id;
 }
@@ -119,7 +119,11 @@ function idFor({ state }: RestCall, { subject, guid, id, type }: StoredSchema): 
 /**
  * The records that precede a new version: its context, and tombstones for soft-deleted versions with the same schema.
  */
-function recordsBefore({ state }: RestCall, schema: StoredSchema, versions: readonly StoredSchema[]): SchemasRecord[] {
+function prerequisiteRecords(
+  { state }: RestCall,
+  schema: StoredSchema,
+  versions: readonly StoredSchema[],
+): SchemasRecord[] {
   const context = contextOf(schema.subject);
   const overwritten = versions.find(({ version }) => version === schema.version);
   if (

@@ -14,9 +14,9 @@ export interface ReadRoute {
   readonly isImmutable?: boolean;
 }
 
-/** A route that writes. It runs only on the leader; `decide` computes the records to append and the response. */
+/** A route that writes. It runs only on the leader; `prepareWrite` computes the records to append and the response. */
 export interface WriteRoute {
-  readonly decide: (call: RestCall) => WriteResult | Promise<WriteResult>;
+  readonly prepareWrite: (call: RestCall) => WriteResult | Promise<WriteResult>;
   /**
    * Resolves the last path segment to a fixed value. A request is retried when its outcome is unknown, and `latest`
    * would then name another version.
@@ -31,25 +31,25 @@ const API_VERSION = '8.1.0';
 
 const CONFIG_ROUTES = {
   GET: { read: settings.getConfig },
-  PUT: { decide: settings.putConfig },
-  DELETE: { decide: settings.deleteConfig },
+  PUT: { prepareWrite: settings.putConfig },
+  DELETE: { prepareWrite: settings.deleteConfig },
 };
 const MODE_ROUTES = {
   GET: { read: settings.getMode },
-  PUT: { decide: settings.putMode },
-  DELETE: { decide: settings.deleteMode },
+  PUT: { prepareWrite: settings.putMode },
+  DELETE: { prepareWrite: settings.deleteMode },
 };
 
 /** The routes by path and method. A part of a path in braces is a parameter. */
 export const ROUTES: Readonly<Record<string, Readonly<Record<string, RegistryRoute>>>> = {
   '/': { GET: { read: () => ({}) } },
   '/subjects': { GET: { read: lookups.listSubjects } },
-  '/subjects/{subject}': { POST: { read: lookups.findSchema }, DELETE: { decide: deleteSubject } },
+  '/subjects/{subject}': { POST: { read: lookups.findSchema }, DELETE: { prepareWrite: deleteSubject } },
   '/subjects/{subject}/metadata': { GET: { read: lookups.findByMetadata } },
-  '/subjects/{subject}/versions': { GET: { read: lookups.listVersions }, POST: { decide: register } },
+  '/subjects/{subject}/versions': { GET: { read: lookups.listVersions }, POST: { prepareWrite: register } },
   '/subjects/{subject}/versions/{version}': {
     GET: { read: lookups.getVersion },
-    DELETE: { decide: deleteVersion, resolveVersion: (call) => String(versionToDelete(call).version) },
+    DELETE: { prepareWrite: deleteVersion, resolveVersion: (call) => String(versionToDelete(call).version) },
   },
   '/subjects/{subject}/versions/{version}/schema': { GET: { read: lookups.getVersionText } },
   '/subjects/{subject}/versions/{version}/referencedby': { GET: { read: lookups.listReferencedBy } },
@@ -93,7 +93,9 @@ const UNSUPPORTED_PARAMETERS: Readonly<Record<string, string>> = {
   associationType: NO_ASSOCIATIONS,
   lifecycle: NO_ASSOCIATIONS,
 };
-export const CONTEXT_ROUTES: Readonly<Record<string, RegistryRoute>> = { DELETE: { decide: settings.deleteContext } };
+export const CONTEXT_ROUTES: Readonly<Record<string, RegistryRoute>> = {
+  DELETE: { prepareWrite: settings.deleteContext },
+};
 
 function compareWithVersion(call: RestCall): Promise<unknown> {
   const isFirst = call.version === -1 && call.state.versions(call.subject, false).length === 0;
@@ -113,11 +115,11 @@ interface Pattern {
 const isParameter = (part: string): boolean => part.startsWith('{');
 
 const PATTERNS: readonly Pattern[] = Object.entries(ROUTES).map(([path, methods]) => ({
-  parts: partsOf(path),
+  parts: pathSegments(path),
   methods,
 }));
 
-function partsOf(path: string): string[] {
+function pathSegments(path: string): string[] {
   const parts = path.split('/').slice(1);
   if (parts.at(-1) === '') parts.pop();
   return parts;
@@ -125,7 +127,7 @@ function partsOf(path: string): string[] {
 
 /** Finds the route of a request and the parameters in its path. Throws RegistryError. */
 export function findRoute({ method, path, query }: RegistryRequest): RouteMatch & { readonly route: RegistryRoute } {
-  const all = partsOf(path);
+  const all = pathSegments(path);
   const contextName = all[0] === 'contexts' ? all[1] : undefined;
   const parts = contextName === undefined ? all : all.slice(2);
   const pattern =
@@ -148,7 +150,7 @@ export function findRoute({ method, path, query }: RegistryRequest): RouteMatch 
   return {
     route,
     parameters,
-    context: contextName === undefined ? DEFAULT_CONTEXT : contextNamed(decode(contextName)),
+    context: contextName === undefined ? DEFAULT_CONTEXT : parseContextName(decode(contextName)),
   };
 }
 
@@ -161,7 +163,7 @@ function checkParameters(query: URLSearchParams): void {
 }
 
 /** A path can name the context `.staging` also as `staging` or `:.staging:`. */
-function contextNamed(text: string): string {
+function parseContextName(text: string): string {
   const name = text.replace(/^:|:$/g, '');
   if (name.includes(':')) throw badRequest(`The name of a context cannot have a colon: ${name}`);
   return name.startsWith('.') ? name : `.${name}`;

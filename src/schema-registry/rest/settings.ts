@@ -141,9 +141,10 @@ export function deleteMode(call: RestCall): WriteResult {
   const isRecursive = call.queryFlag('recursive');
   const mode = hasDefaults(scope) ? state.effectiveMode(scope) : state.mode(scope);
   if (mode === undefined && !isRecursive) throw errors.subjectNotFound(scope ?? '');
-  const isBelow = (subject: string): boolean => !isContext(subject) && contextOf(subject) === contextOf(scope ?? '');
-  const below = isRecursive && isContext(scope ?? '') ? state.scopesWithMode.filter(isBelow) : [];
-  return { records: [scope, ...below].map((subject) => modeRecord(subject, null)), body: { mode } };
+  const isInContext = (subject: string): boolean =>
+    !isContext(subject) && contextOf(subject) === contextOf(scope ?? '');
+  const childSubjects = isRecursive && isContext(scope ?? '') ? state.scopesWithMode.filter(isInContext) : [];
+  return { records: [scope, ...childSubjects].map((subject) => modeRecord(subject, null)), body: { mode } };
 }
 
 export function listContexts(call: RestCall): string[] {

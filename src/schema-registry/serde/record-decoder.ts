@@ -1,5 +1,5 @@
 import { messageOf } from '../../common/base/errors.ts';
-import { guidText } from '../guid.ts';
+import { formatGuid } from '../guid.ts';
 import type { SchemaIdOrGuid, SchemaSource } from '../sources/source.ts';
 import { TopicSource } from '../sources/topic-source.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../store/schemas-topic.ts';
@@ -92,7 +92,7 @@ export class RecordDecoder {
     headers: readonly SerdeHeader[] = [],
   ): Promise<SchemaDecodeResult | undefined> {
     if (bytes === null) return undefined;
-    const framed = withHeader(bytes, headers, part);
+    const framed = prependSchemaHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
     if (idOrGuid === undefined) return undefined;
     const schema = await this.#find(
@@ -117,7 +117,7 @@ export class RecordDecoder {
     bytes: Buffer,
     headers: readonly SerdeHeader[],
   ): SchemaDecodeResult | 'unknown' | undefined {
-    const framed = withHeader(bytes, headers, part);
+    const framed = prependSchemaHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
     if (idOrGuid === undefined) return undefined;
     const schema = this.source.getCached(idOrGuid, inContext(this.#context, `${topic}-${part}`));
@@ -147,7 +147,7 @@ export class RecordDecoder {
   }
 
   /** The schema with a GUID: that of this context, or else of another one. Older registries find it only by its id. */
-  async withGuid(guid: string, schemaId?: number): Promise<StoredSchema | undefined> {
+  async findByGuid(guid: string, schemaId?: number): Promise<StoredSchema | undefined> {
     const schema =
       (await this.#find(guid, '')) ?? (schemaId === undefined ? undefined : await this.#find(schemaId, ''));
     return schema?.guid === guid ? schema : undefined;
@@ -232,7 +232,7 @@ export class RecordDecoder {
    * such as a number.
    */
   unresolvedSchemaId(part: KeyOrValue, bytes: Buffer, headers: readonly SerdeHeader[]): SchemaIdOrGuid | undefined {
-    const framed = withHeader(bytes, headers, part);
+    const framed = prependSchemaHeader(bytes, headers, part);
     const idOrGuid = readSchemaId(framed);
     if (framed !== bytes) return idOrGuid;
     return idOrGuid !== undefined && this.source.isPlausibleId(idOrGuid, bytes.length === NUMBER_BYTES)
@@ -286,7 +286,7 @@ export class TopicDecoder extends RecordDecoder {
 }
 
 /** Protobuf also needs the bytes that follow the id in a header: they name the message within the schema. */
-export function withHeader(bytes: Buffer, headers: readonly SerdeHeader[], part: KeyOrValue): Buffer {
+export function prependSchemaHeader(bytes: Buffer, headers: readonly SerdeHeader[], part: KeyOrValue): Buffer {
   const header = schemaHeaderIn(headers, part);
   return header === undefined ? bytes : Buffer.concat([header, bytes]);
 }
@@ -301,7 +301,7 @@ function mayBeRawData(part: KeyOrValue, bytes: Buffer, idOrGuid: SchemaIdOrGuid)
 export function readSchemaId(bytes: Buffer): SchemaIdOrGuid | undefined {
   const length = schemaPrefixLength(bytes);
   if (length === undefined) return undefined;
-  return length === ID_BYTES ? bytes.readInt32BE(1) : guidText(bytes.subarray(1, length));
+  return length === ID_BYTES ? bytes.readInt32BE(1) : formatGuid(bytes.subarray(1, length));
 }
 
 export function idPrefix(schemaId: number): Buffer {

@@ -131,7 +131,7 @@ export class TopicEncoder {
         template: encodingInfo?.original ?? header,
       };
     }
-    const schema = await partDecoder.withGuid(encodingInfo.guid, encodingInfo.schemaId);
+    const schema = await partDecoder.findByGuid(encodingInfo.guid, encodingInfo.schemaId);
     if (schema === undefined)
       return { decoder: partDecoder, schemaId: undefined, original: undefined, template: undefined };
     const schemaDecoder = partDecoder.inContextOf(schema.subject);

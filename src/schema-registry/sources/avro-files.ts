@@ -33,7 +33,7 @@ interface AvroFile {
   readonly dependencies: readonly string[];
 }
 
-class AvroFiles {
+class AvroFileLoader {
   readonly #main: SchemaText;
   readonly #options: SchemaFileOptions;
   readonly #locations = new SourceLocations();
@@ -62,7 +62,7 @@ class AvroFiles {
           return { json, root, defined: parser.defined, dependencies };
         } catch (error) {
           if (!(error instanceof UndefinedTypeError)) throw error;
-          const path = this.#takeFileWith(error);
+          const path = this.#takeFileDefining(error);
           if (path === undefined) throw this.#withLocation(error);
           if (error.invalidNode === undefined || mainFileNodes.has(error.invalidNode)) dependencies.push(path);
           others.push(this.#readJson(readDependencyText(path, this.#options)));
@@ -79,7 +79,7 @@ class AvroFiles {
   }
 
   /** A file that is named after the type comes first. It is also taken when it is broken, so that its error is shown. */
-  #takeFileWith({ fullName, writtenName }: UndefinedTypeError): string | undefined {
+  #takeFileDefining({ fullName, writtenName }: UndefinedTypeError): string | undefined {
     this.#candidates ??= new Map(this.#otherFiles().map((path) => [path, this.#namesIn(path)]));
     const fileNames = [fullName, fullName.slice(fullName.lastIndexOf('.') + 1)].map((name) =>
       `${name}.avsc`.toLowerCase(),
@@ -136,7 +136,7 @@ export function readAvroUnit(main: SchemaText, baseOptions: SchemaFileOptions): 
   const options = { ...baseOptions, importDirectories: [...baseOptions.importDirectories, dirname(main.path)] };
   const imported = new Map<string, SchemaImport>();
   const read = (source: SchemaText, importStack: readonly string[]): SchemaImport => {
-    const { json, defined, dependencies } = new AvroFiles(source, options).read();
+    const { json, defined, dependencies } = new AvroFileLoader(source, options).read();
     const imports = dependencies.map((path) => {
       const file = readDependencyText(path, options);
       if (importStack.includes(path)) throw cycleError(source, file.name);
@@ -154,7 +154,7 @@ export function readAvroUnit(main: SchemaText, baseOptions: SchemaFileOptions): 
 
 /** Throws Error and TextError. */
 export function readAvroSchema(source: SchemaText, options: SchemaFileOptions): FileSchema {
-  const { root, defined } = new AvroFiles(source, options).read();
+  const { root, defined } = new AvroFileLoader(source, options).read();
   const names = [...new Set(defined.map(({ fullName }) => fullName))];
   const name = options.message === undefined ? undefined : findTypeName(options.message, names, [], options);
   const type = defined.find(({ fullName }) => fullName === name) ?? root;
@@ -164,7 +164,7 @@ export function readAvroSchema(source: SchemaText, options: SchemaFileOptions): 
     message: undefined,
     shapes: shapesOf(type),
     toJson: (payload) => decodeToJson(type, payload),
-    fromJson: (text, example, isAvroJson) => encodeJson(type, text, example, isAvroJson),
+    fromJson: (text, original, isAvroJson) => encodeJson(type, text, original, isAvroJson),
     messageIndexesLength: () => 0,
   };
 }

@@ -322,8 +322,8 @@ async function toEndpointError(error: unknown): Promise<EndpointError> {
       true,
     );
   if (code.startsWith('HPE_')) return new EndpointError('does not speak HTTP; check the port, and http:// or https://');
-  const { certificateReason } = await import('../../common/network/tls/handshake.ts');
-  const reason = certificateReason(error as NodeJS.ErrnoException);
+  const { certificateFailureReason } = await import('../../common/network/tls/handshake.ts');
+  const reason = certificateFailureReason(error as NodeJS.ErrnoException);
   if (reason === 'server-certificate-untrusted')
     return new EndpointError(
       'has a certificate that is not trusted; name its authority with -X schema.registry.ssl.ca.location=FILE',
@@ -333,9 +333,9 @@ async function toEndpointError(error: unknown): Promise<EndpointError> {
   if (reason === 'client-certificate-refused')
     return new EndpointError('needs a client certificate that it trusts; set schema.registry.ssl.keystore.location');
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
-    const { tlsReason } = await import('../../common/network/tls/context.ts');
+    const { openSslReason } = await import('../../common/network/tls/context.ts');
     return new EndpointError(
-      `fails in the TLS handshake (${tlsReason(error as Error)}); if it does not speak TLS, use http://`,
+      `fails in the TLS handshake (${openSslReason(error as Error)}); if it does not speak TLS, use http://`,
     );
   }
   const { syscall } = error as NodeJS.ErrnoException;

@@ -3,7 +3,7 @@ import { attempt } from '../../common/base/errors.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { isObject, type JsonObject } from '../../common/base/json-object.ts';
 import { guidOf } from '../guid.ts';
-import { integerIn, objectIn, stringIn } from '../json.ts';
+import { getIntField, getObjectField, getStringField } from '../json.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import { MAX_REFERENCED_SCHEMAS, ParsedSchemaCache } from '../store/parsed-schemas.ts';
 import type { StoredSchema } from '../store/state.ts';
@@ -19,7 +19,7 @@ const MISS_TTL_MS = 60_000;
 /** How long a failure is cached. Each record would otherwise wait for the timeout. */
 const FAILURE_TTL_MS = 3000;
 /** After so many misses, the bytes of a topic are probably binary data. Only likely ids are then looked up. */
-const MAX_MISSES_OF_SUBJECT = 50;
+const MAX_MISSES_PER_SUBJECT = 50;
 const LATEST = -1;
 
 type SchemaCoordinates = Pick<StoredSchema, 'subject' | 'version' | 'id'>;
@@ -60,7 +60,7 @@ export class HttpSource implements SchemaSource {
     const found = this.#cache.get(subject)?.get(idOrGuid);
     return (
       found ??
-      (!this.isPlausibleId(idOrGuid) || this.#misses.has(this.#keyOf(idOrGuid, subject)) ? 'missing' : undefined)
+      (!this.isPlausibleId(idOrGuid) || this.#misses.has(this.#missCacheKey(idOrGuid, subject)) ? 'missing' : undefined)
     );
   }
 
@@ -83,7 +83,7 @@ export class HttpSource implements SchemaSource {
   }
 
   async idsOf(subjectOrId: string): Promise<number[]> {
-    const latest = await this.#version(subjectOrId, LATEST);
+    const latest = await this.#fetchVersion(subjectOrId, LATEST);
     if (latest !== undefined) {
       const isFallback = !(await this.subjects.belongsToSubject(subjectOrId, latest));
       this.#fullNames.set(subjectOrId, { subject: latest.subject, isFallback });
@@ -124,20 +124,22 @@ export class HttpSource implements SchemaSource {
     this.client.close();
   }
 
-  #keyOf(idOrGuid: SchemaIdOrGuid, subject: string): string {
-    const isNear = typeof idOrGuid === 'number' && idOrGuid < this.#highestId + MAX_ID_GAP;
-    const isImplausible = !isNear && (this.#missCounts.get(subject) ?? 0) >= MAX_MISSES_OF_SUBJECT;
+  #missCacheKey(idOrGuid: SchemaIdOrGuid, subject: string): string {
+    const isNearKnownIds = typeof idOrGuid === 'number' && idOrGuid < this.#highestId + MAX_ID_GAP;
+    const isImplausible = !isNearKnownIds && (this.#missCounts.get(subject) ?? 0) >= MAX_MISSES_PER_SUBJECT;
     return `${isImplausible ? IMPLAUSIBLE_ID_KEY : idOrGuid} ${subject}`;
   }
 
   #addMiss(idOrGuid: SchemaIdOrGuid, subject: string): void {
-    this.#misses.add(this.#keyOf(idOrGuid, subject));
+    this.#misses.add(this.#missCacheKey(idOrGuid, subject));
     this.#missCounts.set(subject, (this.#missCounts.get(subject) ?? 0) + 1);
   }
 
   async #find(idOrGuid: SchemaIdOrGuid, subject: string): Promise<StoredSchema | undefined> {
     const schema =
-      typeof idOrGuid === 'number' ? await this.#withId(idOrGuid, subject) : await this.#withGuid(idOrGuid, subject);
+      typeof idOrGuid === 'number'
+        ? await this.#fetchById(idOrGuid, subject)
+        : await this.#fetchByGuid(idOrGuid, subject);
     if (schema === undefined) {
       this.#addMiss(idOrGuid, subject);
       return undefined;
@@ -155,7 +157,7 @@ export class HttpSource implements SchemaSource {
       for (const { subject, version } of queue.length > MAX_REFERENCED_SCHEMAS ? [] : references) {
         const name = referencedSubject(parent, subject);
         const versions = getOrInsert(this.#versions, name, () => new Map<number, StoredSchema>());
-        const referenced = versions.get(version) ?? (await this.#version(name, version));
+        const referenced = versions.get(version) ?? (await this.#fetchVersion(name, version));
         // The parser names a reference that is missing.
         if (
           referenced === undefined ||
@@ -176,26 +178,26 @@ export class HttpSource implements SchemaSource {
     }
   }
 
-  async #withId(id: number, subject: string): Promise<StoredSchema | undefined> {
+  async #fetchById(id: number, subject: string): Promise<StoredSchema | undefined> {
     // Some registries find an id only in the given subject, and strategies other than TopicNameStrategy use other
     // subjects.
     for (const scope of new Set([subject, qualifySubject(contextOf(subject), '')])) {
       const response = await this.#get(`/schemas/ids/${id}${queryOf(scope)}`);
       if (response !== undefined)
-        return this.#schemaIn(response, await this.#coordinatesOf(id, scope, response, subject));
+        return this.#toStoredSchema(response, await this.#coordinatesOf(id, scope, response, subject));
     }
     return undefined;
   }
 
-  async #withGuid(guid: string, subject: string): Promise<StoredSchema | undefined> {
+  async #fetchByGuid(guid: string, subject: string): Promise<StoredSchema | undefined> {
     const response = await this.#get(`/schemas/guids/${guid}`, 'may be unknown');
     if (response === undefined) return undefined;
     const ids = await this.#getOptionalList(`/schemas/guids/${guid}/ids`);
     const entry = ids.find((one) => one['context'] === contextOf(subject)) ?? ids[0] ?? response;
-    const id = integerIn(entry, 'id') ?? 0;
-    const context = stringIn(entry, 'context') ?? DEFAULT_CONTEXT;
+    const id = getIntField(entry, 'id') ?? 0;
+    const context = getStringField(entry, 'context') ?? DEFAULT_CONTEXT;
     const coordinates = await this.#coordinatesOf(id, qualifySubject(context, ''), response, subject);
-    return { ...this.#schemaIn(response, coordinates), guid };
+    return { ...this.#toStoredSchema(response, coordinates), guid };
   }
 
   /**
@@ -208,7 +210,7 @@ export class HttpSource implements SchemaSource {
     response: JsonObject,
     preferredSubject: string,
   ): Promise<SchemaCoordinates> {
-    const hasSubject = stringIn(response, 'subject') !== undefined || id === 0;
+    const hasSubject = getStringField(response, 'subject') !== undefined || id === 0;
     const candidates = hasSubject
       ? [response]
       : await this.#getOptionalList(`/schemas/ids/${id}/versions${queryOf(scope)}`);
@@ -217,29 +219,34 @@ export class HttpSource implements SchemaSource {
       isContext(scope) && contextOf(scope) !== contextOf(preferredSubject) ? scope : preferredSubject;
     return {
       id,
-      subject: stringIn(coordinates, 'subject') ?? fallbackSubject,
-      version: integerIn(coordinates, 'version') ?? 0,
+      subject: getStringField(coordinates, 'subject') ?? fallbackSubject,
+      version: getIntField(coordinates, 'version') ?? 0,
     };
   }
 
-  async #version(subject: string, version: number): Promise<StoredSchema | undefined> {
+  async #fetchVersion(subject: string, version: number): Promise<StoredSchema | undefined> {
     const versionPath = version === LATEST ? 'latest' : `${version}?deleted=true`;
     const response = await this.#get(`/subjects/${encodeURIComponent(subject)}/versions/${versionPath}`);
     if (response === undefined) return undefined;
-    const id = integerIn(response, 'id');
+    const id = getIntField(response, 'id');
     if (id === undefined && version === LATEST) throw this.#notARegistryError('its response has no id');
     // With a context in the URL's path, the response has the qualified subject.
-    const coordinates = { id: id ?? 0, subject: stringIn(response, 'subject') ?? subject };
-    return this.#schemaIn(response, { ...coordinates, version: integerIn(response, 'version') ?? version });
+    const coordinates = { id: id ?? 0, subject: getStringField(response, 'subject') ?? subject };
+    return this.#toStoredSchema(response, { ...coordinates, version: getIntField(response, 'version') ?? version });
   }
 
-  #schemaIn(response: unknown, coordinates: SchemaCoordinates): StoredSchema {
+  #toStoredSchema(response: unknown, coordinates: SchemaCoordinates): StoredSchema {
     const object = isObject(response) ? response : {};
-    const [text, references] = [stringIn(object, 'schema'), referencesIn(object)];
+    const [text, references] = [getStringField(object, 'schema'), referencesIn(object)];
     if (text === undefined || references === undefined) throw this.#notARegistryError('its response has no schema');
-    const content = { text, references, metadata: objectIn(object, 'metadata'), ruleSet: objectIn(object, 'ruleSet') };
-    const guid = stringIn(object, 'guid') ?? guidOf(content);
-    return { ...coordinates, ...content, guid, type: stringIn(object, 'schemaType') ?? 'AVRO', isDeleted: false };
+    const content = {
+      text,
+      references,
+      metadata: getObjectField(object, 'metadata'),
+      ruleSet: getObjectField(object, 'ruleSet'),
+    };
+    const guid = getStringField(object, 'guid') ?? guidOf(content);
+    return { ...coordinates, ...content, guid, type: getStringField(object, 'schemaType') ?? 'AVRO', isDeleted: false };
   }
 
   /** Returns undefined for "not found". Registries before version 8 lack the GUID routes. */

@@ -44,7 +44,7 @@ function rootOfPackage(path: string, packageName: string): string[] {
 }
 
 /** Reads files and their imports. An import is replaced by the real path of its file, because two names can mean one file. */
-class ProtoTree {
+class ProtoFileLoader {
   readonly #options: SchemaFileOptions;
   readonly #roots: readonly string[];
   readonly #locations = new SourceLocations();
@@ -65,7 +65,7 @@ class ProtoTree {
     this.#importStack.push(key);
     const imports = parsed.imports.map((one) => {
       const path = this.#locations.withErrorLocation(source, () => this.#import(one, source, parsed.package));
-      if (path === undefined) missing.push(this.#missingText(one, source));
+      if (path === undefined) missing.push(this.#missingImportMessage(one, source));
       return { ...one, path: path ?? one.path };
     });
     this.#importStack.pop();
@@ -130,7 +130,7 @@ class ProtoTree {
     return key;
   }
 
-  #missingText(imported: Import, source: SchemaText): string {
+  #missingImportMessage(imported: Import, source: SchemaText): string {
     const problem = `the import ${JSON.stringify(imported.path)} is not in the file's directory or a parent directory`;
     return `${this.#locations.formatLocation(imported, source)}: ${problem}; name its directory with --import-path`;
   }
@@ -161,12 +161,12 @@ function chooseMessage({ file, imports }: LinkedFile, options: SchemaFileOptions
 
 /** Throws Error and TextError. */
 export function readProtoUnit(source: SchemaText, options: SchemaFileOptions): SchemaUnit {
-  return new ProtoTree(source, options).read(source).unit;
+  return new ProtoFileLoader(source, options).read(source).unit;
 }
 
 /** Throws Error and TextError. */
 export function readProtoSchema(source: SchemaText, options: SchemaFileOptions): FileSchema {
-  const { linked } = new ProtoTree(source, options).read(source);
+  const { linked } = new ProtoFileLoader(source, options).read(source);
   const message = chooseMessage(linked, options);
   const types = new MessageTypes(linked);
   const type = types.get(message);
@@ -191,8 +191,9 @@ export function readProtoSchema(source: SchemaText, options: SchemaFileOptions):
     },
     messageIndexesLength(rest) {
       const prefixMessage = attempt(() => readMessageType(rest, linked.file).name) ?? message;
-      const isOwn = linked.findType(`.${message}`, '')?.file === linked.file;
-      if (isOwn && prefixMessage !== message) throw new Error(`The prefix names the message ${prefixMessage}`);
+      const isDeclaredInFile = linked.findType(`.${message}`, '')?.file === linked.file;
+      if (isDeclaredInFile && prefixMessage !== message)
+        throw new Error(`The prefix names the message ${prefixMessage}`);
       return readMessageIndexes(rest).length;
     },
   };

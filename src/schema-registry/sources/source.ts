@@ -62,7 +62,7 @@ export interface FileSchema {
   /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
   toJsonWithDefaults?(payload: Buffer): string;
   /** `original` is the payload before an edit, and must match the schema. It resolves ambiguities in the JSON text. */
-  fromJson(text: string, example: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
+  fromJson(text: string, original: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
   /** The size in bytes of the message indexes between the schema id and the payload. `rest` starts with them. */
   messageIndexesLength(rest: Buffer): number;
 }

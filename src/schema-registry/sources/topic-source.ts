@@ -26,14 +26,14 @@ export class TopicSource implements SchemaSource {
   }
 
   getCached(idOrGuid: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined {
-    return this.#lookUp(idOrGuid, subject) ?? (this.#misses.has(this.#keyOf(idOrGuid)) ? 'missing' : undefined);
+    return this.#lookUp(idOrGuid, subject) ?? (this.#misses.has(this.#missCacheKey(idOrGuid)) ? 'missing' : undefined);
   }
 
   async find(idOrGuid: SchemaIdOrGuid, subject: string): Promise<StoredSchema | undefined> {
     const outcome = await this.#topic.catchUp().catch((error: unknown) => error);
     this.isAccessDenied = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
     const found = this.#lookUp(idOrGuid, subject);
-    if (found === undefined) this.#misses.add(this.#keyOf(idOrGuid));
+    if (found === undefined) this.#misses.add(this.#missCacheKey(idOrGuid));
     return found;
   }
 
@@ -45,7 +45,7 @@ export class TopicSource implements SchemaSource {
     const versions = state.versions(subject, false);
     // Records outlive the deletion of the version that wrote them.
     const deleted = state.versions(subject, true).filter(({ isDeleted }) => isDeleted);
-    return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(subjectOrId))).map(({ id }) => id);
+    return (versions.length > 0 ? [...deleted, ...versions] : state.findById(Number(subjectOrId))).map(({ id }) => id);
   }
 
   subjectFor(name: string): string {
@@ -70,7 +70,7 @@ export class TopicSource implements SchemaSource {
   conflictingSubjectOf({ id, guid }: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined {
     const { state } = this.#topic;
     const candidateSubjects = state.candidateSubjects(state.resolveAlias(subject));
-    const all = state.contexts.flatMap((context) => state.withId(id, context));
+    const all = state.contexts.flatMap((context) => state.findById(id, context));
     const topicSchemas = all.filter((schema) => candidateSubjects.includes(schema.subject));
     return (topicSchemas.length > 0 ? topicSchemas : all).find((schema) => schema.guid !== guid)?.subject;
   }
@@ -79,7 +79,7 @@ export class TopicSource implements SchemaSource {
     this.#topic.close();
   }
 
-  #keyOf(idOrGuid: SchemaIdOrGuid): SchemaIdOrGuid {
+  #missCacheKey(idOrGuid: SchemaIdOrGuid): SchemaIdOrGuid {
     return this.isPlausibleId(idOrGuid) ? idOrGuid : IMPLAUSIBLE_ID_KEY;
   }
 
@@ -87,8 +87,8 @@ export class TopicSource implements SchemaSource {
     const { state } = this.#topic;
     const schemas =
       typeof idOrGuid === 'number'
-        ? state.withIdFor(idOrGuid, state.resolveAlias(subject))
-        : state.withGuid(idOrGuid, contextOf(subject));
+        ? state.findByIdForSubject(idOrGuid, state.resolveAlias(subject))
+        : state.findByGuid(idOrGuid, contextOf(subject));
     return schemas.find((schema) => schema.subject === subject) ?? schemas[0];
   }
 }

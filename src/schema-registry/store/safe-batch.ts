@@ -26,7 +26,7 @@ export function compactionSafeBatch(state: SchemaState, records: readonly Schema
  */
 function repairRecords(state: SchemaState, conflicts: readonly SchemaIdConflict[]): SchemasRecord[] {
   const valid = conflicts.flatMap(({ subject, version, id }) => [
-    ...state.withId(id, contextOf(subject)),
+    ...state.findById(id, contextOf(subject)),
     ...[state.version(subject, version) ?? []].flat(),
   ]);
   return [...conflicts.map(schemaTombstone), ...[...new Set(valid)].map(schemaRecord)];

@@ -53,7 +53,7 @@ const POLL_MS = 1000;
 const LATEST = -1;
 const EARLIEST = -2;
 const ACKS_ALL = -1;
-const LAST_VERSION_WITH_NAMES = 12;
+const LAST_VERSION_WITH_TOPIC_NAMES = 12;
 
 const TIMEOUTS: readonly [string, string][] = [
   ['request.timeout.ms', String(TIMEOUT_MS)],
@@ -318,7 +318,7 @@ export class SchemasTopic {
   /** Runs `attempt` against the leader, and retries while the leader is unavailable or has changed. */
   async #withLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
     let lastError: unknown;
-    const polling = client.polling(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
+    const polling = client.pollOptions(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
     const done = await pollUntil(polling, async (_, tries) => {
       if (tries > 0) await this.refreshLeader();
       if (tries > 0 && !(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
@@ -398,7 +398,7 @@ async function produce(connection: Connection, records: Buffer, timeoutMs: numbe
     produceRequest,
     produceResponse,
     { acks: ACKS_ALL, timeoutMs, topicData: [{ name: TOPIC, partitionData }] },
-    { timeoutMs: timeoutMs + POLL_MS, maxVersion: LAST_VERSION_WITH_NAMES },
+    { timeoutMs: timeoutMs + POLL_MS, maxVersion: LAST_VERSION_WITH_TOPIC_NAMES },
   );
   const partition = response.responses[0]?.partitionResponses[0];
   const error =

@@ -25,7 +25,7 @@ export function snapshotRegistry(state: SchemaState): Map<string, string> {
 export function recordsToRestore(state: SchemaState, snapshot: ReadonlyMap<string, string>): SchemasRecord[] {
   const targetState = new SchemaState();
   for (const [key, value] of snapshot) targetState.apply({ key, value });
-  const ownerOf = ({ id, subject }: StoredSchema) => targetState.withId(id, contextOf(subject))[0];
+  const ownerOf = ({ id, subject }: StoredSchema) => targetState.findById(id, contextOf(subject))[0];
   // After `clear({ schemas: true })`, an id in the snapshot may belong to another schema.
   const hasTakenId = (schema: StoredSchema): boolean => (ownerOf(schema)?.text ?? schema.text) !== schema.text;
   const retired = new Map<string, SchemasRecord>();

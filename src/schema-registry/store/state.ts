@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { type JsonObject, parseObject } from '../../common/base/json-object.ts';
 import { guidOf, type SchemaContent } from '../guid.ts';
-import { integerIn, objectIn, stringIn } from '../json.ts';
+import { getIntField, getObjectField, getStringField } from '../json.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import {
   contextOf,
@@ -33,7 +33,7 @@ class Context {
   readonly idOfGuid = new Map<string, number>();
   /** The highest id ever assigned. `persistedHighestId` is the one in the NOOP record, which survives compaction. */
   highestId = 0;
-  savedId = 0;
+  persistedHighestId = 0;
   hasContextRecord = false;
 }
 
@@ -70,10 +70,10 @@ export class SchemaState {
     const key = parseObject(keyText);
     const value = valueText === null ? null : parseObject(valueText);
     if (key === undefined || value === undefined) return;
-    const subject = stringIn(key, 'subject');
+    const subject = getStringField(key, 'subject');
     switch (key['keytype']) {
       case 'SCHEMA':
-        this.#applySchema(subject, integerIn(key, 'version'), value);
+        this.#applySchema(subject, getIntField(key, 'version'), value);
         break;
       case 'CONFIG':
         if (value === null) this.#configs.delete(subject ?? NO_SUBJECT);
@@ -81,10 +81,10 @@ export class SchemaState {
         break;
       case 'MODE':
         if (value === null) this.#modes.delete(subject ?? NO_SUBJECT);
-        else this.#modes.set(subject ?? NO_SUBJECT, stringIn(value, 'mode') ?? 'READWRITE');
+        else this.#modes.set(subject ?? NO_SUBJECT, getStringField(value, 'mode') ?? 'READWRITE');
         break;
       case 'DELETE_SUBJECT':
-        if (value !== null) this.#deleteUpTo(subject ?? '', integerIn(value, 'version') ?? 0);
+        if (value !== null) this.#deleteUpTo(subject ?? '', getIntField(value, 'version') ?? 0);
         break;
       case 'CLEAR_SUBJECT':
         for (const schema of this.schemas(true)) {
@@ -92,10 +92,10 @@ export class SchemaState {
         }
         break;
       case 'NOOP':
-        this.#applyHighestIds(objectIn(value ?? {}, 'highestIds') ?? {});
+        this.#applyHighestIds(getObjectField(value ?? {}, 'highestIds') ?? {});
         break;
       case 'CONTEXT':
-        this.#context(stringIn(key, 'context') ?? DEFAULT_CONTEXT).hasContextRecord = value !== null;
+        this.#context(getStringField(key, 'context') ?? DEFAULT_CONTEXT).hasContextRecord = value !== null;
         break;
     }
   }
@@ -103,8 +103,8 @@ export class SchemaState {
   #applyHighestIds(ids: JsonObject): void {
     for (const name of Object.keys(ids)) {
       const context = this.#context(name);
-      context.savedId = integerIn(ids, name) ?? 0;
-      context.highestId = Math.max(context.highestId, context.savedId);
+      context.persistedHighestId = getIntField(ids, name) ?? 0;
+      context.highestId = Math.max(context.highestId, context.persistedHighestId);
     }
   }
 
@@ -195,7 +195,7 @@ export class SchemaState {
   }
 
   /** The versions with an id. All of them have the same text. */
-  withId(id: number, context = DEFAULT_CONTEXT): readonly StoredSchema[] {
+  findById(id: number, context = DEFAULT_CONTEXT): readonly StoredSchema[] {
     return [...(this.#contexts.get(context)?.byId.get(id) ?? [])];
   }
 
@@ -211,8 +211,8 @@ export class SchemaState {
   /** Returns the highest id of each context if removing these versions would erase the last record of one; else undefined. */
   highestIdsToPersist(removed: ReadonlySet<unknown>): Record<string, number> | undefined {
     const contexts = [...this.#contexts].filter(([, { highestId }]) => highestId > 0);
-    const wouldLoseHighestId = contexts.some(([name, { highestId, savedId }]) => {
-      return highestId > savedId && this.withId(highestId, name).every((schema) => removed.has(schema));
+    const wouldLoseHighestId = contexts.some(([name, { highestId, persistedHighestId }]) => {
+      return highestId > persistedHighestId && this.findById(highestId, name).every((schema) => removed.has(schema));
     });
     return wouldLoseHighestId
       ? Object.fromEntries(contexts.map(([name, { highestId }]) => [name, highestId]))
@@ -237,23 +237,23 @@ export class SchemaState {
   }
 
   /** The versions with an id, in the context that this subject resolves to. Ids are scoped to a context. */
-  withIdFor(id: number, subject: string): readonly StoredSchema[] {
-    const inContext = this.withId(id, contextOf(subject));
+  findByIdForSubject(id: number, subject: string): readonly StoredSchema[] {
+    const inContext = this.findById(id, contextOf(subject));
     if (this.#contexts.size === 1) return inContext;
     for (const name of this.candidateSubjects(subject)) {
-      const versions = this.withId(id, contextOf(name));
+      const versions = this.findById(id, contextOf(name));
       if (versions.some((version) => version.subject === name)) return versions;
     }
     return inContext;
   }
 
   /** The versions with a GUID: those of a context, or else of any other. */
-  withGuid(guid: string, context: string): readonly StoredSchema[] {
+  findByGuid(guid: string, context: string): readonly StoredSchema[] {
     const found =
       this.idOf(guid, context) === undefined
         ? this.contexts.find((name) => this.idOf(guid, name) !== undefined)
         : context;
-    return found === undefined ? [] : this.withId(this.idOf(guid, found) ?? 0, found);
+    return found === undefined ? [] : this.findById(this.idOf(guid, found) ?? 0, found);
   }
 
   /** The subject whose versions a serializer gets when it asks for this name. */
@@ -325,15 +325,15 @@ function configOf(value: JsonObject): JsonObject {
 }
 
 function schemaOf(subject: string, version: number, value: JsonObject): StoredSchema | undefined {
-  const id = integerIn(value, 'id');
-  const text = stringIn(value, 'schema');
+  const id = getIntField(value, 'id');
+  const text = getStringField(value, 'schema');
   if (id === undefined || text === undefined) return undefined;
   const content = {
     text,
     references: referencesIn(value) ?? [],
-    metadata: objectIn(value, 'metadata'),
-    ruleSet: objectIn(value, 'ruleSet'),
+    metadata: getObjectField(value, 'metadata'),
+    ruleSet: getObjectField(value, 'ruleSet'),
   };
-  const type = stringIn(value, 'schemaType') ?? 'AVRO';
+  const type = getStringField(value, 'schemaType') ?? 'AVRO';
   return { subject, version, id, type, isDeleted: value['deleted'] === true, guid: guidOf(content), ...content };
 }

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../common/base/json-object.ts';
 import { avroFormat } from '../formats/avro/index.ts';
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import { protobufFormat } from '../formats/protobuf/index.ts';
-import { objectIn, stringIn } from '../json.ts';
+import { getObjectField, getStringField } from '../json.ts';
 import { mergeMetadata, propertyOf, withoutVersion } from '../rest/metadata.ts';
 import type { SchemaImport, SchemaUnit } from '../sources/schema-files.ts';
 import { referencedSubject } from '../subject-names.ts';
@@ -49,15 +49,15 @@ export async function parseWithReferences(
 
 /** The metadata that a registration would give the next version. Confluent's compatibility routes do not add it. */
 function nextMetadata(latest: StoredVersion, config: JsonObject = {}): JsonObject | undefined {
-  const inherited = mergeMetadata(objectIn(config, 'defaultMetadata'), withoutVersion(latest.metadata));
-  return mergeMetadata(inherited, objectIn(config, 'overrideMetadata'));
+  const inherited = mergeMetadata(getObjectField(config, 'defaultMetadata'), withoutVersion(latest.metadata));
+  return mergeMetadata(inherited, getObjectField(config, 'overrideMetadata'));
 }
 
 async function compareLocally(client: SubjectsClient, { subject, unit }: PlannedSchema, latest: StoredVersion) {
   const config = await client.configOf(latest.subject);
-  const [level, group] = [config.compatibilityLevel, stringIn(config, 'compatibilityGroup')];
+  const [level, group] = [config.compatibilityLevel, getStringField(config, 'compatibilityGroup')];
   if (level === 'NONE') return [];
-  const options = { isLenient: stringIn(config, 'compatibilityPolicy')?.toUpperCase() === 'LENIENT' };
+  const options = { isLenient: getStringField(config, 'compatibilityPolicy')?.toUpperCase() === 'LENIENT' };
   const isTransitive = level.endsWith('_TRANSITIVE');
   const schema = parse(unit);
   for (const version of isTransitive || group ? (await client.versions(subject)).reverse() : [latest.version]) {

@@ -2,7 +2,7 @@
 import { attempt } from '../../common/base/errors.ts';
 import { isObject, type JsonObject } from '../../common/base/json-object.ts';
 import { RegistryError, subjectNotFound } from '../errors.ts';
-import { integerIn, objectIn, stringIn } from '../json.ts';
+import { getIntField, getObjectField, getStringField } from '../json.ts';
 import { fetchAllPages, fetchRemainingPages } from '../pagination.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import {
@@ -65,17 +65,17 @@ const numbersIn = (list: readonly unknown[]): number[] =>
 
 function parseVersion(body: unknown): StoredVersion | undefined {
   if (!isObject(body)) return undefined;
-  const [subject, schema] = [stringIn(body, 'subject'), stringIn(body, 'schema')];
-  const [version, id] = [integerIn(body, 'version'), integerIn(body, 'id')];
+  const [subject, schema] = [getStringField(body, 'subject'), getStringField(body, 'schema')];
+  const [version, id] = [getIntField(body, 'version'), getIntField(body, 'id')];
   if (subject === undefined || schema === undefined || version === undefined || id === undefined) return undefined;
   return {
     subject,
     version,
     id,
-    type: stringIn(body, 'schemaType') ?? 'AVRO',
+    type: getStringField(body, 'schemaType') ?? 'AVRO',
     schema,
     references: referencesIn(body) ?? [],
-    metadata: objectIn(body, 'metadata'),
+    metadata: getObjectField(body, 'metadata'),
   };
 }
 
@@ -115,11 +115,11 @@ export class SubjectsClient {
 
   /** The first page of subjects, which is enough for suggestions. */
   async firstSubjectsPage(): Promise<string[]> {
-    return (await this.#page('/subjects')).filter((name) => typeof name === 'string').sort();
+    return (await this.#fetchPage('/subjects')).filter((name) => typeof name === 'string').sort();
   }
 
-  async subjectsAfter(first: readonly string[]): Promise<string[]> {
-    const all = await fetchRemainingPages('/subjects', first, (path) => this.#page(path));
+  async remainingSubjects(first: readonly string[]): Promise<string[]> {
+    const all = await fetchRemainingPages('/subjects', first, (path) => this.#fetchPage(path));
     return all.slice(new Set(first).size).filter((name) => typeof name === 'string');
   }
 
@@ -130,7 +130,7 @@ export class SubjectsClient {
       return error;
     };
     // Not every registry has this route, and it covers one context. The rest is asked for one by one.
-    if (subjects.length > MAX_PARALLEL_REQUESTS) this.#allLatest ??= this.#list('/schemas?latestOnly=true');
+    if (subjects.length > MAX_PARALLEL_REQUESTS) this.#allLatest ??= this.#fetchList('/schemas?latestOnly=true');
     const all = await this.#allLatest?.catch(rethrowIfRateLimited);
     const versions = (Array.isArray(all) ? all : []).flatMap((item) => parseVersion(item) ?? []);
     const bySubject = new Map(versions.sort((a, b) => a.version - b.version).map((one) => [one.subject, one]));
@@ -148,7 +148,7 @@ export class SubjectsClient {
   }
 
   async versions(subject: string, withDeleted = false): Promise<number[]> {
-    return numbersIn(await this.#list(`${pathOf(subject)}/versions${withDeleted ? '?deleted=true' : ''}`));
+    return numbersIn(await this.#fetchList(`${pathOf(subject)}/versions${withDeleted ? '?deleted=true' : ''}`));
   }
 
   /**
@@ -167,14 +167,14 @@ export class SubjectsClient {
 
   async version(subject: string, version: number | 'latest', withDeleted = false): Promise<StoredVersion> {
     const path = `${pathOf(subject)}/versions/${version}${withDeleted ? '?deleted=true' : ''}`;
-    const found = await this.#version({ method: 'GET', path });
+    const found = await this.#requestVersion({ method: 'GET', path });
     if (!(await this.belongsToSubject(subject, found, withDeleted))) throw subjectNotFound(subject);
     return found;
   }
 
   /** The version of a subject that has this schema. */
   async find(subject: string, schema: SchemaRequest): Promise<StoredVersion | undefined> {
-    const found = await ignoreNotFound(this.#version(post(pathOf(subject), schema)));
+    const found = await ignoreNotFound(this.#requestVersion(post(pathOf(subject), schema)));
     if (found === undefined || this.fullName(found.subject) === this.fullName(subject)) return found;
     const subjectVersion = await ignoreNotFound(this.version(subject, found.version));
     return subjectVersion?.subject === found.subject ? found : undefined;
@@ -182,20 +182,20 @@ export class SubjectsClient {
 
   /** Not every registry returns the version. It is then looked up, and is undefined if that fails. */
   async register(subject: string, schema: SchemaRequest): Promise<{ id: number; version: number | undefined }> {
-    const body = await this.#object({ ...post(`${pathOf(subject)}/versions`, schema), isMutation: true });
-    const id = integerIn(body, 'id') ?? this.#fail('its response has no id');
+    const body = await this.#requestObject({ ...post(`${pathOf(subject)}/versions`, schema), isMutation: true });
+    const id = getIntField(body, 'id') ?? this.#fail('its response has no id');
     const lookUp = async (): Promise<number | undefined> => {
       const found =
         (await this.find(subject, schema).catch(() => undefined)) ?? (await this.version(subject, 'latest'));
       return found.id === id ? found.version : undefined;
     };
-    return { id, version: integerIn(body, 'version') ?? (await lookUp().catch(() => undefined)) };
+    return { id, version: getIntField(body, 'version') ?? (await lookUp().catch(() => undefined)) };
   }
 
   /** The reasons why the registry would reject a schema as the next version. Undefined when it lacks this route. */
   async checkSubjectCompatibility(subject: string, schema: SchemaRequest): Promise<string[] | undefined> {
     const call = post(`/compatibility${pathOf(subject)}/versions?verbose=true`, schema);
-    const body = await this.#json({ ...call, isOptional: true });
+    const body = await this.#requestJson({ ...call, isOptional: true });
     return body === undefined ? undefined : this.#problemsIn(body);
   }
 
@@ -205,15 +205,18 @@ export class SubjectsClient {
     schema: SchemaRequest,
   ): Promise<string[]> {
     const path = `/compatibility${pathOf(subject)}/versions/${version}?verbose=true`;
-    return this.#problemsIn(await this.#json(post(path, schema)));
+    return this.#problemsIn(await this.#requestJson(post(path, schema)));
   }
 
   /** The effective config of a subject. */
   async configOf(subject: string): Promise<JsonObject & { readonly compatibilityLevel: string }> {
     const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`;
-    const subjectConfig = await ignoreNotFound(this.#object({ method: 'GET', path }));
-    const global = subjectConfig?.['compatibilityLevel'] ? {} : await this.#object({ method: 'GET', path: '/config' });
-    const level = stringIn(subjectConfig ?? {}, 'compatibilityLevel') ?? stringIn(global, 'compatibilityLevel');
+    const subjectConfig = await ignoreNotFound(this.#requestObject({ method: 'GET', path }));
+    const global = subjectConfig?.['compatibilityLevel']
+      ? {}
+      : await this.#requestObject({ method: 'GET', path: '/config' });
+    const level =
+      getStringField(subjectConfig ?? {}, 'compatibilityLevel') ?? getStringField(global, 'compatibilityLevel');
     return {
       ...global,
       ...subjectConfig,
@@ -225,10 +228,10 @@ export class SubjectsClient {
   async referrersOf(subject: string, versions: readonly number[]): Promise<string[]> {
     const ids = new Set<unknown>();
     for (const version of versions)
-      for (const id of await this.#list(`${pathOf(subject)}/versions/${version}/referencedby`)) ids.add(id);
+      for (const id of await this.#fetchList(`${pathOf(subject)}/versions/${version}/referencedby`)) ids.add(id);
     const subjects = new Set<string>();
     for (const id of ids)
-      for (const name of await this.#list(`/schemas/ids/${Number(id)}/subjects`)) subjects.add(String(name));
+      for (const name of await this.#fetchList(`/schemas/ids/${Number(id)}/subjects`)) subjects.add(String(name));
     return [...subjects].sort();
   }
 
@@ -236,7 +239,7 @@ export class SubjectsClient {
   async delete(subject: string, version: number | undefined, isPermanent: boolean): Promise<number[]> {
     const path = `${pathOf(subject)}${version === undefined ? '' : `/versions/${version}`}`;
     const query = isPermanent ? '?permanent=true' : '';
-    return numbersIn([await this.#json({ method: 'DELETE', path: path + query, isMutation: true })].flat());
+    return numbersIn([await this.#requestJson({ method: 'DELETE', path: path + query, isMutation: true })].flat());
   }
 
   #problemsIn(body: unknown): string[] {
@@ -246,32 +249,32 @@ export class SubjectsClient {
     return Array.isArray(messages) && messages.length > 0 ? messages.map(String) : ['The registry gives no reason.'];
   }
 
-  async #version(call: RegistryCall): Promise<StoredVersion> {
-    return parseVersion(await this.#json(call)) ?? this.#fail('its response has no schema');
+  async #requestVersion(call: RegistryCall): Promise<StoredVersion> {
+    return parseVersion(await this.#requestJson(call)) ?? this.#fail('its response has no schema');
   }
 
-  async #json(call: RegistryCall): Promise<unknown> {
+  async #requestJson(call: RegistryCall): Promise<unknown> {
     const { status, body } = await this.#send(call);
     const json: unknown = attempt(() => JSON.parse(body));
     if (status < 300) return json ?? null;
     const error = isObject(json) ? json : {};
-    const code = integerIn(error, 'error_code') ?? status;
+    const code = getIntField(error, 'error_code') ?? status;
     if (call.isOptional && UNKNOWN_ROUTE_STATUSES.includes(status)) return undefined;
     if (code === UNKNOWN_ROUTE) this.#fail('HTTP 404');
-    throw new RegistryError(status, code, stringIn(error, 'message') ?? `HTTP ${status}`);
+    throw new RegistryError(status, code, getStringField(error, 'message') ?? `HTTP ${status}`);
   }
 
-  async #object(call: RegistryCall): Promise<JsonObject> {
-    const json = await this.#json(call);
+  async #requestObject(call: RegistryCall): Promise<JsonObject> {
+    const json = await this.#requestJson(call);
     return isObject(json) ? json : this.#fail('its response is no JSON object');
   }
 
-  #list(path: string): Promise<readonly unknown[]> {
-    return fetchAllPages(path, (page) => this.#page(page));
+  #fetchList(path: string): Promise<readonly unknown[]> {
+    return fetchAllPages(path, (page) => this.#fetchPage(page));
   }
 
-  async #page(path: string): Promise<unknown[]> {
-    const json = await this.#json({ method: 'GET', path });
+  async #fetchPage(path: string): Promise<unknown[]> {
+    const json = await this.#requestJson({ method: 'GET', path });
     return Array.isArray(json) ? json : this.#fail('its response is no list');
   }
 

@@ -22,7 +22,7 @@ import { FaultInjector, type FaultInjectorOptions } from './faults/fault-injecto
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
-import { type InitialController, newQuorum } from './kraft/open-metadata-log.ts';
+import { type InitialController, quorumFormatMode } from './kraft/open-metadata-log.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { buildComponents, type NodeComponents } from './node-components.ts';
 import { NodeLifecycleState } from './node-state.ts';
@@ -33,10 +33,10 @@ import { type NodeSecurityContext, openSecurity } from './security/node-security
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
-const COMMIT_CHECK_MS = 5;
+const COMMIT_POLL_INTERVAL_MS = 5;
 const MAX_COMMIT_CHECKS = 20;
 const MAX_LOCAL_SYNC_WAIT_MS = 30_000;
-const DISK_CHECK_MS = 5;
+const DISK_POLL_INTERVAL_MS = 5;
 const MAX_DISK_WAIT_MS = 500;
 
 export interface BrokerServerOptions {
@@ -92,7 +92,7 @@ export class BrokerServer {
   readonly #state: NodeLifecycleState;
   readonly #faults: FaultInjector;
   /** SCRAM user changes that are not in the metadata yet. */
-  #userChanges: UserChanges | undefined;
+  #pendingUserChanges: UserChanges | undefined;
   #closing: Promise<void> | undefined;
 
   /**
@@ -124,7 +124,7 @@ export class BrokerServer {
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {
-      const changes = server === undefined ? undefined : server.#userChanges;
+      const changes = server === undefined ? undefined : server.#pendingUserChanges;
       return changes === undefined ? loader.image.security : withoutPendingUsers(loader.image.security, changes);
     };
     const { clock, random, logger, listen, origins } = environment;
@@ -161,7 +161,7 @@ export class BrokerServer {
       options.onOpened?.(server);
       await server.#start();
     } catch (error) {
-      await (server.#closing ?? server.#abort());
+      await (server.#closing ?? server.#closeComponents());
       throw error;
     }
     return server;
@@ -185,10 +185,10 @@ export class BrokerServer {
       clusterId: options.clusterId,
       directoryId: options.directoryId,
       featureLevels: options.featureLevels,
-      newQuorum: newQuorum(node, options.initialControllers, (name) => listeners.portOf(name)),
+      quorumFormat: quorumFormatMode(node, options.initialControllers, (name) => listeners.portOf(name)),
     });
     this.#options = options;
-    this.#userChanges = options.userChanges;
+    this.#pendingUserChanges = options.userChanges;
     this.#state = new NodeLifecycleState({
       logger,
       stopServing: () => void listeners.close(0),
@@ -241,12 +241,12 @@ export class BrokerServer {
     listeners.open('controller');
     await this.#state.awaitStartup(this.config.number('server.max.startup.time.ms'), this.#context.clock);
     const isStopped = (): boolean => this.#closing !== undefined || this.#state.hasFailed;
-    if (this.#userChanges !== undefined) {
+    if (this.#pendingUserChanges !== undefined) {
       const { storeUserChanges } = await import('./security/users.ts');
-      await storeUserChanges(this.#userChanges, this.#context, this.#components, isStopped);
+      await storeUserChanges(this.#pendingUserChanges, this.#context, this.#components, isStopped);
     }
     if (isStopped()) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');
-    this.#userChanges = undefined;
+    this.#pendingUserChanges = undefined;
     this.#options.beforeServing?.(this);
     logManager.start();
     this.#context.reserves.start();
@@ -323,7 +323,7 @@ export class BrokerServer {
       const { nodeId, clock, image } = this.#context;
       await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#state.hasFailed });
     }
-    await this.#abort();
+    await this.#closeComponents();
   }
 
   /** Unlocks the directory without writing anything more, like a killed process. For simulated crashes. */
@@ -341,7 +341,7 @@ export class BrokerServer {
     for (let checks = 0; checks < MAX_COMMIT_CHECKS && loader.lastAppliedOffset + 1 < raft.logEndOffset; ) {
       const isSyncing = raft.isLeader && raft.recoveryPoint < raft.logEndOffset && clock.monotonicMs() < deadlineMs;
       if (!isSyncing || this.#state.hasFailed) checks++;
-      await new Promise<void>((done) => void clock.schedule(COMMIT_CHECK_MS, done));
+      await new Promise<void>((done) => void clock.schedule(COMMIT_POLL_INTERVAL_MS, done));
     }
   }
 
@@ -350,11 +350,11 @@ export class BrokerServer {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + MAX_DISK_WAIT_MS;
     while (this.#components.logManager.dataDirectories.isBusy && clock.monotonicMs() < deadlineMs) {
-      await new Promise<void>((done) => void clock.schedule(DISK_CHECK_MS, done));
+      await new Promise<void>((done) => void clock.schedule(DISK_POLL_INTERVAL_MS, done));
     }
   }
 
-  async #abort(): Promise<void> {
+  async #closeComponents(): Promise<void> {
     const components = this.#components;
     const { brokerEpoch } = components.lifecycle;
     this.#faults.close();

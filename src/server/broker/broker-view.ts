@@ -19,7 +19,7 @@ import type { RequestObserver } from './listeners/listeners.ts';
 import type { ProduceStats } from './partitions/producer-history.ts';
 import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
-import type { StorageDamage } from './partitions/storage-damage.ts';
+import type { StorageCorruption } from './partitions/storage-damage.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { RecentView } from './recent-view.ts';
 import type { UnwrittenRecords } from './requests/rejections/rejected-writes.ts';
@@ -38,7 +38,7 @@ export type {
   ReplicaLoss,
   ReportingClient,
   RequestObserver,
-  StorageDamage,
+  StorageCorruption,
   UnwrittenRecords,
 };
 
@@ -77,7 +77,7 @@ export interface BrokerView {
   /** The unclean elections, and the acknowledged records that this broker's replicas have truncated. */
   dataLosses(): DataLoss[];
   /** The corruption that this node has found in its files. */
-  storageDamage(): StorageDamage[];
+  storageCorruption(): StorageCorruption[];
   /** The records that this broker has rejected with a retriable error, and that are not in their topics. */
   unwrittenRecords(): Promise<UnwrittenRecords[]>;
   /** True when this process has created the topic because a client named it. */

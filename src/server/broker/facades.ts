@@ -10,7 +10,7 @@ import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeComponents } from './node-components.ts';
-import { storageDamage } from './partitions/storage-damage.ts';
+import { listStorageCorruption } from './partitions/storage-damage.ts';
 import { inProcessConnection } from './peers/broker-channel.ts';
 import { recentView } from './recent-view.ts';
 
@@ -39,16 +39,16 @@ export function brokerView(context: NodeContext, components: NodeComponents): Br
     onlineDataDirs: () => [...logManager.directoryIds.keys()],
     replicas: () => replicaManager.partitions(),
     replica: (topic, partition) => replicaManager.get(topic, partition),
-    isAutoCreated: (topic) => components.autoTopics.hasCreated(topic),
+    isAutoCreated: (topic) => components.autoTopics.wasAutoCreated(topic),
     lostReplicas: () => replicaManager.replication.lostReplicas.list(),
     dataLosses: () => replicaManager.replication.dataLoss.list(),
-    storageDamage: () =>
-      storageDamage(
+    storageCorruption: () =>
+      listStorageCorruption(
         context,
         logManager,
         raft.status.voters.every(({ id }) => id === node.nodeId),
       ),
-    unwrittenRecords: () => components.rejections.writes.unwritten(),
+    unwrittenRecords: () => components.rejections.writes.findUnwritten(),
     traffic: replicaManager.traffic,
     recent: recentView(image, components),
     producerOf(topic, partition, offset) {
@@ -89,7 +89,7 @@ function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
     committedOffsets: () =>
       shards().flatMap(({ offsets }) =>
         [...offsets.groupIds()].flatMap((groupId) =>
-          Array.from(offsets.ofGroup(groupId) ?? [], ([topic, partitions]) => ({
+          Array.from(offsets.offsetsOf(groupId) ?? [], ([topic, partitions]) => ({
             groupId,
             topic,
             offsets: [...partitions].flatMap(([partition, { committed }]) =>
@@ -105,10 +105,12 @@ function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
       }
       return undefined;
     },
-    groupEvents: (groupId, after) => coordinator.events.ofGroup(groupId, after),
+    groupEvents: (groupId, after) => coordinator.events.eventsOf(groupId, after),
     topologyProblem(groupId) {
       const [group] = shards().flatMap(({ groups }) => groups.get(groupId) ?? []);
-      return group?.type === 'streams' ? (group as StreamsGroup).resolvedTopology?.problem?.statusDetail : undefined;
+      return group?.type === 'streams'
+        ? (group as StreamsGroup).resolvedTopology?.notReadyStatus?.statusDetail
+        : undefined;
     },
   };
 }
@@ -138,9 +140,9 @@ export function httpGateway(context: NodeContext, { listeners, network }: NodeCo
         ...inProcessConnection(clientId, context.clock, context.node.interBrokerListenerName),
         ...(principal && { principal }),
       };
-      return (frame, sink, link) => listeners.handleFrame(frame, connection, sink, link);
+      return (frame, sink, channel) => listeners.handleFrame(frame, connection, sink, channel);
     },
-    brokerRoute: network.brokerRoute,
+    brokerConnectOptions: network.brokerConnectOptions,
   };
 }
 

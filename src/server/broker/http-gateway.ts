@@ -5,16 +5,16 @@
  */
 import type { Callback } from '../../common/base/callback.ts';
 import type { Logger } from '../../common/base/logger.ts';
-import type { NodeRoute } from '../../common/network/node-network.ts';
+import type { NodeConnectOptions } from '../../common/network/node-network.ts';
 import type { KafkaPrincipal } from '../../common/security/principal.ts';
 import type { HttpCredentials } from '../../common/security/sasl/mechanism.ts';
 import type { DeniedPermission } from './listeners/client-problems.ts';
-import type { PeerLink, ResponseSink } from './listeners/connection-info.ts';
+import type { PeerChannel, ResponseSink } from './listeners/connection-info.ts';
 import type { HttpAcceptorFunction } from './listeners/http-stream.ts';
 import type { AcceptedStream } from './listeners/tcp-server.ts';
 
 /** Handles the requests of one client, each as a frame without its size. */
-export type InProcessHandler = (frame: Buffer, sink: ResponseSink, link: PeerLink) => void;
+export type InProcessHandler = (frame: Buffer, sink: ResponseSink, channel: PeerChannel) => void;
 
 export interface HttpGateway {
   /** Hands the HTTP clients of the broker listeners to `acceptor`. Without one they are disconnected. */
@@ -40,5 +40,5 @@ export interface HttpGateway {
   /** Connects a client in this process. Its user is `principal`, or else the node itself. */
   connectInProcess(clientId: string, principal: KafkaPrincipal | undefined): InProcessHandler;
   /** The TLS and SASL settings for connections to other brokers. */
-  readonly brokerRoute: NodeRoute;
+  readonly brokerConnectOptions: NodeConnectOptions;
 }

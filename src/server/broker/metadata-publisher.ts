@@ -38,7 +38,7 @@ export class BrokerMetadataPublisher {
       this.#options.replicaManager.applyChanges(changes);
       this.#options.groups.metadataChanged(changes);
       this.#options.shareState.ifBuilt?.metadataChanged(changes);
-      if (changes.createdTopics.size > 0) this.#options.replicaManager.purgatory.touch(image);
+      if (changes.createdTopics.size > 0) this.#options.replicaManager.purgatory.checkAndComplete(image);
     }
   };
 
@@ -68,10 +68,10 @@ export class BrokerMetadataPublisher {
       const topic = image.topic(log.topic);
       const isReplica = topic?.partitions[log.partition]?.replicas.includes(nodeId) === true;
       if (topic !== undefined && isReplica && log.belongsTo(topic.id) !== false) continue;
-      const owner = log.topicId === undefined ? undefined : image.topicById(log.topicId)?.name;
-      if (owner !== log.topic && owner?.toLowerCase() === log.topic.toLowerCase()) {
+      const topicNameOfId = log.topicId === undefined ? undefined : image.topicById(log.topicId)?.name;
+      if (topicNameOfId !== log.topic && topicNameOfId?.toLowerCase() === log.topic.toLowerCase()) {
         const cause = 'copying to a case-insensitive file system merges the directories of such topics';
-        logger.error(`${log.directory} has the id of the topic ${owner} and is left as it is; ${cause}`);
+        logger.error(`${log.directory} has the id of the topic ${topicNameOfId} and is left as it is; ${cause}`);
         continue;
       }
       const path = logManager.markStray(log);

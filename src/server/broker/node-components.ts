@@ -14,10 +14,10 @@ import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/bui
 import { addressesOf } from './kraft/open-metadata-log.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { BrokerMetadataPublisher } from './metadata-publisher.ts';
-import { AutoTopics } from './partitions/auto-topics.ts';
+import { AutoTopicCreationManager } from './partitions/auto-topics.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
 import { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
-import { InternalReplicas } from './partitions/internal-replicas.ts';
+import { InternalTopicExpander } from './partitions/internal-replicas.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';
@@ -57,8 +57,8 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
   const startPartitions = lateBound<[], void>('startPartitions');
 
   const logManager = openLogs(context, dataDirs.offline, directoryFailed.call);
-  const { routes, tls } = security;
-  const network = new NodeNetwork({ clock, logger, connector, routes, addressesOf: addressesOfNode.call });
+  const { connectOptions, tls } = security;
+  const network = new NodeNetwork({ clock, logger, connector, connectOptions, addressesOf: addressesOfNode.call });
   const kraft = closingOnFailure(logManager, () =>
     buildKraft(context, {
       dataDirs,
@@ -87,7 +87,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
   const replicaManager = buildReplicaManager(monitoredContext, logManager, network, kraft);
   const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
   // This listener comes first, so that a coordinator loads the restored markers.
-  replicaManager.onLeadership((partition, isLeader) => {
+  replicaManager.onLeadershipChange((partition, isLeader) => {
     if (isLeader) lostMarkers.ifBuilt?.restore(partition);
   });
   const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager);
@@ -161,7 +161,7 @@ function buildFeatures(
   network: NodeNetwork,
   { channel, lifecycle }: KraftComponents,
   replicaManager: ReplicaManager,
-  { damage }: LogManager,
+  { corruptionRegistry }: LogManager,
 ) {
   const { nodeId, node, config, image, clock, logger } = context;
   const { purgatory } = replicaManager;
@@ -175,7 +175,13 @@ function buildFeatures(
     handleFrame: (...request) => listeners.handleFrame(...request),
   });
   const coordinatorPartitions = new CoordinatorPartitions({ image, logger });
-  const coordinators = new CoordinatorHost({ clock, logger, replicaManager, coordinatorPartitions, damage });
+  const coordinators = new CoordinatorHost({
+    clock,
+    logger,
+    replicaManager,
+    coordinatorPartitions,
+    corruptionRegistry,
+  });
   const producerIds = createProducerIds(
     channel,
     nodeId,
@@ -191,8 +197,8 @@ function buildFeatures(
   const transactions = new Lazy(
     () => new Transactions(context, { coordinators, replicaManager, producerIds, onTimeout, ...transactionChannels }),
   );
-  const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
-  const internalReplicas = new InternalReplicas({ nodeId, clock, logger, config, image, channel });
+  const autoTopics = new AutoTopicCreationManager({ clock, logger, config, image, purgatory, channel });
+  const internalReplicas = new InternalTopicExpander({ nodeId, clock, logger, config, image, channel });
   context.loader.addPublisher((_, changes) => internalReplicas.metadataChanged(changes));
   const stateChannel = brokers.open('share-state');
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
@@ -208,7 +214,7 @@ function buildFeatures(
   const shareDelivery = new Lazy(
     () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...deliveryOptions }),
   );
-  replicaManager.onLeadership((partition, isLeader) => {
+  replicaManager.onLeadershipChange((partition, isLeader) => {
     // Stored state needs background processing, such as timing out an open transaction.
     if (isLeader && partition.topic === TRANSACTIONS_TOPIC) transactions.get();
     if (isLeader && partition.topic === SHARE_STATE_TOPIC) shareState.get();

@@ -88,7 +88,7 @@ export function recentView(
     commits(groupId, steps) {
       const partitionsBySlot = new Map<OffsetSlot, { readonly topic: string; readonly partition: number }>();
       for (const { offsets } of coordinator.runtime.activeStates) {
-        for (const [topic, slots] of offsets.ofGroup(groupId) ?? [])
+        for (const [topic, slots] of offsets.offsetsOf(groupId) ?? [])
           for (const [partition, slot] of slots) partitionsBySlot.set(slot, { topic, partition });
       }
       const { values } = coordinator.recentCommits;

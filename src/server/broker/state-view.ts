@@ -219,7 +219,7 @@ function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }
 /** False while the removal of an offset is being replicated. */
 function isSettled({ offsets }: GroupShard): boolean {
   return [...offsets.groupIds()].every((groupId) =>
-    [...(offsets.ofGroup(groupId)?.values() ?? [])].every((slots) =>
+    [...(offsets.offsetsOf(groupId)?.values() ?? [])].every((slots) =>
       [...slots.values()].every(({ latest, committed }) => latest !== null || committed === null),
     ),
   );
@@ -242,7 +242,7 @@ function viewGroup(
     })),
     polledIds: staleMembers.polledIdsOf(groupId).filter((memberId) => group.members.has(memberId)),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
-    offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+    offsets: [...(offsets.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {
         if (committed === null) return [];
         return {

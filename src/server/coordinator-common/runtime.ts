@@ -12,7 +12,7 @@ export interface PartitionLoader {
   /** Replays whole record batches from the log, control batches included, in offset order. */
   replayBatches(batches: Buffer, onSkipped?: SkipListener): void;
   /** Must be called where batches of the log cannot be read. */
-  skipDamage(): void;
+  skipCorruptRange(): void;
   /** Completes the loading after everything below the log end offset was replayed. The partition now serves requests. */
   finish(): void;
   /** Reports that the log cannot be read. Requests get NOT_COORDINATOR until the next election. */
@@ -73,7 +73,7 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
       replayBatches: (batches, onSkipped) => {
         if (isActive()) shard.replayBatches(batches, onSkipped);
       },
-      skipDamage: () => shard.skipDamage(),
+      skipCorruptRange: () => shard.skipCorruptRange(),
       finish: () => {
         if (isActive()) shard.activate();
       },

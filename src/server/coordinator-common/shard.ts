@@ -163,7 +163,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
    * Drops the records of open transactions. Their markers may be in the corrupt range, and a later marker must not
    * commit them.
    */
-  skipDamage(): void {
+  skipCorruptRange(): void {
     for (const producerId of this.#openProducers) this.#replayMarker(producerId, CONTROL_RECORD_TYPES.abort);
   }
 

@@ -66,7 +66,7 @@ function bumpGroupEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGroup
   return {
     records,
     onApplied() {
-      group.forcedEpoch = epoch;
+      group.forcedRebalanceEpoch = epoch;
     },
   };
 }

@@ -2,7 +2,7 @@ import { collector } from '../../common/base/collector.ts';
 import { groupBy } from '../../common/base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
-import { oncePerKey } from '../../common/base/once-per-key.ts';
+import { memoize } from '../../common/base/once-per-key.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { ErrorCode, errorCodeOf } from '../../common/protocol/error-codes.ts';
 import type {
@@ -308,7 +308,7 @@ export class GroupCoordinator {
     const collect = collector<FetchedGroup>(groups.length, (results) =>
       reply(buildOffsetFetchResponse(results, apiVersion)),
     );
-    const fetchAll = oncePerKey((groupId: string) => {
+    const fetchAll = memoize((groupId: string) => {
       const offsets = fetchAllOffsets(this.runtime.stateFor(groupId), groupId, requireStable);
       const visible = offsets.filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name));
       return withTopicIds(visible, apiVersion, this.#options.metadata);
@@ -367,7 +367,7 @@ export class GroupCoordinator {
   }
 
   describeGroups(groupIds: readonly string[], apiVersion: number) {
-    const describe = oncePerKey((groupId: string) => {
+    const describe = memoize((groupId: string) => {
       try {
         return describeClassicGroup(this.runtime.stateFor(groupId), groupId, apiVersion);
       } catch (error) {

@@ -73,13 +73,18 @@ export class GroupEvents {
   }
 
   /** Logs and records that a member joins, possibly replacing a static member. */
-  joined(groupId: string, { memberId, clientId }: Member, replacedId: string | null, reason?: string): void {
+  recordJoin(groupId: string, { memberId, clientId }: Member, replacedId: string | null, reason?: string): void {
     const text = replacedId === null ? 'joins' : `replaces ${replacedId}`;
     this.add(groupId, 'joined', reason === undefined ? text : `${text}; ${reason}`, { memberId, clientId, replacedId });
   }
 
   /** Records a member's new assignment. It is not logged, because large groups have many. */
-  assigned(groupId: string, member: Member, generation: number, partitions: readonly AssignedPartitions[]): void {
+  recordAssignment(
+    groupId: string,
+    member: Member,
+    generation: number,
+    partitions: readonly AssignedPartitions[],
+  ): void {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
     const text = `has ${count === 0 ? 'no partitions' : pluralize(count, 'partition', String)}`;
     const { memberId, clientId } = member;
@@ -87,7 +92,7 @@ export class GroupEvents {
   }
 
   /** The retained events of a group with a number above `after`, oldest first. */
-  ofGroup(groupId: string, after = -1): GroupCoordinatorEvent[] {
+  eventsOf(groupId: string, after = -1): GroupCoordinatorEvent[] {
     const found: GroupCoordinatorEvent[] = [];
     for (let number = Math.max(after + 1, this.#count - MAX_EVENTS); number < this.#count; number++) {
       const event = this.#events[number % MAX_EVENTS];

@@ -261,7 +261,7 @@ export class GroupHistories {
     commits.add(topic, partition, committer, before?.latest?.offset ?? null, offset, nowMs, before?.peakOffset);
   }
 
-  seriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {
+  commitSeriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {
     return this.#groups.get(groupId)?.commits.seriesOf(topic, partition) ?? [];
   }
 

@@ -2,7 +2,7 @@
 
 import type { Reader } from '../../common/protocol/reader.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
-import { ConsumerRecordType, decodeConsumerRecord } from './consumer/consumer-records.ts';
+import { ConsumerGroupRecordType, decodeConsumerGroupRecord } from './consumer/consumer-records.ts';
 import type { Group } from './group.ts';
 import { ShareGroup } from './share/share-group.ts';
 import { decodeShareRecord, ShareRecordType } from './share/share-records.ts';
@@ -17,24 +17,28 @@ interface GroupKind<R> {
 }
 
 /** Applies a record to its group. It may create or delete the group. Returns the id of the group. */
-type Replay = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | null) => string | undefined;
+type RecordReplayer = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | null) => string | undefined;
 
-let replays: ReadonlyMap<number, Replay> | undefined;
+let replayers: ReadonlyMap<number, RecordReplayer> | undefined;
 
 /**
  * Returns the replay function for a record type. All these records have only version 0. The table is built lazily, so
  * that startup does not load the group implementations.
  */
-export function replayOf(recordType: number): Replay | undefined {
-  replays ??= new Map([
-    ...replaysOf({ recordTypes: ConsumerRecordType, groupClass: ConsumerGroup, decode: decodeConsumerRecord }),
-    ...replaysOf({ recordTypes: StreamsRecordType, groupClass: StreamsGroup, decode: decodeStreamsRecord }),
-    ...replaysOf({ recordTypes: ShareRecordType, groupClass: ShareGroup, decode: decodeShareRecord }),
+export function replayerFor(recordType: number): RecordReplayer | undefined {
+  replayers ??= new Map([
+    ...replayersOf({
+      recordTypes: ConsumerGroupRecordType,
+      groupClass: ConsumerGroup,
+      decode: decodeConsumerGroupRecord,
+    }),
+    ...replayersOf({ recordTypes: StreamsRecordType, groupClass: StreamsGroup, decode: decodeStreamsRecord }),
+    ...replayersOf({ recordTypes: ShareRecordType, groupClass: ShareGroup, decode: decodeShareRecord }),
   ]);
-  return replays.get(recordType);
+  return replayers.get(recordType);
 }
 
-function replaysOf<R extends { readonly groupId: string }>(kind: GroupKind<R>): [number, Replay][] {
+function replayersOf<R extends { readonly groupId: string }>(kind: GroupKind<R>): [number, RecordReplayer][] {
   return Object.values(kind.recordTypes).map((recordType) => [
     recordType,
     (groups, keyReader, value) => {

@@ -15,10 +15,10 @@ import { ClassicGroup } from './classic/classic-group.ts';
 import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
-import { replaceGroup, replayOf } from './group-kinds.ts';
+import { replaceGroup, replayerFor } from './group-kinds.ts';
 import { type DecodedGroupRecord, decodeRecord, valueVersion } from './group-records.ts';
 import type { TopicHashes } from './modern/metadata-hash.ts';
-import { expiredRecords } from './offsets/expiry.ts';
+import { expirationTombstones } from './offsets/expiry.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
 import type { RecentCommits } from './offsets/recent-commits.ts';
 import type { ShardContext } from './shard-context.ts';
@@ -82,7 +82,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
   /** Applies a record; see {@link CoordinatorState.apply}. Readers of replicated offsets see an offset after its commit. */
   apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
     const keyReader = new Reader(record.key);
-    const replay = replayOf(keyReader.int16());
+    const replay = replayerFor(keyReader.int16());
     if (replay !== undefined && valueVersion(record.value) === 0) {
       this.#dropHistoryIfDeleted(replay(this.groups, keyReader, record.value));
       return undefined;
@@ -134,7 +134,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
 
   #scheduleExpiry(): void {
     this.#expiryTimer.set(this.timers, this.config.offsetsRetentionCheckIntervalMs, () => {
-      this.writeNonAtomic(expiredRecords(this));
+      this.writeNonAtomic(expirationTombstones(this));
       this.#scheduleExpiry();
     });
   }

@@ -40,9 +40,9 @@ export interface GroupMetadataView {
   /** The offset of the newest metadata record on this broker. */
   readonly version: number;
   /** The value of `version` when the last topic was created; 0 when it is not known. */
-  readonly newTopicsVersion: number;
+  readonly lastVersionWithNewTopics: number;
   /** A counter that grows with every change of a topic or partition. */
-  readonly topicChanges: number;
+  readonly topicChangeCount: number;
 }
 
 /** Looks up the high watermarks of partitions, on any broker. Omits a partition whose leader does not respond. */

@@ -16,7 +16,7 @@ export interface AppendPlan {
 }
 
 /** The size in bytes of as many batches as fit into `maxBytes`, but of at least one. */
-export function wholeBatchesWithin(records: Buffer, maxBytes: number): number {
+export function sizeOfBatchesWithin(records: Buffer, maxBytes: number): number {
   if (records.length <= maxBytes) return records.length;
   let at = 0;
   for (;;) {
@@ -80,7 +80,7 @@ function validateBatch(records: Buffer, at: number, size: number, source: BatchS
 }
 
 /** Checks the producers of all batches in one append, and keeps their new states until the batches are written. */
-export class ProducerPlanner {
+export class PendingProducerUpdates {
   readonly #producers: ProducerStateManager;
   readonly #context: ProducerAppendContext;
   readonly #verifiesTransactions: () => boolean;

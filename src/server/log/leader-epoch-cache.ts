@@ -19,9 +19,9 @@ export class LeaderEpochCache {
   #path: string;
   #entries: EpochEntry[];
   #isWritten = true;
-  #hasFailed = false;
-  #isSynced = false;
-  #correct: ((entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined) | undefined;
+  #lastWriteFailed = false;
+  #usesFsync = false;
+  #validator: ((entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined) | undefined;
 
   private constructor(fileSystem: FileSystem, path: string, entries: EpochEntry[]) {
     this.#fileSystem = fileSystem;
@@ -50,14 +50,14 @@ export class LeaderEpochCache {
    * Sets a check for entries that were already on the disk. `validator` compares them with the records and returns new
    * entries if they are wrong. It runs before the first result that depends on more than the newest entry.
    */
-  validateLazily(correct: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
-    this.#correct = correct;
+  validateLazily(validator: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
+    this.#validator = validator;
   }
 
   #validate(): void {
-    const correct = this.#correct;
-    this.#correct = undefined;
-    const entries = correct?.(this.#entries);
+    const validator = this.#validator;
+    this.#validator = undefined;
+    const entries = validator?.(this.#entries);
     if (entries !== undefined) this.replace(entries);
   }
 
@@ -107,8 +107,8 @@ export class LeaderEpochCache {
    * @param isAlreadySynced true when an earlier process has already synced the file
    */
   enableFsync(isAlreadySynced = false): void {
-    if (this.#isSynced) return;
-    this.#isSynced = true;
+    if (this.#usesFsync) return;
+    this.#usesFsync = true;
     if (!isAlreadySynced) this.replace(this.#entries);
   }
 
@@ -152,18 +152,18 @@ export class LeaderEpochCache {
   /** Replaces all entries, in memory and in the file. */
   replace(entries: readonly EpochEntry[]): void {
     this.#entries = [...entries];
-    this.#hasFailed = true;
+    this.#lastWriteFailed = true;
     const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('');
     const text = `0\n${entries.length}\n${lines}`;
     if (this.#fileSystem.isEphemeral) overwriteFile(this.#fileSystem, this.#path, text);
-    else if (this.#isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
+    else if (this.#usesFsync) this.#fileSystem.writeFileAtomically(this.#path, text);
     else replaceFile(this.#fileSystem, this.#path, text);
     this.#isWritten = true;
-    this.#hasFailed = false;
+    this.#lastWriteFailed = false;
   }
 
   /** Writes the file if the last attempt has failed. */
   writeIfFailed(): void {
-    if (this.#hasFailed) this.replace(this.#entries);
+    if (this.#lastWriteFailed) this.replace(this.#entries);
   }
 }

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { validateAndAssign } from '../../common/records/batch-validator.ts';
 import * as batch from '../../common/records/record-batch.ts';
-import { type AppendPlan, ProducerPlanner, planBatchesWithOffsets, wholeBatchesWithin } from './append-plan.ts';
+import { type AppendPlan, PendingProducerUpdates, planBatchesWithOffsets, sizeOfBatchesWithin } from './append-plan.ts';
 import type { LogCore } from './log-core.ts';
 import type { AppendOptions, AppendResult } from './partition-log-types.ts';
 import type { ProducerOrigin } from './producers/producer-append.ts';
@@ -28,14 +28,14 @@ export class LogAppender {
   appendBatchesAsLeader(batches: readonly Buffer[], leaderEpoch: number, options: AppendOptions = {}): AppendResult {
     const origin = options.origin ?? 'client';
     if (origin === 'raftLeader') return this.#appendUnmodified(batches, leaderEpoch, origin);
-    const rules = origin === 'client' ? this.#core.clientRules : this.#core.coordinatorRules;
+    const rules = origin === 'client' ? this.#core.clientValidationRules : this.#core.coordinatorValidationRules;
     const nowMs = this.#core.environment.clock.nowMs();
-    const planner = this.#createPlanner(origin, options);
+    const producerUpdates = this.#newProducerUpdates(origin, options);
     const chunks: Buffer[] = [];
     const plan: AppendPlan = { chunks, sizeBytes: 0, lastOffset: this.#core.logEndOffset - 1, maxTimestamp: -1, nowMs };
     for (const bytes of batches) {
       const validated = validateAndAssign(bytes, rules, plan.lastOffset + 1, leaderEpoch, nowMs);
-      const duplicate = planner.add(validated.bytes, 0);
+      const duplicate = producerUpdates.add(validated.bytes, 0);
       if (duplicate !== undefined) {
         return {
           baseOffset: duplicate.firstOffset,
@@ -51,13 +51,13 @@ export class LogAppender {
       plan.lastOffset = validated.lastOffset;
       plan.maxTimestamp = Math.max(plan.maxTimestamp, validated.maxTimestamp);
     }
-    const result = this.#write(plan, planner);
+    const result = this.#write(plan, producerUpdates);
     return rules.timestampType === 'LogAppendTime' ? { ...result, logAppendTimeMs: nowMs } : result;
   }
 
   /** Writes batches that a leader sent, with their own offsets and epochs. A partial batch at the end is ignored. */
   appendAsFollower(records: Buffer, leaderEpoch: number): AppendResult {
-    const firstBytes = wholeBatchesWithin(records, this.#core.config.segmentBytes);
+    const firstBytes = sizeOfBatchesWithin(records, this.#core.config.segmentBytes);
     if (firstBytes >= records.length) return this.#appendUnmodified([records], leaderEpoch, 'replication');
     // The records do not fit into one segment, because a leader may send from several of its segments at once.
     const first = this.#appendUnmodified([records.subarray(0, firstBytes)], leaderEpoch, 'replication');
@@ -66,12 +66,12 @@ export class LogAppender {
     return { ...first, lastOffset: rest.lastOffset, sizeBytes: first.sizeBytes + rest.sizeBytes };
   }
 
-  #createPlanner(origin: ProducerOrigin, options: AppendOptions): ProducerPlanner {
+  #newProducerUpdates(origin: ProducerOrigin, options: AppendOptions): PendingProducerUpdates {
     const context =
       origin === 'replication'
         ? this.#core.replication
         : { topicPartition: this.#core.topicPartition, origin, transactionVersion: options.transactionVersion ?? 0 };
-    return new ProducerPlanner(
+    return new PendingProducerUpdates(
       this.#core.producers,
       context,
       this.#core.verifiesTransactions,
@@ -84,7 +84,7 @@ export class LogAppender {
     leaderEpoch: number,
     origin: 'replication' | 'raftLeader',
   ): AppendResult {
-    const planner = this.#createPlanner(origin, {});
+    const producerUpdates = this.#newProducerUpdates(origin, {});
     const chunks: Buffer[] = [];
     const nowMs = this.#core.environment.clock.nowMs();
     const plan: AppendPlan = { chunks, sizeBytes: 0, lastOffset: this.#core.logEndOffset - 1, maxTimestamp: -1, nowMs };
@@ -96,22 +96,22 @@ export class LogAppender {
       });
       if (sizeBytes === 0) continue;
       chunks.push(sizeBytes === buffer.length ? buffer : buffer.subarray(0, sizeBytes));
-      for (let at = 0; at < sizeBytes; at += batch.batchSizeBytes(buffer, at)) planner.add(buffer, at);
+      for (let at = 0; at < sizeBytes; at += batch.batchSizeBytes(buffer, at)) producerUpdates.add(buffer, at);
     }
-    return this.#write(plan, planner);
+    return this.#write(plan, producerUpdates);
   }
 
-  #write(plan: AppendPlan, planner: ProducerPlanner): AppendResult {
+  #write(plan: AppendPlan, producerUpdates: PendingProducerUpdates): AppendResult {
     const [first] = plan.chunks;
     const baseOffset = first === undefined ? this.#core.logEndOffset : batch.baseOffset(first, 0);
     if (first !== undefined) {
       try {
         this.#core.withStorageErrors('appending records', () => this.#append(plan, baseOffset));
       } catch (error) {
-        planner.onWriteFailed();
+        producerUpdates.onWriteFailed();
         throw error;
       }
-      this.#applyProducers(plan, planner);
+      this.#applyProducers(plan, producerUpdates);
       this.#core.flushIfDue();
     }
     return {
@@ -169,10 +169,10 @@ export class LogAppender {
     this.#core.epochs.write();
   }
 
-  #applyProducers(plan: AppendPlan, planner: ProducerPlanner): void {
+  #applyProducers(plan: AppendPlan, producerUpdates: PendingProducerUpdates): void {
     this.#core.producers.mapEndOffset = plan.lastOffset + 1;
-    if (planner.isEmpty) return;
-    planner.apply((completed, lastStableOffset) => {
+    if (producerUpdates.isEmpty) return;
+    producerUpdates.apply((completed, lastStableOffset) => {
       if (!completed.isAborted) return;
       this.#core.withStorageErrors('writing the transaction index', () => {
         this.#core.segments.active.transactionIndex.append({ ...completed, lastStableOffset });

@@ -11,7 +11,7 @@ import { SegmentReader } from './log-reader.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import type { ProducerAppendContext } from './producers/producer-append.ts';
 import type { ProducerStateManager } from './producers/producer-state.ts';
-import { DamageRegistry, type DamageReport } from './recovery/damage-registry.ts';
+import { CorruptionRegistry, type CorruptionReport } from './recovery/damage-registry.ts';
 import { areEpochsConsistent, epochsInRecords } from './recovery/epoch-check.ts';
 import type { LoadedLog } from './recovery/log-loader.ts';
 import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
@@ -34,7 +34,7 @@ export class LogCore {
   readonly verifiesTransactions: () => boolean;
   readonly metadata: PartitionMetadataFile;
   /** Records the corrupt or missing offset ranges found in this broker's logs. */
-  readonly damageRegistry: DamageRegistry;
+  readonly corruptionRegistry: CorruptionRegistry;
   readonly segments: SegmentList;
   readonly flusher: LogFlusher;
   readonly epochs: LeaderEpochCache;
@@ -56,7 +56,7 @@ export class LogCore {
   hasSeenTransactions = false;
   readonly #hadUncleanShutdown: boolean;
   #directoryState: DirectoryState;
-  onDamage: (() => void) | undefined;
+  onCorruption: (() => void) | undefined;
   onLogStartAdvanced: (() => void) | undefined;
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
@@ -66,7 +66,7 @@ export class LogCore {
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
-  reportsNextChange = true;
+  isChangeListenerArmed = true;
   onChanged: (() => void) | undefined;
 
   constructor(options: OpenLogOptions, loaded: LoadedLog, directory: DirectoryState, metadata: PartitionMetadataFile) {
@@ -86,21 +86,21 @@ export class LogCore {
     this.onRecordsReplaced = options.onRecordsReplaced;
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
-    this.damageRegistry = options.damageRegistry ?? new DamageRegistry(environment);
-    this.damageRegistry.remove(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
-    const report = (damage: DamageReport): void =>
-      this.damageRegistry.report(
+    this.corruptionRegistry = options.corruptionRegistry ?? new CorruptionRegistry(environment);
+    this.corruptionRegistry.remove(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
+    const report = (corruption: CorruptionReport): void =>
+      this.corruptionRegistry.report(
         this,
-        damage,
-        damage.kind === 'damaged' || damage.kind === 'missing' ? 'error' : 'warn',
+        corruption,
+        corruption.kind === 'damaged' || corruption.kind === 'missing' ? 'error' : 'warn',
       );
-    loaded.damage.forEach(report);
+    loaded.corruptionReports.forEach(report);
     this.segments = new SegmentList(environment, options.directory, loaded.segments, active, report);
-    this.segments.onDamage = (segment, range) => {
+    this.segments.onCorruption = (segment, range) => {
       const isAtEnd = range.nextOffset === undefined && segment === this.segments.active;
       if (isAtEnd) segment.health.setNextOffset(range, this.logEndOffset);
-      this.reportChange();
-      this.onDamage?.();
+      this.notifyChanged();
+      this.onCorruption?.();
     };
     this.flusher = new LogFlusher(this, loaded.recoveryPoint);
     this.epochs = loaded.epochs;
@@ -133,9 +133,9 @@ export class LogCore {
    * Must be called after each change of offsets, segments, producers or config. Checkpoints, retention and the cleaner look only
    * at logs that have called it.
    */
-  reportChange(): void {
-    if (!this.reportsNextChange) return;
-    this.reportsNextChange = false;
+  notifyChanged(): void {
+    if (!this.isChangeListenerArmed) return;
+    this.isChangeListenerArmed = false;
     this.onChanged?.();
   }
 
@@ -145,30 +145,32 @@ export class LogCore {
 
   /** Makes read_committed fetches fail within a transaction whose outcome is lost. */
   markUnknownOutcome(producerId: number, firstOffset: number, nextOffset: number): void {
-    const known = this.damageRegistry
+    const known = this.corruptionRegistry
       .entriesOf(this)
       .find((it) => it.kind === 'undecided' && it.nextOffset === nextOffset);
     if (known !== undefined && known.firstOffset <= firstOffset) return;
-    this.damageRegistry.remove(this, (entry) => entry === known);
+    this.corruptionRegistry.remove(this, (entry) => entry === known);
     const message = `${this.directory} has no marker for the transaction of producer ${producerId} at offsets ${firstOffset} to ${nextOffset - 1}, and its outcome is unknown`;
-    this.damageRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
+    this.corruptionRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
   }
 
   /** Removes the recorded corruption that was repaired, truncated or deleted. */
-  clearObsoleteDamage(): void {
-    this.damageRegistry.remove(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
+  clearObsoleteCorruption(): void {
+    this.corruptionRegistry.remove(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
       if (kind === 'damaged' || kind === 'missing')
-        return !this.segments.damage.some((damage) => damage.kind === kind && damage.firstOffset === firstOffset);
+        return !this.segments.corruptions.some(
+          (corruption) => corruption.kind === kind && corruption.firstOffset === firstOffset,
+        );
       return nextOffset < this.logStartOffset || (kind === 'undecided' && nextOffset > this.logEndOffset);
     });
   }
 
-  get clientRules(): ValidationRules {
+  get clientValidationRules(): ValidationRules {
     this.#clientRules ??= validationRules(this.config, this.topicPartition, true);
     return this.#clientRules;
   }
 
-  get coordinatorRules(): ValidationRules {
+  get coordinatorValidationRules(): ValidationRules {
     this.#coordinatorRules ??= validationRules(this.config, this.topicPartition, false);
     return this.#coordinatorRules;
   }
@@ -178,7 +180,7 @@ export class LogCore {
       this.config = config;
       this.#clientRules = undefined;
       this.#coordinatorRules = undefined;
-      if (this.logEndOffset > 0) this.reportChange();
+      if (this.logEndOffset > 0) this.notifyChanged();
     }
     // Unsynced records of a killed process also count for `flush.messages`.
     this.flushIfDue();
@@ -243,7 +245,7 @@ export class LogCore {
     this.isDirty = true;
     const previous = this.segments.roll(baseOffset, this.config);
     if (previous === undefined) return;
-    this.reportChange();
+    this.notifyChanged();
     this.producers.mapEndOffset = baseOffset;
     this.producers.takeSnapshot();
     this.flusher.flushInBackground(baseOffset, () => this.logEndOffset, undefined);

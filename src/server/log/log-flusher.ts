@@ -8,7 +8,7 @@ interface FlushedLog {
   readonly environment: LogEnvironment;
   readonly segments: SegmentList;
   readonly topicPartition: string;
-  reportChange(): void;
+  notifyChanged(): void;
 }
 
 /** Flushes a log to disk and tracks its recovery point. */
@@ -42,7 +42,7 @@ export class LogFlusher {
 
   onAppend(nowMs: number): void {
     this.#unflushedSinceMs ??= nowMs;
-    this.#log.reportChange();
+    this.#log.notifyChanged();
   }
 
   /** Must be called after files were created or removed, because the directory must be synced too. */
@@ -122,7 +122,7 @@ export class LogFlusher {
   #markFlushed(endOffset: number, logEndOffset: number): void {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, endOffset);
     if (this.#recoveryPoint >= logEndOffset) this.#unflushedSinceMs = undefined;
-    this.#log.reportChange();
+    this.#log.notifyChanged();
   }
 }
 

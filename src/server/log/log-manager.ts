@@ -20,7 +20,7 @@ import { flushForShutdown } from './maintenance/shutdown-flush.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
-import { DamageRegistry } from './recovery/damage-registry.ts';
+import { CorruptionRegistry } from './recovery/damage-registry.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
 
 /**
@@ -42,7 +42,7 @@ export class LogManager {
   readonly futureLogs: FutureLogs;
   readonly lostLogs: LostLogs;
   /** Records the corrupt or missing offset ranges found in the logs. */
-  readonly damage: DamageRegistry;
+  readonly corruptionRegistry: CorruptionRegistry;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
   static open(options: LogManagerOptions): LogManager {
@@ -50,7 +50,7 @@ export class LogManager {
     const directories = manager.#directories;
     try {
       for (const path of options.directories) directories.open(path);
-      if (directories.first !== undefined) manager.damage.load(directories.first.path);
+      if (directories.metadataLogDir !== undefined) manager.corruptionRegistry.load(directories.metadataLogDir.path);
       manager.cleaner.loadCheckpoints(
         directories.online.flatMap((directory) => [...directory.initialOffsets.cleanerOffsets]),
       );
@@ -59,7 +59,7 @@ export class LogManager {
       manager.#persistDataLoss();
       return manager;
     } catch (error) {
-      manager.damage.close();
+      manager.corruptionRegistry.close();
       for (const directory of directories.online) directory.closeUncleanly();
       throw error;
     }
@@ -70,7 +70,7 @@ export class LogManager {
     this.#directories = new DataDirectories(options, (...failure) => this.#handleLogDirFailure(...failure));
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
-    this.damage = new DamageRegistry(this.#environment);
+    this.corruptionRegistry = new CorruptionRegistry(this.#environment);
     this.lostLogs = new LostLogs(this.#environment, options.directories[0] ?? '');
     this.#syncQueue = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
     this.#maintenance = new LogMaintenance(options, {
@@ -106,7 +106,7 @@ export class LogManager {
     try {
       this.#loadLogs(directory);
     } catch (error) {
-      if (directory === this.#directories.first || systemErrorOf(error) === undefined) throw error;
+      if (directory === this.#directories.metadataLogDir || systemErrorOf(error) === undefined) throw error;
       this.#takeOffline(directory, error);
     }
   }
@@ -114,9 +114,15 @@ export class LogManager {
   #handleLogDirFailure(directory: DataDirectory, error: SystemError): void {
     if (this.#isClosed) return;
     const { path, directoryId } = directory;
-    const isFirst = directory === this.#directories.first;
-    this.#options.onDirectoryFailed?.({ path, directoryId, isFirst, error, logs: [...directory.logs.values()] });
-    if (!isFirst) this.#takeOffline(directory, error);
+    const isMetadataLogDir = directory === this.#directories.metadataLogDir;
+    this.#options.onDirectoryFailed?.({
+      path,
+      directoryId,
+      isFirst: isMetadataLogDir,
+      error,
+      logs: [...directory.logs.values()],
+    });
+    if (!isMetadataLogDir) this.#takeOffline(directory, error);
   }
 
   #takeOffline(directory: DataDirectory, error: unknown): void {
@@ -190,12 +196,12 @@ export class LogManager {
       syncRecoveryPoint: () => this.#logs.get(name)?.dataDir.checkpointRecoveryPoints(),
       onRecordsReplaced: (offset) => {
         const existing = this.#logs.get(name);
-        if (!this.cleaner.rewind(name, offset) || existing === undefined) return;
+        if (!this.cleaner.rewindCheckpoint(name, offset) || existing === undefined) return;
         this.#onLogChanged(existing.log);
         existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
       },
       environment: this.#environment,
-      damageRegistry: this.damage,
+      corruptionRegistry: this.corruptionRegistry,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
       verifyTransactions: this.#options.verifyTransactions,
     });
@@ -206,7 +212,7 @@ export class LogManager {
     this.#logs.set(log.topicPartition, { log, dataDir });
     getOrInsert(this.#logsByTopic, log.topic, () => new Set()).add(log);
     log.onChanged = () => this.#onLogChanged(log);
-    log.watchChanges();
+    log.rearmChangeListener();
     // A log that has never had a record needs no maintenance.
     if (log.logEndOffset > 0) this.#onLogChanged(log);
   }
@@ -214,7 +220,7 @@ export class LogManager {
   #onLogChanged(log: PartitionLog): void {
     this.#logs.get(log.topicPartition)?.dataDir.markDirty(log);
     this.#maintenance.onLogChanged(log);
-    this.cleaner.changed(log);
+    this.cleaner.onLogChanged(log);
   }
 
   // Recovery trusts everything below the recovery point, and a new log must not find the offsets of a deleted one with the
@@ -238,7 +244,7 @@ export class LogManager {
   }
 
   #persistDataLoss(): void {
-    this.damage.save();
+    this.corruptionRegistry.save();
     this.#runLoggingErrors('recording the lost logs', () => this.lostLogs.write());
   }
 
@@ -246,8 +252,8 @@ export class LogManager {
     const { topicPartition } = log;
     const dataDir = this.#logs.get(topicPartition)?.dataDir;
     this.#logs.delete(topicPartition);
-    const siblings = this.#logsByTopic.get(log.topic);
-    if (siblings?.delete(log) && siblings.size === 0) this.#logsByTopic.delete(log.topic);
+    const topicLogs = this.#logsByTopic.get(log.topic);
+    if (topicLogs?.delete(log) && topicLogs.size === 0) this.#logsByTopic.delete(log.topic);
     log.onChanged = undefined;
     this.#maintenance.remove(log);
     this.cleaner.remove(log);
@@ -287,18 +293,18 @@ export class LogManager {
 
   /** The offset up to which the metadata log is on the disk, as far as it was recorded. */
   get metadataRecoveryPoint(): number {
-    return this.#directories.first?.metadataRecoveryPoint() ?? 0;
+    return this.#directories.metadataLogDir?.metadataRecoveryPoint() ?? 0;
   }
 
   /** Sets the function that returns the metadata log's recovery point. It is written together with those of the other logs. */
   trackMetadataLog(recoveryPoint: () => number): void {
-    const { first } = this.#directories;
-    if (first !== undefined) first.metadataRecoveryPoint = recoveryPoint;
+    const { metadataLogDir } = this.#directories;
+    if (metadataLogDir !== undefined) metadataLogDir.metadataRecoveryPoint = recoveryPoint;
   }
 
   /** Writes the recovery point of the metadata log now. */
   checkpointMetadataLog(): void {
-    this.#directories.first?.checkpointRecoveryPoints();
+    this.#directories.metadataLogDir?.checkpointRecoveryPoints();
   }
 
   /** The state and the limits of the data directories. */
@@ -335,7 +341,7 @@ export class LogManager {
       existing.assignTopicId(topicId);
       return existing;
     }
-    if (this.#directories.renames.isWaiting(partitionName(topic, partition))) {
+    if (this.#directories.renames.isPending(partitionName(topic, partition))) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the former directory of ${topic}-${partition} is still in use`);
     }
     const dataDir = this.#chooseDataDir(topic, partition, directory);
@@ -354,7 +360,7 @@ export class LogManager {
   }
 
   #chooseDataDir(topic: string, partition: number, path: string | undefined): DataDirectory {
-    const candidates = this.#directories.forPartitions.filter(
+    const candidates = this.#directories.liveLogDirs.filter(
       (directory) => path === undefined || directory.path === path,
     );
     if (candidates.length === 0) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the log directories`);
@@ -386,7 +392,7 @@ export class LogManager {
     this.#runLoggingErrors(`ending the move of ${log.topicPartition}`, () => this.futureLogs.cancel(log));
     const path = log.closeAndRenameDirectory(kind, this.#directories.renames);
     this.#unregister(log);
-    this.damage.remove(log);
+    this.corruptionRegistry.remove(log);
     return path;
   }
 
@@ -450,12 +456,12 @@ export class LogManager {
   close(brokerEpoch: number): void {
     this.#stopTimers();
     this.#persistDataLoss();
-    this.damage.close();
+    this.corruptionRegistry.close();
     for (const directory of this.#directories.online) {
       try {
         for (const log of directory.logs.values()) log.close(!directory.hasFailed);
         // A directory that waits for its rename holds a log that was not closed cleanly.
-        if (directory.hasFailed || this.#directories.renames.isWaitingIn(directory.path)) directory.closeUncleanly();
+        if (directory.hasFailed || this.#directories.renames.hasPendingIn(directory.path)) directory.closeUncleanly();
         else directory.closeCleanly(brokerEpoch);
       } catch (error) {
         this.#environment.logger.error(`Error while closing ${directory.path}; it will be recovered`, error);
@@ -467,7 +473,7 @@ export class LogManager {
 
   /** Closes everything without writing, as if the process was killed. This is for simulated crashes. */
   abandon(): void {
-    this.damage.close();
+    this.corruptionRegistry.close();
     this.#stopTimers();
     for (const directory of this.#directories.online) {
       for (const log of directory.logs.values())

@@ -32,7 +32,7 @@ const MAX_CACHED_POSITIONS = 32;
 const NO_CHUNKS: readonly Buffer[] = [];
 
 /** Thrown when a read hits a known corrupt range. */
-export class DamagedRecordError extends KafkaError {
+export class CorruptRecordError extends KafkaError {
   /** The first corrupt offset. It is above the requested one when that lies in a gap left by compaction. */
   readonly offset: number;
 
@@ -64,7 +64,7 @@ export class SegmentReader {
       const segment = segments[i];
       if (segment === undefined) break;
       const position = this.#locate(segment, limits.fetchOffset);
-      throwIfDamaged(segment, position, limits);
+      throwIfCorrupt(segment, position, limits);
       if (position !== undefined) return this.#readAt(segment, position, limits);
     }
     return emptyRead(limits.fetchOffset);
@@ -105,7 +105,7 @@ export class SegmentReader {
     let buffer = readBytes(segment, position, length, limits);
     const validBytes = countValidBytes(segment, position, buffer, limits.fetchOffset);
     if (validBytes < available) {
-      throwIfDamaged(segment, position, limits);
+      throwIfCorrupt(segment, position, limits);
       available = validBytes;
       buffer = buffer.subarray(0, validBytes);
     }
@@ -153,17 +153,17 @@ function countValidBytes(segment: LogSegment, position: number, buffer: Buffer, 
     scanner.borrow(buffer);
     while (scanner.next() && scanner.skipped.length === 0 && scanner.isNextLoaded);
   }
-  return (health.nextDamagePosition(position) ?? segment.sizeBytes) - position;
+  return (health.nextCorruptPosition(position) ?? segment.sizeBytes) - position;
 }
 
 // Throws if there is corruption between the offset and the batch at `position`, because readers must not skip it. The
 // offset may be in a gap that compaction left before the corruption.
-function throwIfDamaged(segment: LogSegment, position: number | undefined, limits: ReadLimits): void {
-  if (segment.health.damagedRanges.length === 0) return;
+function throwIfCorrupt(segment: LogSegment, position: number | undefined, limits: ReadLimits): void {
+  if (segment.health.corruptRanges.length === 0) return;
   const { fetchOffset, skipsMissing } = limits;
-  const damage = segment.health.firstDamageBetween(fetchOffset, position ?? segment.sizeBytes);
-  if (damage === undefined || (skipsMissing && damage.endPosition === damage.position)) return;
-  throw new DamagedRecordError(Math.max(fetchOffset, damage.firstOffset), segment.path, damage.position);
+  const corruptRange = segment.health.firstCorruptRangeBetween(fetchOffset, position ?? segment.sizeBytes);
+  if (corruptRange === undefined || (skipsMissing && corruptRange.endPosition === corruptRange.position)) return;
+  throw new CorruptRecordError(Math.max(fetchOffset, corruptRange.firstOffset), segment.path, corruptRange.position);
 }
 
 function corruptAt(segment: LogSegment, position: number): KafkaError {

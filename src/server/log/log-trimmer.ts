@@ -23,10 +23,10 @@ export class LogTrimmer {
   updateHighWatermark(offset: number): number {
     const before = this.#core.highWatermark;
     this.#core.highWatermark = Math.min(Math.max(offset, this.#core.logStartOffset), this.#core.logEndOffset);
-    if (this.#core.highWatermark !== before) this.#core.reportChange();
+    if (this.#core.highWatermark !== before) this.#core.notifyChanged();
     if (this.#core.producers.onHighWatermark(this.#core.highWatermark)) {
       this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
-      this.#core.reportChange();
+      this.#core.notifyChanged();
     }
     return this.#core.highWatermark;
   }
@@ -57,7 +57,7 @@ export class LogTrimmer {
       } catch (error) {
         if (!isDiskFull(error)) throw error;
         // The records are deleted in any case. The next check of retention repeats these steps.
-        core.reportChange();
+        core.notifyChanged();
       }
     });
     return hasMoved;
@@ -72,7 +72,7 @@ export class LogTrimmer {
       this.#core.generation++;
       this.#core.isDirty = true;
       this.#core.reader.reset();
-      this.#core.reportChange();
+      this.#core.notifyChanged();
       flusher.markDirectoryDirty();
     }
     segments.discardFirst(count);
@@ -98,7 +98,7 @@ export class LogTrimmer {
     if (offset <= this.#core.logStartOffset) return false;
     this.#core.logStartOffset = offset;
     this.#core.flusher.onLogStartAdvanced(offset);
-    this.#core.reportChange();
+    this.#core.notifyChanged();
     this.#core.producers.onLogStartOffset(offset);
     this.#core.isDirty = true;
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
@@ -157,11 +157,11 @@ export class LogTrimmer {
   }
 
   #afterTruncation(): void {
-    this.#core.clearObsoleteDamage();
+    this.#core.clearObsoleteCorruption();
     this.#core.generation++;
     const { recoveryPoint } = this.#core.flusher;
     this.#core.flusher.onTruncate(this.#core.logEndOffset);
-    this.#core.reportChange();
+    this.#core.notifyChanged();
     if (this.#core.flusher.recoveryPoint < recoveryPoint) this.#core.onRecoveryPointLowered?.();
     this.#core.reader.reset();
     this.#core.isDirty = true;
@@ -196,7 +196,7 @@ export class LogTrimmer {
     }
     this.#core.generation++;
     this.#core.reader.reset();
-    this.#core.reportChange();
+    this.#core.notifyChanged();
     return count;
   }
 

@@ -4,7 +4,7 @@ import type { Random } from '../../common/base/random.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
-import type { DamageRegistry } from './recovery/damage-registry.ts';
+import type { CorruptionRegistry } from './recovery/damage-registry.ts';
 import type { FilePool } from './segments/file-pool.ts';
 
 /**
@@ -158,6 +158,6 @@ export interface OpenLogOptions {
   /** Called before records from `offset` on are replaced by those of another replica, which may be less compacted. */
   readonly onRecordsReplaced?: (offset: number) => void;
   /** Records detected corruption and data loss. Default: an in-memory registry for this log alone. */
-  readonly damageRegistry?: DamageRegistry;
+  readonly corruptionRegistry?: CorruptionRegistry;
   readonly environment: LogEnvironment;
 }

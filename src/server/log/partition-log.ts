@@ -8,7 +8,7 @@ import { removeLater, suffixedLogDirPath } from './directories/directory-removal
 import type { DirectoryRenames } from './directories/directory-renames.ts';
 import { LogAppender } from './log-appender.ts';
 import type { LogCore } from './log-core.ts';
-import { collectAbortedTransactions, DamagedRecordError, emptyRead } from './log-reader.ts';
+import { CorruptRecordError, collectAbortedTransactions, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
 import { lookUpOffset } from './offset-lookup.ts';
@@ -25,8 +25,8 @@ import type {
   TimestampAndOffset,
   VerificationGuard,
 } from './partition-log-types.ts';
-import type { DamageReport } from './recovery/damage-registry.ts';
-import type { InDoubtRange, LogDamage } from './recovery/log-damage.ts';
+import type { CorruptionReport } from './recovery/damage-registry.ts';
+import type { InDoubtRange, LogCorruption } from './recovery/log-damage.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { detectMissingRanges, findRemovedFiles } from './recovery/missing-ranges.ts';
 import { openLogCore } from './recovery/open-log.ts';
@@ -100,7 +100,7 @@ export class PartitionLog {
     const { recoveryPoint } = this.#core.flusher;
     // Missing records must stay above the recovery point. Below it they would count as compacted at the next start.
     if (this.#core.config.cleanupPolicy.includes('compact')) return recoveryPoint;
-    const missing = this.#core.segments.damage.find(({ kind }) => kind === 'missing');
+    const missing = this.#core.segments.corruptions.find(({ kind }) => kind === 'missing');
     return Math.min(recoveryPoint, missing?.firstOffset ?? recoveryPoint);
   }
 
@@ -129,8 +129,8 @@ export class PartitionLog {
   }
 
   /** The corrupt or missing ranges of the log in ascending order. */
-  get damage(): readonly LogDamage[] {
-    return this.#repairer.damage;
+  get corruptions(): readonly LogCorruption[] {
+    return this.#repairer.corruptions;
   }
 
   /** The ranges with transactions whose markers may be lost to corruption. read_committed fetches fail there. */
@@ -138,7 +138,7 @@ export class PartitionLog {
     return this.#repairer.inDoubtRanges;
   }
 
-  findRemovedFiles(): DamageReport | undefined {
+  findRemovedFiles(): CorruptionReport | undefined {
     return findRemovedFiles(this.#core);
   }
 
@@ -153,23 +153,27 @@ export class PartitionLog {
    * batches, or none. Returns false when the corrupt range does not exist any more. Throws CORRUPT_MESSAGE when the
    * batches are invalid or do not fit.
    */
-  replaceDamaged(damage: LogDamage, batches: readonly Buffer[], endOffset = damage.nextOffset): boolean {
-    return this.#repairer.replace(damage, batches, endOffset);
+  replaceCorruptRange(
+    corruption: LogCorruption,
+    batches: readonly Buffer[],
+    endOffset = corruption.nextOffset,
+  ): boolean {
+    return this.#repairer.replace(corruption, batches, endOffset);
   }
 
   /** Sets a listener for new corruption. It is called in the middle of a read, so it must not use the log. */
-  set onDamage(listener: (() => void) | undefined) {
-    this.#core.onDamage = listener;
+  set onCorruption(listener: (() => void) | undefined) {
+    this.#core.onCorruption = listener;
   }
 
-  /** Sets a listener for changes. It is called once, in the middle of a change, and again only after {@link watchChanges}. */
+  /** Sets a listener for changes. It is called once, in the middle of a change, and again only after {@link rearmChangeListener}. */
   set onChanged(listener: (() => void) | undefined) {
     this.#core.onChanged = listener;
   }
 
   /** Re-arms the change listener. Must be called whenever the log is removed from a list of changed logs. */
-  watchChanges(): void {
-    this.#core.reportsNextChange = true;
+  rearmChangeListener(): void {
+    this.#core.isChangeListenerArmed = true;
   }
 
   get isClosed(): boolean {
@@ -250,14 +254,14 @@ export class PartitionLog {
   }
 
   /** Reads up to the log end like {@link read}, but skips corruption instead of throwing. */
-  readAcrossDamage(fetchOffset: number, maxBytes: number): ReadResult {
+  readSkippingCorruption(fetchOffset: number, maxBytes: number): ReadResult {
     try {
       return this.read(fetchOffset, maxBytes, this.logEndOffset, true);
     } catch (error) {
-      const damagedOffset = error instanceof DamagedRecordError ? error.offset : fetchOffset;
-      const nextOffset = this.#repairer.nextReadableOffset(damagedOffset);
+      const corruptOffset = error instanceof CorruptRecordError ? error.offset : fetchOffset;
+      const nextOffset = this.#repairer.nextReadableOffset(corruptOffset);
       if (nextOffset === undefined) throw error;
-      return this.readAcrossDamage(nextOffset, maxBytes);
+      return this.readSkippingCorruption(nextOffset, maxBytes);
     }
   }
 
@@ -404,7 +408,7 @@ export class PartitionLog {
     }
     if (this.hasOngoingTransaction(producerId, producerEpoch)) return undefined;
     const nowMs = this.#core.environment.clock.nowMs();
-    this.#core.reportChange();
+    this.#core.notifyChanged();
     return this.#core.producers.startVerification(producerId, sequence, producerEpoch, supportsEpochBump, nowMs);
   }
 

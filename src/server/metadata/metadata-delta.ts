@@ -87,26 +87,26 @@ export class MetadataDelta {
 }
 
 /** The differences between two images, for a node whose state was replaced by a snapshot. */
-export function changesBetween(before: MetadataImage, after: MetadataImage): MetadataDelta {
-  const changes = new MetadataDelta();
-  for (const topic of before.topics()) if (after.topicById(topic.id) === undefined) changes.topicDeleted(topic);
+export function deltaBetween(before: MetadataImage, after: MetadataImage): MetadataDelta {
+  const delta = new MetadataDelta();
+  for (const topic of before.topics()) if (after.topicById(topic.id) === undefined) delta.topicDeleted(topic);
   for (const topic of after.topics()) {
     const previous = before.topicById(topic.id);
-    if (previous === undefined) changes.topicCreated(topic.id);
+    if (previous === undefined) delta.topicCreated(topic.id);
     for (const [id, partition] of topic.partitions.entries()) {
       const old = previous?.partitions[id];
-      if (old === undefined || !samePartition(old, partition)) changes.partitionChanged(topic.id, id, old);
+      if (old === undefined || !samePartition(old, partition)) delta.partitionChanged(topic.id, id, old);
     }
   }
   for (const image of [before, after]) {
     for (const id of image.brokers.keys()) {
-      if (before.brokers.get(id) !== after.brokers.get(id)) changes.brokerChanged(id);
+      if (before.brokers.get(id) !== after.brokers.get(id)) delta.brokerChanged(id);
     }
     for (const id of image.controllers.keys()) {
-      if (before.controllers.get(id) !== after.controllers.get(id)) changes.controllerChanged(id);
+      if (before.controllers.get(id) !== after.controllers.get(id)) delta.controllerChanged(id);
     }
     for (const [type, name] of image.configuredResources()) {
-      if (!sameConfigs(before.configs(type, name), after.configs(type, name))) changes.configChanged(type, name);
+      if (!sameConfigs(before.configs(type, name), after.configs(type, name))) delta.configChanged(type, name);
     }
   }
   for (const part of [
@@ -117,9 +117,9 @@ export function changesBetween(before: MetadataImage, after: MetadataImage): Met
     'delegationTokens',
     'producerIds',
   ] as const) {
-    changes.partChanged(part);
+    delta.partChanged(part);
   }
-  return changes;
+  return delta;
 }
 
 function sameConfigs(a: ReadonlyMap<string, string>, b: ReadonlyMap<string, string>): boolean {

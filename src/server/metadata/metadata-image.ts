@@ -204,47 +204,47 @@ export class MetadataImage {
    * buffers the records of a transaction until it ends. Throws KafkaError UNKNOWN_SERVER_ERROR when the record
    * contradicts the state, which never happens with a correct log.
    */
-  apply(record: MetadataRecord, changes: MetadataDelta = new MetadataDelta()): void {
+  apply(record: MetadataRecord, delta: MetadataDelta = new MetadataDelta()): void {
     switch (record.type) {
       case 'TopicRecord':
-        this.#applyTopic(record.body, changes);
+        this.#applyTopic(record.body, delta);
         return;
       case 'PartitionRecord':
-        this.#applyPartition(record.body, changes);
+        this.#applyPartition(record.body, delta);
         return;
       case 'PartitionChangeRecord':
-        this.#applyPartitionChange(record.body, changes);
+        this.#applyPartitionChange(record.body, delta);
         return;
       case 'RemoveTopicRecord':
-        this.#applyRemoveTopic(record.body, changes);
+        this.#applyRemoveTopic(record.body, delta);
         return;
       case 'ClearElrRecord':
-        this.#applyClearElr(record.body, changes);
+        this.#applyClearElr(record.body, delta);
         return;
       case 'ConfigRecord':
-        this.#applyConfig(record.body, changes);
+        this.#applyConfig(record.body, delta);
         return;
       case 'FeatureLevelRecord':
-        this.#applyFeatureLevel(record.body, changes);
+        this.#applyFeatureLevel(record.body, delta);
         return;
       case 'ProducerIdsRecord':
         this.#nextProducerId = record.body.nextProducerId;
-        changes.partChanged('producerIds');
+        delta.partChanged('producerIds');
         return;
       case 'RegisterBrokerRecord':
       case 'UnregisterBrokerRecord':
       case 'BrokerRegistrationChangeRecord':
       case 'FenceBrokerRecord':
       case 'UnfenceBrokerRecord':
-        this.#applyBroker(record, changes);
+        this.#applyBroker(record, delta);
         return;
       case 'RegisterControllerRecord':
         this.#controllers.set(record.body.controllerId, controllerFromRecord(record.body));
-        changes.controllerChanged(record.body.controllerId);
+        delta.controllerChanged(record.body.controllerId);
         return;
       case 'UnregisterControllerRecord':
         this.#controllers.delete(record.body.controllerId);
-        changes.controllerChanged(record.body.controllerId);
+        delta.controllerChanged(record.body.controllerId);
         return;
       case 'NoOpRecord':
       case 'ZkMigrationRecord':
@@ -253,17 +253,17 @@ export class MetadataImage {
       case 'AbortTransactionRecord':
         return;
       default:
-        changes.partChanged(this.#security.apply(record));
+        delta.partChanged(this.#security.apply(record));
     }
   }
 
-  #applyTopic(record: MetadataRecordBody<'TopicRecord'>, changes: MetadataDelta): void {
+  #applyTopic(record: MetadataRecordBody<'TopicRecord'>, delta: MetadataDelta): void {
     if (this.#topicsByName.has(record.name)) throw inconsistent(`topic ${record.name} is created a second time`);
     const topic: MutableTopic = { name: record.name, id: record.topicId, partitions: [] };
     this.#topicsByName.set(topic.name, topic);
     this.#topicsById.set(topic.id, topic);
     this.#updateSimilarNames(topic.name, true);
-    changes.topicCreated(topic.id);
+    delta.topicCreated(topic.id);
   }
 
   #topicOrThrow(topicId: Uuid): MutableTopic {
@@ -272,23 +272,23 @@ export class MetadataImage {
     return topic;
   }
 
-  #applyPartition(record: MetadataRecordBody<'PartitionRecord'>, changes: MetadataDelta): void {
+  #applyPartition(record: MetadataRecordBody<'PartitionRecord'>, delta: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     const previous = topic.partitions[record.partitionId];
     if (record.partitionId < 0) throw inconsistent(`a partition of ${topic.name} has number ${record.partitionId}`);
     if (previous === undefined) this.#partitionCount++;
     this.#setPartition(topic, record.partitionId, partitionFromRecord(record));
-    changes.partitionChanged(topic.id, record.partitionId, previous);
+    delta.partitionChanged(topic.id, record.partitionId, previous);
   }
 
-  #applyPartitionChange(record: MetadataRecordBody<'PartitionChangeRecord'>, changes: MetadataDelta): void {
+  #applyPartitionChange(record: MetadataRecordBody<'PartitionChangeRecord'>, delta: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     const previous = topic.partitions[record.partitionId];
     if (previous === undefined) throw inconsistent(`${topic.name} has no partition ${record.partitionId} to change`);
     const after = changedPartition(previous, record);
     this.#setPartition(topic, record.partitionId, after);
-    changes.partitionChanged(topic.id, record.partitionId, previous);
-    changes.partitionChanges.push({ topicId: topic.id, partition: record.partitionId, before: previous, after });
+    delta.partitionChanged(topic.id, record.partitionId, previous);
+    delta.partitionChanges.push({ topicId: topic.id, partition: record.partitionId, before: previous, after });
   }
 
   #setPartition(topic: MutableTopic, index: number, partition: PartitionRegistration): void {
@@ -300,18 +300,18 @@ export class MetadataImage {
     else this.#imbalancedCounts.set(topic.id, count);
   }
 
-  #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, changes: MetadataDelta): void {
+  #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, delta: MetadataDelta): void {
     const topic = this.#topicOrThrow(record.topicId);
     this.#topicsById.delete(topic.id);
     this.#topicsByName.delete(topic.name);
     this.#updateSimilarNames(topic.name, false);
     this.#imbalancedCounts.delete(topic.id);
     this.#partitionCount -= topic.partitions.length;
-    if (this.#configs.get(RESOURCE_TOPIC)?.delete(topic.name)) changes.configChanged(RESOURCE_TOPIC, topic.name);
-    changes.topicDeleted(topic);
+    if (this.#configs.get(RESOURCE_TOPIC)?.delete(topic.name)) delta.configChanged(RESOURCE_TOPIC, topic.name);
+    delta.topicDeleted(topic);
   }
 
-  #applyClearElr(record: MetadataRecordBody<'ClearElrRecord'>, changes: MetadataDelta): void {
+  #applyClearElr(record: MetadataRecordBody<'ClearElrRecord'>, delta: MetadataDelta): void {
     const topics =
       record.topicName === '' ? [...this.#topicsById.values()] : [this.#topicsByName.get(record.topicName)];
     for (const topic of topics) {
@@ -321,48 +321,48 @@ export class MetadataImage {
         const next = withoutElr(partition);
         if (next === partition) continue;
         topic.partitions[id] = next;
-        changes.partitionChanged(topic.id, id, partition);
+        delta.partitionChanged(topic.id, id, partition);
       }
     }
   }
 
-  #applyConfig(record: MetadataRecordBody<'ConfigRecord'>, changes: MetadataDelta): void {
+  #applyConfig(record: MetadataRecordBody<'ConfigRecord'>, delta: MetadataDelta): void {
     const resources = getOrInsert(this.#configs, record.resourceType, () => new Map());
     const configs = getOrInsert(resources, record.resourceName, () => new Map());
     if (record.value === null) configs.delete(record.name);
     else configs.set(record.name, record.value);
     if (configs.size === 0) resources.delete(record.resourceName);
-    changes.configChanged(record.resourceType, record.resourceName);
+    delta.configChanged(record.resourceType, record.resourceName);
   }
 
-  #applyFeatureLevel(record: MetadataRecordBody<'FeatureLevelRecord'>, changes: MetadataDelta): void {
+  #applyFeatureLevel(record: MetadataRecordBody<'FeatureLevelRecord'>, delta: MetadataDelta): void {
     if (record.featureLevel === 0) this.#features.delete(record.name);
     else this.#features.set(record.name, record.featureLevel);
-    changes.partChanged('features');
+    delta.partChanged('features');
   }
 
-  #applyBroker(record: Extract<MetadataRecord, { type: `${string}Broker${string}` }>, changes: MetadataDelta): void {
+  #applyBroker(record: Extract<MetadataRecord, { type: `${string}Broker${string}` }>, delta: MetadataDelta): void {
     if (record.type === 'RegisterBrokerRecord') {
       const broker = brokerFromRecord(record.body);
       this.#brokers.set(broker.id, broker);
-      changes.brokerChanged(broker.id);
+      delta.brokerChanged(broker.id);
       return;
     }
     if (record.type === 'BrokerRegistrationChangeRecord') {
       const broker = changedBroker(this.#brokers.get(record.body.brokerId), record.body);
       this.#brokers.set(broker.id, broker);
-      changes.brokerChanged(broker.id);
+      delta.brokerChanged(broker.id);
       return;
     }
     if (record.type === 'UnregisterBrokerRecord') {
       this.#brokers.delete(record.body.brokerId);
-      changes.brokerChanged(record.body.brokerId);
+      delta.brokerChanged(record.body.brokerId);
       return;
     }
     const { id, epoch } = record.body;
     const broker = checkEpoch(this.#brokers.get(id), id, epoch);
     this.#brokers.set(id, { ...broker, fenced: record.type === 'FenceBrokerRecord' });
-    changes.brokerChanged(id);
+    delta.brokerChanged(id);
   }
 
   /** The records that produce this image, in the order of Kafka's snapshots. */

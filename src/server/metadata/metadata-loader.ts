@@ -1,5 +1,5 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { changesBetween, MetadataDelta } from './metadata-delta.ts';
+import { deltaBetween, MetadataDelta } from './metadata-delta.ts';
 import { MetadataImage } from './metadata-image.ts';
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from './metadata-record.ts';
 
@@ -13,7 +13,7 @@ export interface CommittedMetadataBatch {
 }
 
 /** Called after records were applied, with the resulting delta. */
-export type MetadataPublisher = (image: MetadataImage, changes: MetadataDelta) => void;
+export type MetadataPublisher = (image: MetadataImage, delta: MetadataDelta) => void;
 
 /**
  * Applies the committed metadata log to an image. Records between BeginTransactionRecord and EndTransactionRecord are
@@ -52,13 +52,13 @@ export class MetadataLoader {
    * then stop.
    */
   handleCommit(batches: readonly CommittedMetadataBatch[]): void {
-    const changes = new MetadataDelta();
+    const delta = new MetadataDelta();
     for (const batch of batches) {
-      for (const value of batch.values) this.#handleRecord(decodeMetadataRecord(value), changes);
+      for (const value of batch.values) this.#handleRecord(decodeMetadataRecord(value), delta);
       this.#lastAppliedOffset = batch.baseOffset + batch.values.length - 1;
       this.#lastAppliedEpoch = batch.epoch;
     }
-    this.#publish(changes);
+    this.#publish(delta);
   }
 
   /** Moves the position to `offset` when the log continues with control batches, which have no metadata records. */
@@ -72,12 +72,12 @@ export class MetadataLoader {
   handleLoadSnapshot(values: Iterable<Buffer>, endOffset: number, epoch: number): void {
     const next = new MetadataImage();
     for (const value of values) next.apply(decodeMetadataRecord(value));
-    const changes = changesBetween(this.image, next);
+    const delta = deltaBetween(this.image, next);
     this.image.copyFrom(next);
     this.#transactionRecords = undefined;
     this.#lastAppliedOffset = endOffset - 1;
     this.#lastAppliedEpoch = epoch;
-    this.#publish(changes);
+    this.#publish(delta);
   }
 
   /** The record values for a snapshot of the current image. Throws Error while a transaction is open. */
@@ -87,7 +87,7 @@ export class MetadataLoader {
     return this.image.toRecords().map(encodeMetadataRecord);
   }
 
-  #handleRecord(record: MetadataRecord, changes: MetadataDelta): void {
+  #handleRecord(record: MetadataRecord, delta: MetadataDelta): void {
     switch (record.type) {
       case 'BeginTransactionRecord':
         if (this.#transactionRecords !== undefined) throw unexpectedRecordError(record);
@@ -95,7 +95,7 @@ export class MetadataLoader {
         return;
       case 'EndTransactionRecord':
         if (this.#transactionRecords === undefined) throw unexpectedRecordError(record);
-        for (const buffered of this.#transactionRecords) this.image.apply(buffered, changes);
+        for (const buffered of this.#transactionRecords) this.image.apply(buffered, delta);
         this.#transactionRecords = undefined;
         return;
       case 'AbortTransactionRecord':
@@ -104,12 +104,12 @@ export class MetadataLoader {
         return;
       default:
         if (this.#transactionRecords !== undefined) this.#transactionRecords.push(record);
-        else this.image.apply(record, changes);
+        else this.image.apply(record, delta);
     }
   }
 
-  #publish(changes: MetadataDelta): void {
-    for (const publisher of this.#publishers) publisher(this.image, changes);
+  #publish(delta: MetadataDelta): void {
+    for (const publisher of this.#publishers) publisher(this.image, delta);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { oncePerKey } from '../../common/base/once-per-key.ts';
+import { memoize } from '../../common/base/once-per-key.ts';
 import { Reader } from '../../common/protocol/reader.ts';
 import type { Decoded, Fields, Input, InputFields, MessageSchema } from '../../common/protocol/schema.ts';
 import { includesVersion } from '../../common/protocol/versions.ts';
@@ -127,7 +127,7 @@ export function metadataRecord<T extends MetadataRecordType>(
 }
 
 // The defaults are created once per type, because a snapshot has a record for every partition.
-const defaultsOf = oncePerKey((type: MetadataRecordType): Record<string, unknown> => {
+const defaultsOf = memoize((type: MetadataRecordType): Record<string, unknown> => {
   const fields = Object.entries(metadataRecordSchema(type).fields);
   return Object.fromEntries(fields.map(([name, field]) => [name, field.defaultValue]));
 });

@@ -56,8 +56,8 @@ export class RaftCore {
   readonly #quorumStateFile: QuorumStateFile;
   #state: EpochState;
   #timer: Timer | undefined;
-  #isAdvancing = false;
-  #mustRunAgain = false;
+  #isPolling = false;
+  #mustPollAgain = false;
   #isStarted = false;
   #isStopped = false;
   #isShuttingDown = false;
@@ -76,11 +76,11 @@ export class RaftCore {
     this.controlState = new KRaftControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
     checkMetadataLoss(this.log, this.controlState.voters, this.localKey, options);
-    if (this.log.truncation !== undefined) options.onDamage?.(this.log.truncation);
+    if (this.log.truncation !== undefined) options.onCorruption?.(this.log.truncation);
     checkVoterIdentity(this.log, this.controlState.voters, this.localKey, options);
     const { transport, config, random, clock } = options;
     const sources = leaderDiscoveryNodes(options, this.controlState);
-    this.requests = new RequestManager(transport, sources, config, random, clock, () => this.advance());
+    this.requests = new RequestManager(transport, sources, config, random, clock, () => this.runPollLoop());
     this.syncer = new LogSyncer(
       this.log,
       () => this.#onSynced(),
@@ -207,7 +207,7 @@ export class RaftCore {
       this.fetchPurgatory.failAll();
     }
     if (next.name !== 'Prospective' || from.name !== 'Prospective') this.requests.resetAll();
-    this.#mustRunAgain = true;
+    this.#mustPollAgain = true;
   }
 
   #persist({ epoch, leaderId, votedKey }: EpochState): void {
@@ -331,13 +331,13 @@ export class RaftCore {
     this.log.append(batch, this.epoch);
     this.controlState.applyControlRecords(batch);
     this.syncer.sync();
-    this.updateLeader();
-    this.#mustRunAgain = true;
+    this.updateLeaderEndOffset();
+    this.#mustPollAgain = true;
     return this.log.endOffset - 1;
   }
 
   /** Updates the leader's own progress after a sync, and completes fetches that wait for new records. */
-  updateLeader(): void {
+  updateLeaderEndOffset(): void {
     const state = this.#state;
     if (state.name !== 'Leader') return;
     if (state.progress.updateLocal(this.syncer.syncedOffset, this.controlState.voters))
@@ -352,17 +352,17 @@ export class RaftCore {
     this.log.updateHighWatermark(highWatermark);
     this.onHighWatermark(state);
     this.fetchPurgatory.completeAll();
-    this.#mustRunAgain = true;
+    this.#mustPollAgain = true;
   }
 
   #onSynced(): void {
-    this.runAndPoll(() => this.updateLeader());
+    this.runAndPoll(() => this.updateLeaderEndOffset());
   }
 
   /** Runs an operation that may change the state, then performs the due actions. */
   runAndPoll(run: () => void): void {
     this.runOrFail(run);
-    this.advance();
+    this.runPollLoop();
   }
 
   /** Runs an operation. An error, from the disk or from a bug, stops the node. */
@@ -376,27 +376,27 @@ export class RaftCore {
   }
 
   /** Performs the due actions and sets the timer for the next one. */
-  advance(): void {
-    this.#mustRunAgain = true;
-    if (this.#isAdvancing || this.#isStopped || !this.#isStarted) return;
-    this.#isAdvancing = true;
+  runPollLoop(): void {
+    this.#mustPollAgain = true;
+    if (this.#isPolling || this.#isStopped || !this.#isStarted) return;
+    this.#isPolling = true;
     let waitMs = 0;
     try {
-      for (let round = 0; (this.#mustRunAgain || waitMs <= 0) && round < MAX_ROUNDS && !this.#isStopped; round++) {
-        this.#mustRunAgain = false;
+      for (let round = 0; (this.#mustPollAgain || waitMs <= 0) && round < MAX_ROUNDS && !this.#isStopped; round++) {
+        this.#mustPollAgain = false;
         waitMs = this.poll();
         if (!this.#isStopped) this.listeners.update(() => this.#state);
       }
     } catch (error) {
       this.fail(error);
     } finally {
-      this.#isAdvancing = false;
+      this.#isPolling = false;
     }
     if (this.#isStopped) return;
     this.#timer?.cancel();
     this.#timer = undefined;
     if (Number.isFinite(waitMs)) {
-      this.#timer = this.options.clock.schedule(Math.max(1, Math.ceil(waitMs)), () => this.advance());
+      this.#timer = this.options.clock.schedule(Math.max(1, Math.ceil(waitMs)), () => this.runPollLoop());
     }
   }
 

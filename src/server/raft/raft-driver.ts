@@ -77,7 +77,7 @@ export class RaftDriver {
     return this.#cleaningDeadlineMs - nowMs;
   }
 
-  #untilMs(deadlineMs: number): number {
+  #remainingMs(deadlineMs: number): number {
     return Math.max(0, deadlineMs - this.#core.nowMs);
   }
 
@@ -128,7 +128,7 @@ export class RaftDriver {
       core.becomeProspective();
       return 0;
     }
-    return Math.min(this.#fetchFromBootstrapServer(), this.#untilMs(state.electionDeadlineMs));
+    return Math.min(this.#fetchFromBootstrapServer(), this.#remainingMs(state.electionDeadlineMs));
   }
 
   #fetchFromBootstrapServer(): number {
@@ -153,7 +153,7 @@ export class RaftDriver {
       else endPreVote(core);
       return 0;
     }
-    const untilDeadlineMs = core.isShuttingDown ? NEVER : this.#untilMs(state.electionDeadlineMs);
+    const untilDeadlineMs = core.isShuttingDown ? NEVER : this.#remainingMs(state.electionDeadlineMs);
     if (state.election.isRejected) return untilDeadlineMs;
     const waitMs = this.#sendToVoters(state.election.unrecordedVoters, (voter, destination) =>
       this.#send(
@@ -179,14 +179,14 @@ export class RaftDriver {
     if (nowMs >= state.updateVoterDeadlineMs) {
       const update = this.#mustUpdateVoter(state) ? this.#sendUpdateVoter(state) : undefined;
       waitMs = update?.waitMs ?? this.#fetchFromBestNode(state);
-      if (update === undefined || update.isSent) this.#resetUpdateVoter(state);
+      if (update === undefined || update.isSent) this.#resetUpdateVoterTimer(state);
     } else {
       waitMs = this.#fetchFromBestNode(state);
     }
-    return Math.min(waitMs, this.#untilMs(state.fetchDeadlineMs));
+    return Math.min(waitMs, this.#remainingMs(state.fetchDeadlineMs));
   }
 
-  #resetUpdateVoter(state: FollowerState): void {
+  #resetUpdateVoterTimer(state: FollowerState): void {
     state.updateVoterDeadlineMs = this.#core.nowMs + this.#core.options.config.fetchTimeoutMs;
   }
 
@@ -244,7 +244,7 @@ export class RaftDriver {
     const mayJoin = core.controlState.isReconfigurable && core.options.canBecomeVoter && core.options.config.autoJoin;
     if (mayJoin && core.nowMs >= state.updateVoterDeadlineMs) {
       const sent = this.#sendJoin(state);
-      if (sent.isSent) this.#resetUpdateVoter(state);
+      if (sent.isSent) this.#resetUpdateVoterTimer(state);
       return sent.waitMs;
     }
     return this.#fetchFromBestNode(state);
@@ -259,7 +259,7 @@ export class RaftDriver {
     const acceptedErrorCodes: readonly number[] = [ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT];
     const handle = (errorCode: number, noChangeErrorCode: number): boolean => {
       if (!acceptedErrorCodes.includes(errorCode) && errorCode !== noChangeErrorCode) return false;
-      if (core.state.name === 'Follower') this.#resetUpdateVoter(core.state);
+      if (core.state.name === 'Follower') this.#resetUpdateVoterTimer(core.state);
       return true;
     };
     if (old !== undefined) {
@@ -366,7 +366,7 @@ export class RaftDriver {
       core.becomeUnattached(state.epoch + 1);
       return 0;
     }
-    return Math.min(waitMs, this.#untilMs(state.electionDeadlineMs));
+    return Math.min(waitMs, this.#remainingMs(state.electionDeadlineMs));
   }
 }
 

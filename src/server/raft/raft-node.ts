@@ -151,7 +151,7 @@ export class RaftNode {
       if (canStop()) finish();
       else clock.schedule(SHUTDOWN_CHECK_MS, check);
     };
-    if (!canStop()) core.advance();
+    if (!canStop()) core.runPollLoop();
     check();
   }
 
@@ -163,7 +163,7 @@ export class RaftNode {
   /** Adds a listener. It receives all committed records from the log start, or from the latest snapshot. */
   addListener(listener: RaftListener): void {
     this.#core.listeners.add(listener);
-    this.#core.advance();
+    this.#core.runPollLoop();
   }
 
   removeListener(listener: RaftListener): void {
@@ -258,7 +258,7 @@ export class RaftNode {
       if (!isCallerError) core.fail(error);
       throw error;
     }
-    core.advance();
+    core.runPollLoop();
     return lastOffset;
   }
 
@@ -267,7 +267,7 @@ export class RaftNode {
     const { state } = this.#core;
     if (state.name !== 'Leader' || state.epoch !== epoch) return;
     state.isResignRequested = true;
-    this.#core.advance();
+    this.#core.runPollLoop();
   }
 
   /**
@@ -281,7 +281,7 @@ export class RaftNode {
       throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `this node does not lead in epoch ${epoch}`);
     }
     const isChange = this.#voterChanges.upgradeKRaftVersion(version, isValidationOnly);
-    this.#core.advance();
+    this.#core.runPollLoop();
     return isChange;
   }
 

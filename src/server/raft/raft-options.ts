@@ -3,7 +3,7 @@ import type { Logger } from '../../common/base/logger.ts';
 import type { Random } from '../../common/base/random.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
-import type { DamageReport } from '../log/recovery/damage-registry.ts';
+import type { CorruptionReport } from '../log/recovery/damage-registry.ts';
 import type { RaftConfig } from './raft-config.ts';
 import type { RaftEndpoint, RaftTransport } from './raft-types.ts';
 
@@ -37,7 +37,7 @@ export interface RaftNodeOptions {
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
   /** Called at startup when records were lost to corruption, which is already logged. */
-  readonly onDamage?: (damage: DamageReport) => void;
+  readonly onCorruption?: (report: CorruptionReport) => void;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly random: Random;

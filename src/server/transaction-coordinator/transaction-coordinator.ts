@@ -81,7 +81,7 @@ export class TransactionCoordinator {
   }
 
   #verify(sender: TransactionalProducer, reply: CoordinatorReply<PartitionErrorLookup>): void {
-    this.#onShard(
+    this.#runOnShard(
       sender,
       (outcome) => reply(verificationErrors(outcome)),
       (shard, respond) =>
@@ -105,14 +105,14 @@ export class TransactionCoordinator {
     computeTransition: TransitionFunction,
     reply: CoordinatorReply<ProducerIdResult>,
   ): void {
-    this.#onShard(
+    this.#runOnShard(
       sender,
       (outcome) => reply(producerIdResult(outcome)),
       (shard, respond) => shard.transitionAfterMarkers(sender.transactionalId, computeTransition, respond),
     );
   }
 
-  #onShard(
+  #runOnShard(
     { transactionalId }: TransactionalProducer,
     reply: CoordinatorReply<TransactionResult>,
     operation: (shard: TransactionShard, respond: CoordinatorReply<TransactionResult>) => void,

@@ -17,7 +17,7 @@ const TOPIC_COUNTERS = [
 ] as const;
 
 /** The traffic of this broker by topic, and a series without a topic for all of it, as in Kafka. */
-export function writeTraffic(exposition: Exposition, traffic: BrokerView['traffic']): void {
+export function writeTrafficMetrics(exposition: Exposition, traffic: BrokerView['traffic']): void {
   const { total } = traffic;
   const topics = [...traffic.topics].map(([topic, counts]) => ({ labels: labelsOf({ topic }), counts }));
   for (const [count, name, help] of TOPIC_COUNTERS) {
@@ -44,7 +44,7 @@ export function unhealthyReason({ node, metadata, quorum, onlineDataDirs }: Brok
 }
 
 /** The state of this broker and its disks. */
-export function writeBroker(exposition: Exposition, { node, metadata, onlineDataDirs }: BrokerView): void {
+export function writeBrokerMetrics(exposition: Exposition, { node, metadata, onlineDataDirs }: BrokerView): void {
   const registration = metadata.brokers.get(node.nodeId);
   const state =
     registration === undefined || registration.fenced
@@ -69,17 +69,17 @@ export function reportsForCluster({ node, metadata, quorum }: BrokerView): boole
 }
 
 /** Writes the broker info and the controller metrics. */
-export function writeCluster(
+export function writeClusterMetrics(
   exposition: Exposition,
   { node, metadata: image, quorum }: BrokerView,
   isClusterReporter: boolean,
   uncleanElections: number,
 ): void {
-  const registration = image.brokers.get(node.nodeId)?.listeners[0];
-  if (registration !== undefined) {
+  const listener = image.brokers.get(node.nodeId)?.listeners[0];
+  if (listener !== undefined) {
     exposition
       .gauge('kafka_broker_info', 'The address of a broker')
-      .add(1, labelsOf({ id: node.nodeId, address: `${registration.host}:${registration.port}` }));
+      .add(1, labelsOf({ id: node.nodeId, address: `${listener.host}:${listener.port}` }));
   }
   if (!isClusterReporter) return;
   let offline = 0;
@@ -124,7 +124,7 @@ export function countUncleanElections({ metadata, onMetadataChange }: BrokerView
 }
 
 /** The open connections of clients and other brokers. */
-export function writeConnections(exposition: Exposition, broker: BrokerView): void {
+export function writeConnectionMetrics(exposition: Exposition, broker: BrokerView): void {
   const byListener = new Map<string, number>();
   const bySoftware = new Map<string, number>();
   for (const info of broker.connections()) {
@@ -147,7 +147,7 @@ export function writeConnections(exposition: Exposition, broker: BrokerView): vo
  * Writes the quotas and their throttling. There is a series per quota, not per client, because client ids are
  * unbounded.
  */
-export function writeQuotas(exposition: Exposition, broker: BrokerView): void {
+export function writeQuotaMetrics(exposition: Exposition, broker: BrokerView): void {
   const limits = exposition.gauge('kafka_server_quota_limit', 'The value of a quota');
   const counts = exposition.counter(
     'kafka_server_quota_throttled_total',
@@ -173,17 +173,17 @@ export function writeQuotas(exposition: Exposition, broker: BrokerView): void {
 
 /** The metadata quorum's metrics, under both prefixes that dashboards use. */
 export class QuorumMetrics {
-  #lastMs = 0;
+  #lastScrapeMs = 0;
   #lastEndOffset: number | undefined;
 
   write(exposition: Exposition, broker: BrokerView, nowMs: number): void {
     const { leader, highWatermark, logEndOffset, state, votedId } = broker.quorum();
     const isLeader = state === 'Leader';
     const rate =
-      this.#lastEndOffset === undefined || nowMs <= this.#lastMs
+      this.#lastEndOffset === undefined || nowMs <= this.#lastScrapeMs
         ? 0
-        : Math.max(0, logEndOffset - this.#lastEndOffset) / ((nowMs - this.#lastMs) / 1000);
-    this.#lastMs = nowMs;
+        : Math.max(0, logEndOffset - this.#lastEndOffset) / ((nowMs - this.#lastScrapeMs) / 1000);
+    this.#lastScrapeMs = nowMs;
     this.#lastEndOffset = logEndOffset;
     for (const prefix of ['kafka_server_raftmetrics', 'kafka_server_raft_metrics']) {
       const gauge = (name: string, help: string, value: number, labels = ''): void =>

@@ -11,7 +11,7 @@ function sanitizeName(name: string): string {
 }
 
 /** Writes the metrics that clients have sent. Their prefix keeps them apart from those of the broker. */
-export async function writeClients(
+export async function writeClientMetrics(
   exposition: Exposition,
   clients: readonly ReportingClient[],
   timeSlicer: TimeSlicer,

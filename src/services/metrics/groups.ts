@@ -16,7 +16,7 @@ const LOOKUP_TIMEOUT_MS = 500;
 /** A share group whose state cannot be read must not hold up the next lookup for long. */
 const SHARE_TIMEOUT_MS = 5000;
 /** The number of offsets between checks whether to yield to the event loop. */
-const OFFSETS_PER_CHECK = 64;
+const OFFSETS_PER_YIELD_CHECK = 64;
 
 export interface MetricsContext {
   readonly clock: Clock;
@@ -26,7 +26,7 @@ export interface MetricsContext {
   onClose(run: () => void): void;
 }
 
-interface GroupTopic extends CommittedOffsets {
+interface GroupTopicOffsets extends CommittedOffsets {
   /** A share group has start offsets, and a `lag` of its own, because records are acknowledged in any order. */
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
 }
@@ -37,9 +37,9 @@ export class GroupMetrics {
   readonly #broker: BrokerView;
   /** The end offsets of partitions without a replica on this broker, by topic and partition. */
   #remoteEndOffsets: ReadonlyMap<string, number> = new Map();
-  #lookup: Promise<void> | undefined;
+  #endOffsetLookup: Promise<void> | undefined;
   /** The offsets of share groups by group id, as last read from the share coordinators. */
-  readonly #sharePositions = new Map<string, GroupTopic[]>();
+  readonly #shareOffsets = new Map<string, GroupTopicOffsets[]>();
   #shareLookup: Promise<unknown> | undefined;
 
   constructor(context: MetricsContext, broker: BrokerView) {
@@ -50,25 +50,25 @@ export class GroupMetrics {
   async write(exposition: Exposition, timeSlicer: TimeSlicer): Promise<void> {
     const broker = this.#broker;
     const members = exposition.gauge('kafka_consumergroup_members', 'Members of a group');
-    const positions: GroupTopic[] = broker.committedOffsets();
+    const groupOffsets: GroupTopicOffsets[] = broker.committedOffsets();
     const shareGroupIds = new Set<string>();
     for (const { groupId, type, memberCount } of broker.groups()) {
       members.add(memberCount, labelsOf({ consumergroup: groupId }));
       if (type === 'share') shareGroupIds.add(groupId);
     }
-    await Promise.all([this.#lookUpEndOffsets(positions), this.#lookUpShareGroups(shareGroupIds)]);
-    for (const groupId of shareGroupIds) positions.push(...(this.#sharePositions.get(groupId) ?? []));
+    await Promise.all([this.#lookUpEndOffsets(groupOffsets), this.#lookUpShareGroups(shareGroupIds)]);
+    for (const groupId of shareGroupIds) groupOffsets.push(...(this.#shareOffsets.get(groupId) ?? []));
     const current = exposition.gauge('kafka_consumergroup_current_offset', 'The committed offset');
     const lag = exposition.gauge('kafka_consumergroup_lag', 'Consumer lag');
     const currentSum = exposition.gauge('kafka_consumergroup_current_offset_sum', 'The sum of the committed offsets');
     const lagSum = exposition.gauge('kafka_consumergroup_lag_sum', 'Consumer lag, summed over a topic');
     let written = 0;
-    for (const { groupId, topic, offsets } of positions) {
+    for (const { groupId, topic, offsets } of groupOffsets) {
       const prefix = `{consumergroup="${escapeLabel(groupId)}",topic="${topic}"`;
       let offsetTotal = 0;
       let lagTotal = 0;
       for (const { partition, offset, lag: shareLag } of offsets) {
-        if (++written % OFFSETS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+        if (++written % OFFSETS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
         const labels = `${prefix},partition="${partition}"}`;
         const end =
           broker.replica(topic, partition)?.log.highWatermark ??
@@ -86,28 +86,28 @@ export class GroupMetrics {
   }
 
   // Sends ListOffsets to the leaders of partitions that have no local replica.
-  async #lookUpEndOffsets(positions: readonly GroupTopic[]): Promise<void> {
+  async #lookUpEndOffsets(groupOffsets: readonly GroupTopicOffsets[]): Promise<void> {
     const missing = new Map<string, TopicPartition>();
-    for (const { topic, offsets } of positions) {
+    for (const { topic, offsets } of groupOffsets) {
       for (const { partition } of offsets) {
         if (this.#broker.replica(topic, partition) === undefined)
           missing.set(partitionName(topic, partition), { topic, partition });
       }
     }
     if (missing.size === 0) return;
-    this.#lookup ??= this.#fetchEndOffsets([...missing.values()]).finally(() => {
-      this.#lookup = undefined;
+    this.#endOffsetLookup ??= this.#fetchEndOffsets([...missing.values()]).finally(() => {
+      this.#endOffsetLookup = undefined;
     });
-    await this.#waitBriefly(this.#lookup);
+    await this.#awaitWithTimeout(this.#endOffsetLookup);
   }
 
   async #lookUpShareGroups(groupIds: ReadonlySet<string>): Promise<void> {
-    for (const groupId of this.#sharePositions.keys()) if (!groupIds.has(groupId)) this.#sharePositions.delete(groupId);
+    for (const groupId of this.#shareOffsets.keys()) if (!groupIds.has(groupId)) this.#shareOffsets.delete(groupId);
     if (groupIds.size === 0) return;
     this.#shareLookup ??= Promise.all([...groupIds].map((groupId) => this.#fetchShareOffsets(groupId))).finally(() => {
       this.#shareLookup = undefined;
     });
-    await this.#waitBriefly(this.#shareLookup);
+    await this.#awaitWithTimeout(this.#shareLookup);
   }
 
   async #fetchShareOffsets(groupId: string): Promise<void> {
@@ -118,15 +118,15 @@ export class GroupMetrics {
       const started = found.flatMap(({ topic, partition, startOffset: offset, lag }) =>
         offset === undefined || lag === undefined ? [] : [{ topic, partition, offset, lag }],
       );
-      const positions = [...byTopic(started)].map(([topic, offsets]) => ({ groupId, topic, offsets }));
-      this.#sharePositions.set(groupId, positions);
+      const groupOffsets = [...byTopic(started)].map(([topic, offsets]) => ({ groupId, topic, offsets }));
+      this.#shareOffsets.set(groupId, groupOffsets);
     } catch (error) {
-      this.#sharePositions.delete(groupId);
+      this.#shareOffsets.delete(groupId);
       this.#context.logger.warn(`the metrics have no lag of share group ${nameText(groupId)}: ${error}`);
     }
   }
 
-  async #waitBriefly(lookup: Promise<unknown>): Promise<void> {
+  async #awaitWithTimeout(lookup: Promise<unknown>): Promise<void> {
     await withTimeout(this.#context.clock, LOOKUP_TIMEOUT_MS, lookup, true);
   }
 

@@ -9,16 +9,16 @@ import {
   QuorumMetrics,
   reportsForCluster,
   unhealthyReason,
-  writeBroker,
-  writeCluster,
-  writeConnections,
-  writeQuotas,
-  writeTraffic,
+  writeBrokerMetrics,
+  writeClusterMetrics,
+  writeConnectionMetrics,
+  writeQuotaMetrics,
+  writeTrafficMetrics,
 } from './broker.ts';
-import { writeClients } from './clients.ts';
+import { writeClientMetrics } from './clients.ts';
 import { Exposition } from './exposition.ts';
 import { GroupMetrics, type MetricsContext } from './groups.ts';
-import { writeReplicas, writeTopics } from './partitions.ts';
+import { writeReplicaMetrics, writeTopicMetrics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
 import { RequestMetrics } from './requests.ts';
 import { visibleMetrics } from './visible.ts';
@@ -47,14 +47,14 @@ export function metricsMount(context: MetricsContext & { readonly broker: Broker
     return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
   };
   const handler = new Router([{ method: 'GET', path: '/metrics', handle }]);
-  return { owns: ({ path }) => path === '/metrics', access: ACCESS, handler };
+  return { matches: ({ path }) => path === '/metrics', access: ACCESS, handler };
 }
 
 /** The HTTP handler of the health check endpoints. */
 export function healthMount({ broker }: { readonly broker: BrokerView | undefined }): Mount {
   const paths = ['/healthz', '/readyz'];
   const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthResponse(broker) })));
-  return { owns: ({ path }) => paths.includes(path), access: 'everybody', handler };
+  return { matches: ({ path }) => paths.includes(path), access: 'everybody', handler };
 }
 
 function healthResponse(broker: BrokerView | undefined): HttpResult {
@@ -78,17 +78,17 @@ function createCollector(context: MetricsContext, broker: BrokerView): () => Pro
     const timeSlicer = new TimeSlicer(clock);
     const isClusterReporter = reportsForCluster(broker);
     const partitions = [...broker.replicas()];
-    writeTraffic(exposition, broker.traffic);
-    writeBroker(exposition, broker);
-    writeCluster(exposition, broker, isClusterReporter, uncleanElections());
-    writeConnections(exposition, broker);
-    writeQuotas(exposition, broker);
+    writeTrafficMetrics(exposition, broker.traffic);
+    writeBrokerMetrics(exposition, broker);
+    writeClusterMetrics(exposition, broker, isClusterReporter, uncleanElections());
+    writeConnectionMetrics(exposition, broker);
+    writeQuotaMetrics(exposition, broker);
     requests.write(exposition);
     quorum.write(exposition, broker, clock.monotonicMs());
-    await writeReplicas(exposition, partitions, timeSlicer);
-    await writeTopics(exposition, broker, isClusterReporter, timeSlicer);
+    await writeReplicaMetrics(exposition, partitions, timeSlicer);
+    await writeTopicMetrics(exposition, broker, isClusterReporter, timeSlicer);
     await groups.write(exposition, timeSlicer);
-    await writeClients(exposition, broker.clientMetrics(), timeSlicer);
+    await writeClientMetrics(exposition, broker.clientMetrics(), timeSlicer);
     await processMetrics.write(exposition);
     return exposition.content;
   };

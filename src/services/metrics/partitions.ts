@@ -4,10 +4,10 @@ import type { TopicImage } from '../../server/metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 
 /** The number of partitions between checks whether to yield to the event loop. */
-const PARTITIONS_PER_CHECK = 64;
+const PARTITIONS_PER_YIELD_CHECK = 64;
 
 /** The partitions that have a replica on this broker, with the names of Kafka's own metrics. */
-export async function writeReplicas(
+export async function writeReplicaMetrics(
   exposition: Exposition,
   partitions: readonly ReplicaView[],
   timeSlicer: TimeSlicer,
@@ -30,7 +30,7 @@ export async function writeReplicas(
   );
   const counts = { leader: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 };
   for (const [i, { topic, partition, log, leadership, isr, registration }] of partitions.entries()) {
-    if (i % PARTITIONS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+    if (i % PARTITIONS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
     // Not labelsOf: topic names need no escaping, and this runs thousands of times.
     const labels = `{topic="${topic}",partition="${partition}"}`;
     const isLeader = leadership !== undefined;
@@ -60,7 +60,7 @@ export async function writeReplicas(
 }
 
 /** The topics of the cluster, with the names of kafka_exporter. */
-export async function writeTopics(
+export async function writeTopicMetrics(
   exposition: Exposition,
   broker: BrokerView,
   isClusterReporter: boolean,
@@ -85,7 +85,7 @@ export async function writeTopics(
     const first = partitions[0];
     if (first !== undefined && isReportedHere(first.leader)) count.add(partitions.length, labelsOf({ topic }));
     for (const [partition, registration] of partitions.entries()) {
-      if (++written % PARTITIONS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+      if (++written % PARTITIONS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
       if (!isReportedHere(registration.leader)) continue;
       const labels = `{topic="${topic}",partition="${partition}"}`;
       const log = broker.replica(topic, partition)?.log;

@@ -11,7 +11,7 @@ import { type Exposition, labelsOf } from './exposition.ts';
 
 const FETCH = 1;
 /** The client id of a replica fetcher, as in Kafka. */
-const FOLLOWER = /^broker-\d+-fetcher-\d+$/;
+const FOLLOWER_CLIENT_ID = /^broker-\d+-fetcher-\d+$/;
 /** Errors are looked for in responses up to this size. A longer one has records or long lists, and takes time to decode. */
 const MAX_DECODED_BYTES = 4096;
 /** The number of latest durations from which the quantiles are computed. */
@@ -58,7 +58,7 @@ export class RequestMetrics {
   readonly #broker: RequestSource;
   readonly #clock: Clock;
   readonly #statistics = new Map<string, RequestStatistics>();
-  #stop: (() => void) | undefined;
+  #stopObserving: (() => void) | undefined;
   #idleTimer: Timer | undefined;
 
   constructor(broker: RequestSource, clock: Clock) {
@@ -68,12 +68,12 @@ export class RequestMetrics {
 
   close(): void {
     this.#idleTimer?.cancel();
-    this.#stop?.();
-    this.#stop = undefined;
+    this.#stopObserving?.();
+    this.#stopObserving = undefined;
   }
 
   #keepObserving(): void {
-    this.#stop ??= this.#broker.observeRequests(this.#observe);
+    this.#stopObserving ??= this.#broker.observeRequests(this.#observe);
     this.#idleTimer?.cancel();
     this.#idleTimer = this.#clock.schedule(IDLE_MS, () => this.close(), true);
   }
@@ -129,7 +129,7 @@ export class RequestMetrics {
 
 function isFromFollower(frame: Buffer): boolean {
   try {
-    return FOLLOWER.test(readRequestHeader(new Reader(frame)).clientId ?? '');
+    return FOLLOWER_CLIENT_ID.test(readRequestHeader(new Reader(frame)).clientId ?? '');
   } catch {
     // The broker rejects this request.
     return false;

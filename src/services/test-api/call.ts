@@ -34,7 +34,7 @@ export interface TestApiCall<F extends CallFields = CallFields, Output = unknown
    * Parses the fields that `JSON.parse` would alter from the raw body. The result overrides the parsed fields of the
    * same names.
    */
-  readonly exactFields?: (body: string) => Readonly<Record<string, unknown>>;
+  readonly parseRawFields?: (body: string) => Readonly<Record<string, unknown>>;
   /** Extends the body schema in openapi.json with the forms that `parseRawFields` accepts. */
   readonly bodySchema?: (fieldsSchema: JsonSchema) => JsonSchema;
   /** Throws KafkaError. */
@@ -82,7 +82,7 @@ function issueText(
 }
 
 /** The parts of valibot's schemas that lead to other schemas. */
-interface Container {
+interface NestedSchema {
   readonly entries?: CallFields;
   readonly wrapped?: unknown;
   readonly item?: unknown;
@@ -90,14 +90,14 @@ interface Container {
 }
 
 /** The fields of the object at a path. */
-function entriesAt({ entries, wrapped, item, value }: Container, keys: readonly unknown[]): CallFields {
-  if (wrapped !== undefined) return entriesAt(wrapped as Container, keys);
+function entriesAt({ entries, wrapped, item, value }: NestedSchema, keys: readonly unknown[]): CallFields {
+  if (wrapped !== undefined) return entriesAt(wrapped as NestedSchema, keys);
   if (keys.length === 0) return entries ?? {};
-  return entriesAt((entries?.[String(keys[0])] ?? item ?? value ?? {}) as Container, keys.slice(1));
+  return entriesAt((entries?.[String(keys[0])] ?? item ?? value ?? {}) as NestedSchema, keys.slice(1));
 }
 
 /** Checks the input of a call, and runs it. */
-export async function invoke<F extends CallFields, Output>(
+export async function invokeCall<F extends CallFields, Output>(
   name: string,
   call: TestApiCall<F, Output>,
   session: TestApiSession,

@@ -1,7 +1,7 @@
 /** All test API calls, by their library names. The HTTP routes and openapi.json are generated from this table. */
 
 import { BROKER_CALLS } from './broker-calls.ts';
-import { invoke, type TestApiCall } from './call.ts';
+import { invokeCall, type TestApiCall } from './call.ts';
 import { FAULT_CALLS } from './faults/calls.ts';
 import { FORCE_CALLS } from './force/calls.ts';
 import { NODE_CALLS } from './nodes.ts';
@@ -32,5 +32,5 @@ export function runCall<Name extends CallName>(
   input: unknown,
 ): Promise<ResultOf<Name>> {
   const call: TestApiCall = CALLS[name];
-  return invoke(name, call, session, input) as Promise<ResultOf<Name>>;
+  return invokeCall(name, call, session, input) as Promise<ResultOf<Name>>;
 }

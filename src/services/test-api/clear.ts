@@ -50,7 +50,7 @@ export async function clear(session: TestApiSession, options: ClearOptions): Pro
   if (external !== undefined && options.schemas) throw needsOttlaBrokerError(external, 'clearing the schemas');
   await withClusterLock(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
-    else await session.withClient((client) => clearWith(session, client, options));
+    else await session.withClient((client) => clearData(session, client, options));
     // Resets the diagnostics, so that the doctor does not report the deleted records or seeded offsets as problems.
     if (external === undefined) await clearFaultsAndDiagnostics(session);
     // A restart must not resume the pending seeds of an earlier call.
@@ -64,7 +64,7 @@ async function clearFaultsAndDiagnostics({ target }: TestApiSession): Promise<vo
 }
 
 /** {@link clear} without writing the seeds (test fixtures) again. */
-export async function clearWith(
+export async function clearData(
   session: TestApiSession,
   client: KafkaClient,
   { schemas, keepsFaults = false }: ClearOptions & { readonly keepsFaults?: boolean },

@@ -1,5 +1,5 @@
 import { KafkaClient } from '../../client/index.ts';
-import type { NodeRoute } from '../../common/network/node-network.ts';
+import type { NodeConnectOptions } from '../../common/network/node-network.ts';
 import { clientProperties } from '../../common/security/setup/client-settings.ts';
 import type { Cluster } from '../../local/cluster/cluster.ts';
 import type { ClusterNode, NodeControl } from '../../local/cluster/node-control.ts';
@@ -21,11 +21,11 @@ export function launchedTestCluster(cluster: Cluster, nodes: NodeControl): TestC
     ],
     ...Object.entries(clientProperties(clientSecurityOf(cluster), 'PLAIN')),
   ];
-  let route: Promise<NodeRoute> | undefined;
-  const findRoute = async (): Promise<NodeRoute> => {
-    const { routeOf } = await import('../../http/client.ts');
+  let connectOptions: Promise<NodeConnectOptions> | undefined;
+  const findConnectOptions = async (): Promise<NodeConnectOptions> => {
+    const { httpConnectOptionsOf } = await import('../../http/client.ts');
     const client = await KafkaClient.create('admin', new Map(properties()));
-    return routeOf(client).finally(() => client.close());
+    return httpConnectOptionsOf(client).finally(() => client.close());
   };
   return {
     kind: 'cluster',
@@ -39,8 +39,8 @@ export function launchedTestCluster(cluster: Cluster, nodes: NodeControl): TestC
       const { key } = readTestApiPermission(cluster.layout) ?? {};
       return running().map(({ id, host, port = 0 }) => {
         const resolveEndpoint = async () => {
-          route ??= findRoute();
-          return { address: { host, port }, route: await route, clock: cluster.clock };
+          connectOptions ??= findConnectOptions();
+          return { address: { host, port }, route: await connectOptions, clock: cluster.clock };
         };
         return remoteBroker(id, resolveEndpoint, key);
       });

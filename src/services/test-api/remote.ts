@@ -16,7 +16,7 @@ import { type BrokerOperationName, fromWire, toWire, wireNameOf } from './wire-n
 /** The path of broker operations: the internal RPCs through which the test API inspects and manipulates a broker. */
 export const OPERATIONS_PATH = '/_/steer/';
 /** The header with which a cluster's launcher authenticates. */
-export const KEY_HEADER = 'x-ottla-key';
+export const LAUNCHER_KEY_HEADER = 'x-ottla-key';
 /** The hidden member of the library's `Broker` that holds its {@link BrokerHandle}, for the setups of test runners. */
 export const BROKER_HANDLE = Symbol('ottla.broker-handle');
 const OPERATION_TIMEOUT_MS = 60_000;
@@ -87,7 +87,7 @@ export function parseErrorResponse(body: string): KafkaError {
 }
 
 /** The process that an operation goes to. */
-interface Receiver {
+interface OperationEndpoint {
   /** Its name in an error. */
   readonly name: string;
   readonly target: HttpTarget;
@@ -97,14 +97,20 @@ interface Receiver {
 
 /** Runs an operation in another process; `path` is its name, with a query if it needs one. Throws KafkaError. */
 export async function sendOperation(
-  receiver: Receiver,
+  endpoint: OperationEndpoint,
   path: string,
   input: unknown,
   isReadOnly = false,
 ): Promise<unknown> {
-  const { name, target, key, timeoutMs } = receiver;
+  const { name, target, key, timeoutMs } = endpoint;
   const body = Buffer.from(JSON.stringify({ input }));
-  const call = { method: 'POST', path: OPERATIONS_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
+  const call = {
+    method: 'POST',
+    path: OPERATIONS_PATH + path,
+    headers: { [LAUNCHER_KEY_HEADER]: key },
+    body,
+    timeoutMs,
+  };
   const response = await sendRequest(target, { ...call, isReadOnly }).catch((error) => {
     if (hasReason(error, 'read-only')) throw error;
     const failure = new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not respond over HTTP: ${messageOf(error)}`);
@@ -118,9 +124,9 @@ export async function sendOperation(
 export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
   const send = async (operation: BrokerOperationName, input: unknown): Promise<unknown> => {
     const timeoutMs = operation === 'diagnostics' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
-    const receiver = { name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs };
+    const endpoint = { name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs };
     const isReadOnly = OPERATIONS[operation] === 'open';
-    const output = await sendOperation(receiver, wireNameOf(operation), toWire(operation, 'input', input), isReadOnly);
+    const output = await sendOperation(endpoint, wireNameOf(operation), toWire(operation, 'input', input), isReadOnly);
     return fromWire(operation, 'output', output);
   };
   return {

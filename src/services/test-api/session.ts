@@ -15,7 +15,7 @@ const EXTERNAL_TIMEOUT_MS = 30_000;
 
 const FAILOVER_HINT = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
 /** The errors that already list the nodes that are down. */
-const explained = new WeakSet<KafkaError>();
+const annotatedErrors = new WeakSet<KafkaError>();
 
 /** A client that a call uses. */
 export interface Closable {
@@ -24,7 +24,8 @@ export interface Closable {
 
 /** The cause of a timeout is often a node that the test itself has broken. */
 function withDownNodes(error: unknown, { nodes }: TestCluster): unknown {
-  if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || explained.has(error)) return error;
+  if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || annotatedErrors.has(error))
+    return error;
   const downNodes = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
   if (downNodes.length === 0) return error;
   const annotated = new KafkaError(
@@ -34,7 +35,7 @@ function withDownNodes(error: unknown, { nodes }: TestCluster): unknown {
       cause: error,
     },
   );
-  explained.add(annotated);
+  annotatedErrors.add(annotated);
   return annotated;
 }
 

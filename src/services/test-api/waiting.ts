@@ -31,15 +31,15 @@ export const DEFAULT_TIMEOUT_MS = 4000;
 /** A wait ends this long after its timeout, even when the brokers do not respond. */
 const GRACE_MS = 250;
 /** Vitest and Jest time out a test after 5 s. A shorter wait must have thrown its full explanation by then. */
-const TEST_LIMIT_MS = 4700;
-const MIN_DOCTOR_MS = 400;
-const MAX_DOCTOR_MS = 3000;
+const TEST_RUNNER_DEADLINE_MS = 4700;
+const MIN_DOCTOR_TIMEOUT_MS = 400;
+const MAX_DOCTOR_TIMEOUT_MS = 3000;
 const UNAVAILABLE_ERRORS: ReadonlySet<string> = new Set([
   'REQUEST_TIMED_OUT',
   'NETWORK_EXCEPTION',
   'BROKER_NOT_AVAILABLE',
 ]);
-const OUTAGE_PAUSE_MS = 50;
+const RETRY_BACKOFF_MS = 50;
 const MAX_SHOWN_REJECTIONS = 10;
 const MAX_SHOWN_FINDINGS = 6;
 
@@ -75,14 +75,14 @@ export async function waitUntil<T>(session: TestApiSession, wait: PollingWait<T>
   const timer = clock.schedule(wait.timeoutMs + GRACE_MS, () => wait.client.close());
   const isLate = (): boolean => clock.monotonicMs() > deadlineMs;
   // Brokers that are down may come back before the timeout.
-  const afterOutage = async (error: unknown): Promise<undefined> => {
+  const backOffIfUnavailable = async (error: unknown): Promise<undefined> => {
     if (!(error instanceof KafkaError) || !UNAVAILABLE_ERRORS.has(error.errorName) || session.isEnded) throw error;
-    await sleep(clock, OUTAGE_PAUSE_MS);
+    await sleep(clock, RETRY_BACKOFF_MS);
     return undefined;
   };
   try {
     const polling = { clock, timeoutMs: wait.timeoutMs, ...WITHOUT_PAUSE };
-    const result = await pollUntil(polling, (remainingMs) => wait.attempt(remainingMs).catch(afterOutage));
+    const result = await pollUntil(polling, (remainingMs) => wait.attempt(remainingMs).catch(backOffIfUnavailable));
     if (result !== undefined) return result;
   } catch (error) {
     if (!isLate() || session.isEnded) throw error;
@@ -91,15 +91,15 @@ export async function waitUntil<T>(session: TestApiSession, wait: PollingWait<T>
   }
   const result = wait.resultOnTimeout?.();
   if (result !== undefined) return result;
-  throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.timeoutMessage()) + (await explanation(session, wait)));
+  throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.timeoutMessage()) + (await explainTimeout(session, wait)));
 }
 
-async function explanation(
+async function explainTimeout(
   session: TestApiSession,
   { timeoutMs, about, describeGroupStatus }: PollingWait<unknown>,
 ): Promise<string> {
-  const remainingMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
-  const doctorTimeoutMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, remainingMs));
+  const remainingMs = timeoutMs > TEST_RUNNER_DEADLINE_MS ? MAX_DOCTOR_TIMEOUT_MS : TEST_RUNNER_DEADLINE_MS - timeoutMs;
+  const doctorTimeoutMs = Math.min(MAX_DOCTOR_TIMEOUT_MS, Math.max(MIN_DOCTOR_TIMEOUT_MS, remainingMs));
   // An external cluster has no built-in doctor.
   const hasDoctor = session.target.external === undefined;
   const [all, groupStatus] = await Promise.all([
@@ -130,17 +130,17 @@ async function explanation(
   return (
     formatSection(
       `; the ${session.target.kind} has rejected clients:`,
-      withCount(rejections.slice(-MAX_SHOWN_REJECTIONS), rejections, 'earlier rejection'),
+      withOmittedCount(rejections.slice(-MAX_SHOWN_REJECTIONS), rejections, 'earlier rejection'),
     ) +
     formatSection('\nThe doctor finds:', [
-      ...withCount(messages.slice(0, MAX_SHOWN_FINDINGS), messages, 'more finding'),
+      ...withOmittedCount(messages.slice(0, MAX_SHOWN_FINDINGS), messages, 'more finding'),
       ...doctorTimeouts,
     ])
   );
 }
 
 /** Appends the number of omitted messages. */
-function withCount(shown: readonly string[], all: readonly string[], noun: string): readonly string[] {
+function withOmittedCount(shown: readonly string[], all: readonly string[], noun: string): readonly string[] {
   return all.length === shown.length ? shown : [...shown, `and ${pluralize(all.length - shown.length, noun)}`];
 }
 
@@ -149,10 +149,10 @@ function formatSection(heading: string, messages: readonly string[]): string {
 }
 
 /** Rethrows the timeout of a wait on an empty or missing topic, adding a similar topic name in case of a typo. */
-export async function withSimilarTopic(session: TestApiSession, topic: string, error: unknown): Promise<never> {
+export async function rethrowWithTopicHint(session: TestApiSession, topic: string, error: unknown): Promise<never> {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
   const topics = await session
-    .withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_MS }).catch(() => []))
+    .withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_TIMEOUT_MS }).catch(() => []))
     .catch(() => []);
   const similar = similarName(
     topic,

@@ -81,11 +81,11 @@ export function webUiAssets(access: AccessRule, onServed: () => void): Mount {
     onServed();
     return fileResponse(request);
   };
-  const owns = (request: RequestHead): boolean =>
+  const matches = (request: RequestHead): boolean =>
     (request.method === 'GET' || request.method === 'HEAD') &&
     Object.hasOwn(CONTENT_TYPES, fileNameOf(request)) &&
     !(request.path === '/' && acceptsJson(request));
-  return { owns, access, handler: { handle } };
+  return { matches, access, handler: { handle } };
 }
 
 /** All screens share one HTML file, which routes on the client. */

@@ -22,7 +22,7 @@ export interface WebUiContext extends TestApiContext {
   /** The permissions of these clients. Inside a broker they are unrestricted. */
   permissions(): Promise<AuthorizedOperations>;
   /** A client for changes that the active controller makes. Throws HttpError when no controller leads the cluster. */
-  controller(): Promise<KafkaClient>;
+  controllerClient(): Promise<KafkaClient>;
   /** The schema registry of the cluster. It is loaded with the first call and closed with the web UI. */
   registry(): Promise<SchemaRegistry>;
   /** The registry that `ottla ui` was given by its URL. It takes the place of the topic `_schemas`. */

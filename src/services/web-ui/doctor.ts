@@ -14,15 +14,15 @@ import type { RouteFactory, WebUiContext } from './context.ts';
 import { diagnosticsSource, groupObserverOf } from './group-status.ts';
 import { otherWebUis } from './server-info.ts';
 
-const MIN_AGE_MS = 5000;
+const MIN_CACHE_TTL_MS = 5000;
 /** The fraction of CPU time that diagnoses may use. In large clusters they run less often. */
 const MAX_CPU_FRACTION = 0.02;
 /** An older diagnosis would report resolved problems and miss new ones. */
-const MAX_AGE_MS = 20_000;
+const MAX_CACHE_TTL_MS = 20_000;
 /** Limits the extra delay that a frozen broker adds to the diagnosis. */
 const PEER_TIMEOUT_MS = 4000;
 /** `ottla doctor` passes on the user's timeout for probing the advertised addresses. */
-const MAX_PROBE_MS = 30_000;
+const MAX_PROBE_TIMEOUT_MS = 30_000;
 
 /**
  * The routes of the doctor, ottla's diagnostic checks of the cluster and of one group. `?now` bypasses the cache, and
@@ -35,8 +35,8 @@ export const doctorRoutes: RouteFactory = (context) => {
       method: 'GET',
       path: '/_/doctor',
       handle: async ({ query }) => {
-        const probeMs = Math.min(Number(query.get('probeMs')) || 0, MAX_PROBE_MS);
-        const local = cache.diagnosis(query.has('now'), Math.max(probeMs, PROBE_TIMEOUT_MS));
+        const probeTimeoutMs = Math.min(Number(query.get('probeMs')) || 0, MAX_PROBE_TIMEOUT_MS);
+        const local = cache.diagnosis(query.has('now'), Math.max(probeTimeoutMs, PROBE_TIMEOUT_MS));
         if (query.has('own')) return { json: await local };
         const diagnosis = finalizeDiagnosis(await withOtherBrokers(local, context));
         return {
@@ -68,7 +68,7 @@ async function withOtherBrokers(local: Promise<Diagnosis>, context: WebUiContext
   const { broker } = context;
   if (broker === undefined) return local;
   const requests = otherWebUis(context).flatMap(({ nodeId }) => {
-    const other = context.httpOf(nodeId);
+    const other = context.httpTargetOf(nodeId);
     if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
     return getJson(other, '/_/doctor?own', PEER_TIMEOUT_MS);
   });
@@ -81,11 +81,11 @@ const caches = new WeakMap<WebUiContext, DiagnosisCache>();
 /** Caches the last diagnosis, because every open tab polls for it. */
 export class DiagnosisCache {
   readonly #context: WebUiContext;
-  readonly #addresses: AddressCheck | undefined;
+  readonly #addressCheck: AddressCheck | undefined;
   #doctor: Doctor | undefined;
   #diagnosis: Promise<Diagnosis> | undefined;
   /** The monotonic time at which the diagnosis is too old. */
-  #expiresMs = Number.POSITIVE_INFINITY;
+  #expiresAtMs = Number.POSITIVE_INFINITY;
 
   /** The screens share one doctor. */
   static of(context: WebUiContext): DiagnosisCache {
@@ -96,7 +96,7 @@ export class DiagnosisCache {
 
   constructor(context: WebUiContext) {
     this.#context = context;
-    this.#addresses = context.broker && new AddressCheck(context.broker, context.clock);
+    this.#addressCheck = context.broker && new AddressCheck(context.broker, context.clock);
   }
 
   async doctor(): Promise<Doctor> {
@@ -106,23 +106,23 @@ export class DiagnosisCache {
       prefix: commandPrefix,
       observer: groupObserverOf(this.#context),
       hasActiveController: async () => broker?.activeController() !== undefined,
-      brokerView: broker === undefined ? undefined : brokerInternals(broker, this.#context, this.#addresses),
+      brokerView: broker === undefined ? undefined : brokerInternals(broker, this.#context, this.#addressCheck),
     });
     return this.#doctor;
   }
 
   /** @param bypassCache true for a one-off request, such as from `ottla doctor` */
-  diagnosis(bypassCache: boolean, probeMs = PROBE_TIMEOUT_MS): Promise<Diagnosis> {
-    const isRunning = this.#expiresMs === Number.POSITIVE_INFINITY;
-    const isStale = !isRunning && (bypassCache || this.#context.clock.monotonicMs() > this.#expiresMs);
+  diagnosis(bypassCache: boolean, probeTimeoutMs = PROBE_TIMEOUT_MS): Promise<Diagnosis> {
+    const isRunning = this.#expiresAtMs === Number.POSITIVE_INFINITY;
+    const isStale = !isRunning && (bypassCache || this.#context.clock.monotonicMs() > this.#expiresAtMs);
     if (this.#diagnosis === undefined || isStale) {
-      this.#expiresMs = Number.POSITIVE_INFINITY;
-      this.#diagnosis = this.#examine(probeMs);
+      this.#expiresAtMs = Number.POSITIVE_INFINITY;
+      this.#diagnosis = this.#runDiagnosis(probeTimeoutMs);
     }
     return this.#diagnosis;
   }
 
-  async #examine(probeMs: number): Promise<Diagnosis> {
+  async #runDiagnosis(probeTimeoutMs: number): Promise<Diagnosis> {
     const { clock } = this.#context;
     const start = process.cpuUsage();
     try {
@@ -131,11 +131,11 @@ export class DiagnosisCache {
         // `verdicts` are the group statuses.
         return { findings: [...findings, ...skipped], checked, verdicts: [...ruleContext.statuses.values()] };
       };
-      const diagnosis = await (this.#addresses?.diagnose(examine, { timeoutMs: probeMs }) ?? examine());
+      const diagnosis = await (this.#addressCheck?.diagnose(examine, { timeoutMs: probeTimeoutMs }) ?? examine());
       // CPU time, not wall time: waiting for an unresponsive broker is no load.
       const { user, system } = process.cpuUsage(start);
       const ttlMs = (user + system) / 1000 / MAX_CPU_FRACTION;
-      this.#expiresMs = clock.monotonicMs() + Math.min(MAX_AGE_MS, Math.max(MIN_AGE_MS, ttlMs));
+      this.#expiresAtMs = clock.monotonicMs() + Math.min(MAX_CACHE_TTL_MS, Math.max(MIN_CACHE_TTL_MS, ttlMs));
       return diagnosis;
     } catch (error) {
       this.#diagnosis = undefined;
@@ -147,12 +147,12 @@ export class DiagnosisCache {
 function brokerInternals(
   broker: BrokerView,
   context: WebUiContext,
-  addresses: AddressCheck | undefined,
+  addressCheck: AddressCheck | undefined,
 ): BrokerInternals {
   const connectionsOf = (clientId: string, address: string): ConnectionView[] =>
     broker.connections().filter((info) => info.clientId === clientId && info.remoteAddress === address);
   const isUnreachable = (problem: ClientProblem) =>
-    addresses?.isStuckAfterBootstrap(problem, connectionsOf(problem.clientId, problem.address));
+    addressCheck?.isStuckAfterBootstrap(problem, connectionsOf(problem.clientId, problem.address));
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientProblem): boolean =>
     quota !== undefined && !broker.hasQuota(quota);
@@ -164,8 +164,8 @@ function brokerInternals(
     if (permissions === undefined) return true;
     if (operation === 'IDEMPOTENT_WRITE' && permissions.allowsAny('WRITE', 'TOPIC')) return true;
     // CREATE on the cluster allows to create any topic.
-    const onCluster = operation === 'CREATE' ? permissions.on('CLUSTER', CLUSTER_NAME) : 0;
-    return ((permissions.on(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
+    const onCluster = operation === 'CREATE' ? permissions.authorizedOperations('CLUSTER', CLUSTER_NAME) : 0;
+    return ((permissions.authorizedOperations(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
   };
   const clientProblems = () =>
     broker
@@ -190,7 +190,7 @@ function brokerInternals(
       (await readDiagnostics(diagnosticsSource(context), { includeRejections: true })).rejections ?? [],
     lostReplicas: broker.lostReplicas,
     dataLosses: broker.dataLosses,
-    storageDamage: broker.storageDamage,
+    storageCorruption: broker.storageCorruption,
     unwrittenRecords: broker.unwrittenRecords,
     faults: () => context.localBroker?.operations.faults() ?? [],
     deliveries: broker.shareDeliveries,

@@ -12,11 +12,11 @@ const REQUEST_TIMEOUT_MS = 1000;
 const observers = new WeakMap<WebUiContext, GroupObserver>();
 
 /** Fetches the diagnostics of this broker and of the others in its cluster; none for an external cluster. */
-export function diagnosticsSource({ broker, localBroker, httpOf }: WebUiContext): DiagnosticsSource {
+export function diagnosticsSource({ broker, localBroker, httpTargetOf }: WebUiContext): DiagnosticsSource {
   return async (query) => {
     if (broker === undefined || localBroker === undefined) return [];
     const others = [...broker.metadata.brokers.values()].flatMap(({ id, fenced }) => {
-      const other = id === broker.node.nodeId || fenced ? undefined : httpOf(id);
+      const other = id === broker.node.nodeId || fenced ? undefined : httpTargetOf(id);
       return other === undefined ? [] : remoteBroker(id, async () => other);
     });
     return [localBroker.operations.diagnostics(query), ...(await diagnosticsSourceOf(others)(query))];
@@ -33,7 +33,7 @@ export function groupObserverOf(context: WebUiContext): GroupObserver {
 }
 
 /** The options for a live screen, which must not wait long for an unresponsive broker. */
-export function liveOptions(states: readonly TopicState[]): ConsumptionOptions {
+export function liveConsumptionOptions(states: readonly TopicState[]): ConsumptionOptions {
   const topics = new Map(states.map(({ name, topicId: id, partitions }) => [name, { name, id, partitions }]));
   return { timeoutMs: REQUEST_TIMEOUT_MS, topics, logs: logOffsetsOf(states), isCounted: true };
 }
@@ -47,7 +47,7 @@ export async function partitionsWithLag(
   const [withLag = group] = await groupObserverOf(context).withConsumption(
     await context.admin(),
     [group],
-    liveOptions(states),
+    liveConsumptionOptions(states),
   );
   return withLag.partitions;
 }
@@ -61,5 +61,5 @@ export async function observeGroups(
   groups: readonly GroupInfo[],
   states: readonly TopicState[],
 ): Promise<Observation<GroupInfo>> {
-  return groupObserverOf(context).observe(await context.admin(), groups, liveOptions(states));
+  return groupObserverOf(context).observe(await context.admin(), groups, liveConsumptionOptions(states));
 }

@@ -9,7 +9,7 @@ import type { RouteFactory, WebUiContext } from './context.ts';
 import { doctorRoutes } from './doctor.ts';
 import { flowRoutes } from './flow/flow.ts';
 import { groupRoutes } from './groups/groups.ts';
-import { liveEvent } from './live-loop.ts';
+import { liveStateLoop } from './live-loop.ts';
 import { recordRoutes } from './records/index.ts';
 import { serverInfoRoutes } from './server-info.ts';
 import { topicRoutes } from './topics/topics.ts';
@@ -29,7 +29,7 @@ const ROUTE_FACTORIES: readonly RouteFactory[] = [
 /** The web UI's HTTP API, below `/_/`. Its static files are in `assets.ts`. */
 export function webUiApi(context: WebUiContext): Mount {
   return {
-    owns: ({ path }) => isPrivatePath(path),
+    matches: ({ path }) => isPrivatePath(path),
     access: webUiAccess(context.commandPrefix, context.bootstrapServers),
     handler: new Router(
       withFaultEvents(
@@ -43,7 +43,7 @@ export function webUiApi(context: WebUiContext): Mount {
 /** Adds the event `faults` to each live route, for the badge on every screen. One more route has only this event. */
 function withFaultEvents(context: WebUiContext, routes: readonly Route[]): Route[] {
   const { localBroker } = context;
-  const loop = localBroker && liveEvent(context, 'faults', () => localBroker.operations.faults());
+  const loop = localBroker && liveStateLoop(context, 'faults', () => localBroker.operations.faults());
   const faultsOnlyRoute: Route = { method: 'GET', path: '/_/faults/live', handle: () => ({ events: () => {} }) };
   return [...routes, faultsOnlyRoute].map((route) => {
     if (loop === undefined || !route.path.endsWith('/live')) return route;

@@ -74,7 +74,7 @@ export class LiveLoop {
 }
 
 /** Creates a loop that polls the full state of a screen, and sends it as the event `name` whenever it has changed. */
-export function liveEvent<T>(context: WebUiContext, name: string, read: () => T | Promise<T>): LiveLoop {
+export function liveStateLoop<T>(context: WebUiContext, name: string, read: () => T | Promise<T>): LiveLoop {
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const event = await read();

@@ -55,7 +55,7 @@ export class RateTracker {
   }
 
   /** Removes all other counters. */
-  keepOnly(names: ReadonlySet<string>): void {
+  retainAll(names: ReadonlySet<string>): void {
     for (const existing of [this.#samples, this.#offsetTotals])
       for (const name of existing.keys()) if (!names.has(name)) existing.delete(name);
   }

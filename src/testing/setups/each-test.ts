@@ -28,7 +28,7 @@ export interface Runner {
 /** Registered first in a file, so they run before the user's setup hooks and after the user's teardown hooks. */
 export function addRestoreHooks(broker: SuiteHelpers, runner: Runner, timeoutMs: number): void {
   // A restore with seeds may wait twice.
-  const hookMs = Math.min(MAX_HOOK_MS, 2 * timeoutMs + HOOK_MARGIN_MS);
+  const hookTimeoutMs = Math.min(MAX_HOOK_MS, 2 * timeoutMs + HOOK_MARGIN_MS);
   const reported = new Set<string>();
   const restore = async (snapshotId: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
     for (const warning of snapshotId === undefined
@@ -42,7 +42,7 @@ export function addRestoreHooks(broker: SuiteHelpers, runner: Runner, timeoutMs:
   let testSnapshot: string | undefined;
   runner.beforeAll(async () => {
     fileSnapshot = await broker.remember();
-  }, hookMs);
+  }, hookTimeoutMs);
   runner.beforeEach(async () => {
     const test = runner.currentTest();
     if (test?.concurrent === true)
@@ -50,7 +50,7 @@ export function addRestoreHooks(broker: SuiteHelpers, runner: Runner, timeoutMs:
     testSnapshot = await broker.remember();
     // A beforeAll may have written records. Each test begins without them, not only the second one.
     await restore(testSnapshot, true, `before the test "${test?.name}"`);
-  }, hookMs);
+  }, hookTimeoutMs);
   runner.afterEach(async () => {
     const [snapshotId, test] = [testSnapshot, runner.currentTest()];
     testSnapshot = undefined;
@@ -59,6 +59,6 @@ export function addRestoreHooks(broker: SuiteHelpers, runner: Runner, timeoutMs:
     for (const { sentence } of hasFailed ? (await broker.doctor().catch(() => [])).filter(isAboutMissedRecords) : [])
       warnProcess(`in the test "${test?.name}": ${sentence}`);
     await restore(snapshotId, !hasFailed, `after the test "${test?.name}"`);
-  }, hookMs);
-  runner.afterAll(() => restore(fileSnapshot, false, 'after a test file'), hookMs);
+  }, hookTimeoutMs);
+  runner.afterAll(() => restore(fileSnapshot, false, 'after a test file'), hookTimeoutMs);
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { jestRunnerPath } from './jest-runner.ts';
-import { needsSerialRun, PROJECT, type RunOptions, registerOptions } from './suite.ts';
+import { needsSerialRun, PROJECT_ENV, type RunOptions, registerOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -27,7 +27,7 @@ function projectSettings(options: RunOptions, project: string, settings: OwnSett
     ...(options.restore && {
       setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings['setupFilesAfterEnv'] ?? []].flat(),
     }),
-    globals: { ...(settings['globals'] as object | undefined), [PROJECT]: project },
+    globals: { ...(settings['globals'] as object | undefined), [PROJECT_ENV]: project },
     setupFiles: [join(__dirname, 'jest-file.js'), ...(settings.setupFiles ?? [])],
   };
 }
@@ -47,7 +47,7 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
   const project = registerOptions(options);
   // Projects inherit nothing from the root in jest. An inline one without its own `ottla()` gets the root's options here.
   const withBroker = (inline: string | OwnSettings) =>
-    typeof inline === 'string' || PROJECT in Object(inline['globals'])
+    typeof inline === 'string' || PROJECT_ENV in Object(inline['globals'])
       ? inline
       : { ...inline, ...projectSettings(options, project, inline) };
   const projects = settings?.['projects'];

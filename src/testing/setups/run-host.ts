@@ -84,7 +84,7 @@ export class RunHost {
       const { broker, options } = this.#brokerFor(name, request);
       return operationsOfRun(await broker, options);
     });
-    const mount: Mount = { owns: () => true, access: 'everybody', handler: new Router([route]) };
+    const mount: Mount = { matches: () => true, access: 'everybody', handler: new Router([route]) };
     const logger = { ...silentLogger, error: (text: string, cause: unknown) => warnProcess(`${text}: ${cause}`) };
     const options = { clock: systemClock, logger, allowedHosts: new Set<string>(), guard: undefined };
     const http = new HttpServer({ ...options, mountOf: async () => mount });
@@ -103,17 +103,18 @@ export class RunHost {
     // An external cluster has one topic namespace, so files run serially, and each replaces the run of the previous
     // one.
     const owner = process.env['OTTLA_USE'] ? '' : localOwner;
-    const before = this.#brokers.get(owner);
-    if (before !== undefined && (operation !== 'start' || (isShared && before.options === options))) return before;
-    const next = { options, broker: this.#replace(before?.broker, options) };
+    const previous = this.#brokers.get(owner);
+    if (previous !== undefined && (operation !== 'start' || (isShared && previous.options === options)))
+      return previous;
+    const next = { options, broker: this.#replace(previous?.broker, options) };
     this.#brokers.set(owner, next);
     return next;
   }
 
   // Each file gets a new broker. Earlier files may have left members in groups, and the next files would wait for those.
-  async #replace(before: Promise<Broker> | undefined, runOptions: RunOptions): Promise<Broker> {
+  async #replace(previous: Promise<Broker> | undefined, runOptions: RunOptions): Promise<Broker> {
     const { per: _, restore: __, restoreTimeoutMs: ___, ...options } = runOptions;
-    await (await before?.catch(() => undefined))?.close();
+    await (await previous?.catch(() => undefined))?.close();
     return startBroker({ ...options, keepAlive: false }).catch((error: unknown) => {
       // The server would hide the message of any other error.
       throw error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', messageOf(error));

@@ -55,17 +55,17 @@ export interface FileBroker extends SuiteHelpers {
  * The variable with the index of a project's options. The runner passes it from the project's settings to its test
  * files.
  */
-export const PROJECT = 'OTTLA_SUITE_PROJECT';
-const OPTIONS = 'OTTLA_SUITE_OPTIONS';
-const PORT = 'OTTLA_SUITE_PORT';
-const KEY = 'OTTLA_SUITE_KEY';
-const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
-const SUITE_URL = 'OTTLA_SUITE_URL';
-const CONTAINERS = 'OTTLA_SUITE_CONTAINERS';
-const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
-const MARKER = 'OTTLA_SUITE_MARK';
-const CA_FILE = 'OTTLA_SUITE_CA_FILE';
-const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
+export const PROJECT_ENV = 'OTTLA_SUITE_PROJECT';
+const OPTIONS_ENV = 'OTTLA_SUITE_OPTIONS';
+const PORT_ENV = 'OTTLA_SUITE_PORT';
+const KEY_ENV = 'OTTLA_SUITE_KEY';
+const SERVERS_ENV = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
+const SUITE_URL_ENV = 'OTTLA_SUITE_URL';
+const CONTAINERS_ENV = 'OTTLA_SUITE_CONTAINERS';
+const DATA_DIR_ENV = 'OTTLA_SUITE_DATA_DIR';
+const RUN_MARKER_ENV = 'OTTLA_SUITE_MARK';
+const CA_FILE_ENV = 'OTTLA_SUITE_CA_FILE';
+const REGISTRY_URL_ENV = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
 
@@ -99,8 +99,8 @@ export function registerOptions({ seed, ...options }: RunOptions): string {
       `restoreTimeoutMs must be a whole number of milliseconds, received ${formatInput(restoreTimeoutMs)}`,
     );
   // The seed is left out: it may be too large for an environment variable, and JSON would change its bytes.
-  process.env[OPTIONS] = JSON.stringify(options);
-  const fullOptions: RunOptions = { ...JSON.parse(process.env[OPTIONS]), ...(seed !== undefined && { seed }) };
+  process.env[OPTIONS_ENV] = JSON.stringify(options);
+  const fullOptions: RunOptions = { ...JSON.parse(process.env[OPTIONS_ENV]), ...(seed !== undefined && { seed }) };
   const registry = optionsRegistry();
   registry.last = fullOptions;
   const index = registry.all.findIndex((other) => isDeepStrictEqual(other, fullOptions));
@@ -121,7 +121,7 @@ function optionsOf(project: string): RunOptions {
 
 /** In the main process, the options of the last `ottla()` call; in a worker, a subset of its file's options. */
 function optionsFromEnv(): RunOptions {
-  return JSON.parse(process.env[OPTIONS] ?? '{}');
+  return JSON.parse(process.env[OPTIONS_ENV] ?? '{}');
 }
 
 /**
@@ -144,9 +144,9 @@ export async function startRun(project: WatchedProject = {}): Promise<() => Prom
     // Only the main process of the run needs the code of a broker.
     const { RunHost } = await import('./run-host.ts');
     const host = new RunHost(optionsOf);
-    process.env[KEY] = systemRandom.bytes(24).toString('hex');
-    const { port, close } = await host.listen(process.env[KEY]);
-    process.env[PORT] = String(port);
+    process.env[KEY_ENV] = systemRandom.bytes(24).toString('hex');
+    const { port, close } = await host.listen(process.env[KEY_ENV]);
+    process.env[PORT_ENV] = String(port);
     running = { host, close };
   }
   const { host } = running;
@@ -174,9 +174,9 @@ function callHost<Name extends keyof Operations>(name: Name, ...[input]: Paramet
   // One runner may have started the other, whose workers then inherit its variable.
   const id = [process.env['VITEST_POOL_ID'], process.env['JEST_WORKER_ID']].join('-');
   // Projects of vitest 3 can use processes and threads at once, and both pools count their workers from 1.
-  const query = `worker=${isMainThread ? 'process' : 'thread'}-${id}&project=${process.env[PROJECT] ?? ''}`;
-  const target = { address: { host: '127.0.0.1', port: Number(requireEnv(PORT)) }, route: {}, clock: systemClock };
-  const host = { name: 'the main process of the run', target, key: requireEnv(KEY), timeoutMs: NO_LIMIT_MS };
+  const query = `worker=${isMainThread ? 'process' : 'thread'}-${id}&project=${process.env[PROJECT_ENV] ?? ''}`;
+  const target = { address: { host: '127.0.0.1', port: Number(requireEnv(PORT_ENV)) }, route: {}, clock: systemClock };
+  const host = { name: 'the main process of the run', target, key: requireEnv(KEY_ENV), timeoutMs: NO_LIMIT_MS };
   return sendOperation(host, `${name}?${query}`, input) as ReturnType<Operations[Name]>;
 }
 
@@ -196,18 +196,18 @@ function replaceVariables(variables: Record<string, string | undefined>): void {
 }
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
-export async function prepareFile(project = process.env[PROJECT] ?? ''): Promise<void> {
-  process.env[PROJECT] = project;
+export async function prepareFile(project = process.env[PROJECT_ENV] ?? ''): Promise<void> {
+  process.env[PROJECT_ENV] = project;
   const { bootstrapServers, url, containers, caFile = '', dataDir, mark, options } = await callHost('start');
-  process.env[OPTIONS] = JSON.stringify(options);
-  process.env[CA_FILE] = caFile;
-  process.env[DATA_DIR] = dataDir;
-  process.env[CONTAINERS] = containers === undefined ? '' : JSON.stringify(containers);
+  process.env[OPTIONS_ENV] = JSON.stringify(options);
+  process.env[CA_FILE_ENV] = caFile;
+  process.env[DATA_DIR_ENV] = dataDir;
+  process.env[CONTAINERS_ENV] = containers === undefined ? '' : JSON.stringify(containers);
   const each = (names: string[], value: string | undefined) => Object.fromEntries(names.map((name) => [name, value]));
   replaceVariables({
-    ...each([SERVERS, ...APPLICATION_VARIABLES], bootstrapServers),
-    ...(mark === undefined ? clientVariables(listenerSecurityOfRun(), dataDir) : { [MARKER]: mark }),
-    ...each([SUITE_URL, URL_VARIABLE, 'OTTLA_URL'], url),
+    ...each([SERVERS_ENV, ...APPLICATION_VARIABLES], bootstrapServers),
+    ...(mark === undefined ? clientVariables(listenerSecurityOfRun(), dataDir) : { [RUN_MARKER_ENV]: mark }),
+    ...each([SUITE_URL_ENV, REGISTRY_URL_ENV, 'OTTLA_URL'], url),
   });
 }
 
@@ -222,7 +222,7 @@ function listenerSecurityOfRun(): ClientSecurityInfo {
   return {
     users: Object.entries(users ?? {}).map(([name, password]) => ({ name, password })),
     tls: tls === true,
-    caFile: process.env[CA_FILE] || undefined,
+    caFile: process.env[CA_FILE_ENV] || undefined,
   };
 }
 
@@ -233,16 +233,19 @@ const handle: BrokerHandle = {
 };
 const hostedBroker: TestCluster = {
   kind: 'broker',
-  connectionInfo: () => ({ bootstrapServers: requireEnv(SERVERS), access: listenerSecurityOfRun() }),
+  connectionInfo: () => ({ bootstrapServers: requireEnv(SERVERS_ENV), access: listenerSecurityOfRun() }),
   clientProperties: () =>
-    Object.entries({ 'bootstrap.servers': requireEnv(SERVERS), ...clientProperties(listenerSecurityOfRun(), 'PLAIN') }),
+    Object.entries({
+      'bootstrap.servers': requireEnv(SERVERS_ENV),
+      ...clientProperties(listenerSecurityOfRun(), 'PLAIN'),
+    }),
   brokers: () => [handle],
-  directory: () => requireEnv(DATA_DIR),
+  directory: () => requireEnv(DATA_DIR_ENV),
 };
 
 /** The variables change with each test file, and this module may outlast a file. */
 function externalCluster(): TestCluster {
-  const run = { runMarker: requireEnv(MARKER), directory: requireEnv(DATA_DIR), warn: warnProcess };
+  const run = { runMarker: requireEnv(RUN_MARKER_ENV), directory: requireEnv(DATA_DIR_ENV), warn: warnProcess };
   return externalTestCluster(externalClusterSettings(process.env, workingDirectory()), run);
 }
 
@@ -254,7 +257,7 @@ const lazyExternalCluster: TestCluster = {
   connectionInfo: () => externalCluster().connectionInfo(),
   clientProperties: () => externalCluster().clientProperties(),
   brokers: () => externalCluster().brokers(),
-  directory: () => requireEnv(DATA_DIR),
+  directory: () => requireEnv(DATA_DIR_ENV),
 };
 const session = new TestApiSession(process.env['OTTLA_USE'] ? lazyExternalCluster : hostedBroker);
 
@@ -262,17 +265,17 @@ const session = new TestApiSession(process.env['OTTLA_USE'] ? lazyExternalCluste
 export const broker: FileBroker = {
   ...suiteHelpers(session),
   get bootstrapServers(): string {
-    return requireEnv(SERVERS);
+    return requireEnv(SERVERS_ENV);
   },
   get url(): string {
     if (session.target.external !== undefined) throw needsOttlaBrokerError(session.target.external, 'url');
-    const url = process.env[SUITE_URL];
+    const url = process.env[SUITE_URL_ENV];
     if (url === undefined)
       throw new Error('url needs ottla({ schemaRegistry: true }) in the configuration of the tests');
     return url;
   },
   get containers(): ContainerAddresses {
-    const addresses = requireEnv(CONTAINERS);
+    const addresses = requireEnv(CONTAINERS_ENV);
     if (addresses === '')
       throw new Error('containers needs ottla({ containers: true }) in the configuration of the tests');
     return JSON.parse(addresses);

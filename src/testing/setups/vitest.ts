@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { needsSerialRun, PROJECT, type RunOptions, registerOptions } from './suite.ts';
+import { needsSerialRun, PROJECT_ENV, type RunOptions, registerOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -35,7 +35,7 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
       return {
         test: {
           sharedViteServer: false,
-          env: { [PROJECT]: project },
+          env: { [PROJECT_ENV]: project },
           globalSetup: [join(__dirname, 'run-start.js')],
           setupFiles: files.map((name) => join(__dirname, name)).filter((file) => !existing.includes(file)),
           ...(needsSerialRun(options) ? { fileParallelism: false } : {}),

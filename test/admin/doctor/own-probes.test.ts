@@ -4,7 +4,7 @@ import { connect as connectTls } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { AddressCheck } from '../../../src/admin/doctor/addresses.ts';
 import { detectPortProtocol } from '../../../src/cli/connection/port-protocol.ts';
-import { exportedLayerFor } from '../../../src/cli/targeting/exported-file.ts';
+import { envConfigLayerFor } from '../../../src/cli/targeting/exported-file.ts';
 import { detectTlsMismatch } from '../../../src/client/diagnostics/listener-probe.ts';
 import { classifyClient, PROBE_ID } from '../../../src/common/base/client-ids.ts';
 import { systemClock } from '../../../src/common/base/clock.ts';
@@ -17,13 +17,20 @@ import { isProbeStart } from '../../../src/server/broker/listeners/own-probes.ts
 import { brokers } from '../../server/broker/harness.ts';
 import { ottla } from '../../support/ottla.ts';
 import { freePort } from '../../support/processes.ts';
-import { certificateOf, clientOf, keyStore, plainUsers, saslSettingsOf, TRUST } from '../../support/secured-http.ts';
+import {
+  certificateOf,
+  clientOf,
+  keyStore,
+  plainUsers,
+  saslSettingsOf,
+  TRUST_STORE,
+} from '../../support/secured-http.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { LONG_TIMEOUT } from '../../support/wait.ts';
 
 const { start } = brokers();
 const host = '127.0.0.1';
-const TLS = { ...keyStore(certificateOf('CN=broker')), ...TRUST };
+const TLS = { ...keyStore(certificateOf('CN=broker')), ...TRUST_STORE };
 const SCRAM = {
   'sasl.enabled.mechanisms': 'SCRAM-SHA-256',
   'listener.name.probed.scram-sha-256.sasl.jaas.config':
@@ -77,7 +84,7 @@ const PROBES: Readonly<Record<string, (port: number) => Promise<unknown>>> = {
       bootstrapServers: `${host}:${port}`,
       origin: 'OTTLA_BOOTSTRAP_SERVERS',
     } as const;
-    return exportedLayerFor({ properties } as unknown as SettingsLayer, target, new TestIo());
+    return envConfigLayerFor({ properties } as unknown as SettingsLayer, target, new TestIo());
   },
   "the cluster id at another broker's advertised address": (port) => {
     const firstListener = {
@@ -127,7 +134,7 @@ describe('a misconfigured command is reported once', () => {
     ['plaintext', 'tls-client', { 'security.protocol': 'SSL' }],
     ['plaintext', 'needless-login', saslSettingsOf('admin', 'SASL_PLAINTEXT')],
     ['TLS', 'tls-client', {}],
-    ['mTLS', 'tls-client', { 'security.protocol': 'SSL', ...TRUST }],
+    ['mTLS', 'tls-client', { 'security.protocol': 'SSL', ...TRUST_STORE }],
     ['SASL/SCRAM', 'missing-login', {}],
     ['SASL/SCRAM', 'wrong-mechanism', saslSettingsOf('admin', 'SASL_PLAINTEXT')],
     // The name of a probe must not hide somebody who guesses passwords.

@@ -19,7 +19,7 @@ import {
   SECURED,
   saslSettingsOf,
   settingsFile,
-  TRUST,
+  TRUST_STORE,
 } from '../../support/secured-http.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
@@ -187,7 +187,7 @@ describe('a doctor that is let in', () => {
 });
 
 describe('a doctor that is not let in', () => {
-  const SSL = { 'security.protocol': 'SSL', ...TRUST };
+  const SSL = { 'security.protocol': 'SSL', ...TRUST_STORE };
   const cases: readonly (readonly [rule: string, port: keyof typeof ports | 'clients', Record<string, string>])[] = [
     ['tls-port', 'clients', {}],
     ['missing-login', 'clients', SSL],

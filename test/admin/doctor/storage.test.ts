@@ -1,18 +1,18 @@
 /** Goal: each damage gives one finding with its offsets and effect, for as long as it lasts, and the suggested command helps. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { DamagedBroker } from '../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../support/damaged-broker.ts';
 import { ottla } from '../../support/ottla.ts';
 
 /** Topic t has the values 0 to 5, two in each segment. */
-async function withRecords(): Promise<DamagedBroker> {
-  const it = await DamagedBroker.start([{ name: 't', configs: { 'internal.segment.bytes': '150' } }]);
+async function withRecords(): Promise<CorruptibleBroker> {
+  const it = await CorruptibleBroker.start([{ name: 't', configs: { 'internal.segment.bytes': '150' } }]);
   for (const value of '012345') await it.broker.produce('t', [value]);
   return it;
 }
 
 /** Expects one finding, and runs its command. */
-async function follow(it: DamagedBroker, sentence: string, ...args: string[]): Promise<string> {
+async function follow(it: CorruptibleBroker, sentence: string, ...args: string[]): Promise<string> {
   const findings = await it.findings();
   expect(findings).toMatchObject([{ sentence: expect.stringContaining(sentence) }]);
   const line = findings[0]?.command?.replace(/^.*?ottla\S* /, '') ?? '';
@@ -24,7 +24,7 @@ async function follow(it: DamagedBroker, sentence: string, ...args: string[]): P
 test('a corrupt batch is reported after a clean restart, until the file is restored', async () => {
   const it = await withRecords();
   const whole = readFileSync(it.files('t-0')[0] ?? '');
-  await it.restart('kill', () => it.damage('flip', 't-0', 1));
+  await it.restart('kill', () => it.corrupt('flip', 't-0', 1));
   await it.restart();
   expect(await follow(it, 't-0 on broker 1 is corrupt at offset 1. A fetch fails there')).toBe('2\n3\n4\n5\n');
   await it.restart('stop', () => writeFileSync(it.files('t-0')[0] ?? '', whole));
@@ -95,7 +95,7 @@ test.each([
   ['_schemas', 'The schema registry cannot load', '"subject":"b"'],
   ['__cluster_metadata', 'are undone', 'kept'],
 ])('damage in %s', async (topic, effect, output) => {
-  const it = await DamagedBroker.start(['kept']);
+  const it = await CorruptibleBroker.start(['kept']);
   for (const name of ['a', 'b']) {
     await ottla('groups reset billing --create -t kept --to 0 -y', { address: it.address });
     await ottla(`groups reset ${name} --create -t kept --to 0 -y`, { address: it.address });
@@ -106,7 +106,7 @@ test.each([
   for (const name of ['a', 'b']) await it.broker.createTopic(name);
   await it.restart('kill', () => {
     rmSync(it.path('recovery-point-offset-checkpoint'), { force: true });
-    it.damage('flip', `${topic}-0`, -2);
+    it.corrupt('flip', `${topic}-0`, -2);
   });
   await it.restart();
   expect(await follow(it, effect)).toContain(output);

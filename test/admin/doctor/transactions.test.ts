@@ -79,7 +79,7 @@ test('offsets in the open transaction of a dead producer hold back their group, 
   const unknown = [{ rule: 'nothing-committed', severity: 'note' }];
   expect(await doctor.examineGroup('audit')).toMatchObject(unknown);
   await fenceProducers(client, ['payer']);
-  await producer.settled();
+  await producer.untilMarkersWritten();
   expect(await doctor.examineGroup('invoices')).toMatchObject(unknown);
 });
 

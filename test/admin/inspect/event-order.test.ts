@@ -94,8 +94,8 @@ describe('within one millisecond', () => {
   test('a static member that restarts during a rebalance is not awaited', () => {
     const { harness } = groupWithPauses(0);
     for (const clientId of ['old', 'new']) harness.join(5, joinRequest({ groupInstanceId: 'static' }), { clientId });
-    const { sessions, isAwaited } = orderOf(harness);
-    expect(sessions.filter(isAwaited).map(({ clientId }) => clientId)).toEqual(['steady']);
+    const { sessions, isRejoinPending } = orderOf(harness);
+    expect(sessions.filter(isRejoinPending).map(({ clientId }) => clientId)).toEqual(['steady']);
   });
 
   test('a static member that restarts in a stable group has not caused a later rebalance', () => {

@@ -249,7 +249,8 @@ test('an error names its reason and its place', async () => {
 });
 
 test('a query tells which partitions it can skip', async () => {
-  const covers = async (query: string) => (await parseQuery(query, NOW_MS)).covers({ topic: 'orders', partition: 0 });
+  const covers = async (query: string) =>
+    (await parseQuery(query, NOW_MS)).matchesPartition({ topic: 'orders', partition: 0 });
   expect(await covers('topic:orders')).toBe(true);
   expect(await covers('topic:payments earl')).toBe(false);
   expect(await covers('topic:payments or earl')).toBe(undefined);

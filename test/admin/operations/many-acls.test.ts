@@ -4,7 +4,7 @@ import { ApiKey } from '../../../src/common/protocol/api-keys.ts';
 import { parseTokenPrincipal } from '../../../src/common/security/delegation-tokens.ts';
 import { nodeAuthorizer } from '../../../src/server/broker/security/authorizer.ts';
 import type { ControllerState } from '../../../src/server/metadata/controller/controller-state.ts';
-import { decideDeleteAcls } from '../../../src/server/metadata/controller/security/acls.ts';
+import { processDeleteAcls } from '../../../src/server/metadata/controller/security/acls.ts';
 import type { MetadataLoader } from '../../../src/server/metadata/metadata-loader.ts';
 import { metadataRecord } from '../../../src/server/metadata/metadata-record.ts';
 import { SecurityImage, type SecurityRecord } from '../../../src/server/metadata/security-image.ts';
@@ -45,15 +45,15 @@ function readsToDelete(count: number, filtersPerRequest: number, openFields: obj
     };
   });
   const loader = { image, addPublisher() {} } as unknown as MetadataLoader;
-  const authorizer = nodeAuthorizer({ superUsers: new Set(), allowsWithoutAcl: false }, loader, () => true);
+  const authorizer = nodeAuthorizer({ superUsers: new Set(), allowIfNoAclFound: false }, loader, () => true);
   for (let i = 0; i < count; i += filtersPerRequest) {
     const permissions = authorizer.permissionsOf(parseTokenPrincipal(`User:u${i}`), '127.0.0.1');
     expect(permissions.allowsAny('READ', 'TOPIC')).toBe(true);
     const request = { filters: filters.slice(i, i + filtersPerRequest), unknownTaggedFields: undefined };
-    for (const record of decideDeleteAcls({ image } as ControllerState, request).records)
+    for (const record of processDeleteAcls({ image } as ControllerState, request).records)
       image.security.apply(record as SecurityRecord);
     authorizer.aclsChanged();
-    expect(permissions.on('TOPIC', `t${i}`)).toBe(0);
+    expect(permissions.authorizedOperations('TOPIC', `t${i}`)).toBe(0);
   }
   expect(image.security.acls.size).toBe(0);
   return reads;

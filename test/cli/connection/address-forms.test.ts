@@ -8,7 +8,7 @@ import { ottla } from '../../support/ottla.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 import { COMMAND_LINES, INVALID_ADDRESSES, prepare, VALID_ADDRESSES, withOptions } from './command-lines.ts';
 
-const { addressOf, machine, file } = twoBrokers();
+const { addressOf, envWithBrokers, file } = twoBrokers();
 const filled = (form: string): string => form.replaceAll('#', addressOf('left').replace(/.*:/, ''));
 const WITH_BLANK = 'localhost:# 127.0.0.1:#';
 const LINES = [...COMMAND_LINES, ['fault list', /^/] as const, ['schemas list', /^/] as const];
@@ -36,7 +36,7 @@ test.each(INVALID_ADDRESSES)('"%s" is rejected', async (form) => {
 });
 
 test.each([':#', 'PLAINTEXT://:#', WITH_BLANK])('"%s" in a variable, a file and a profile', async (form) => {
-  const [address, env] = [filled(form), machine()];
+  const [address, env] = [filled(form), envWithBrokers()];
   expect((await ottla('topics', { defaultAddress: address })).stdout).toContain('left');
   expect((await ottla(['topics', '--command-config', file(`bootstrap.servers=${address}`)])).stdout).toContain('left');
   expect(externalClusterSettings({ OTTLA_USE: address }, '.').address.split(',')[0]).toBe(filled('localhost:#'));

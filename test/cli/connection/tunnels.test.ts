@@ -12,12 +12,12 @@ import { certified, stores } from '../../server/broker/tls/harness.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
-const { addressOf, machine, run } = twoBrokers();
+const { addressOf, envWithBrokers, run } = twoBrokers();
 /** Nothing listens at these. */
 const [ADVERTISED, OTHER] = ['127.0.0.1:1', '127.0.0.1:2'];
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let local = '';
-const runLine = (line: string, env = machine()) => run(line.split(' '), { env, stdin: 'a\n' });
+const runLine = (line: string, env = envWithBrokers()) => run(line.split(' '), { env, stdin: 'a\n' });
 
 beforeAll(async () => {
   broker = await startBroker({ topics: ['orders'], config: { 'advertised.listeners': `PLAINTEXT://${ADVERTISED}` } });
@@ -66,7 +66,7 @@ describe('with a tunnel', () => {
   });
 
   test('a profile keeps it, stays writable, and the option wins over it', async () => {
-    const env = machine();
+    const env = envWithBrokers();
     await runLine(`profile add far -b ${local} --connect-to ${ADVERTISED}=${local}`, env);
     expect((await runLine('profile list', env)).stdout).toContain(`${ADVERTISED}=${local}`);
     await runLine('profile use far', env);

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
 import { parseQuery } from '../../../src/admin/inspect/search/query.ts';
-import { readStartValues } from '../../../src/cli/instances/start-values.ts';
+import { resolveStartOptions } from '../../../src/cli/instances/start-values.ts';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { normalizeConfigs } from '../../../src/common/configs/topic-spec.ts';
@@ -102,7 +102,7 @@ function placesOfConfig(name: string): Place[] {
   };
   const atStart = async (text: string): Promise<Reading> => {
     const io = new TestIo();
-    const { topics } = await readStartValues({ topics: [`t:::${name}=${text}`] }, io);
+    const { topics } = await resolveStartOptions({ topics: [`t:::${name}=${text}`] }, io);
     return { value: Number(topics?.[0]?.configs[name]), isWarned: io.stderr.text !== '' };
   };
   const inLibrary = async (text: string): Promise<Reading> => {

@@ -200,7 +200,7 @@ describe.each(STARTERS)('%s', (starter) => {
 });
 
 test.each(['serve', 'cluster', 'compose'] as const)('%s gives each flag with --no- an effect', async (starter) => {
-  for (const [name, option] of START_OPTIONS.filter(([, { off = {} }]) => starter in off)) {
+  for (const [name, option] of START_OPTIONS.filter(([, { negatedHelp = {} }]) => starter in negatedHelp)) {
     const words = option.acceptedBy.includes(starter) ? [...(BESIDE[name]?.words ?? []), flagOf(option)] : [];
     const before = await firstNodeOf(starter, { object: {}, words });
     const off = flagOf(option).replace('--', '--no-');
@@ -246,7 +246,7 @@ test('a cluster of release 0.3.0 keeps its --like-kafka, until --no-like-kafka',
 
 test('ottla cluster start NODE refuses each start option, or says that it has no effect', async () => {
   for (const [name, option] of optionsAcceptedBy('cluster')) {
-    const off = option.off?.cluster === undefined ? [] : [[flagOf(option).replace('--', '--no-')]];
+    const off = option.negatedHelp?.cluster === undefined ? [] : [[flagOf(option).replace('--', '--no-')]];
     for (const words of [sampleOf(name, option).words, ...off]) {
       const { stderr } = await runCaptured(cluster, ['start', '1', '--data-dir', folder, ...words]);
       expect(stderr).toMatch(

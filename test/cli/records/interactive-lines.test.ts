@@ -1,17 +1,17 @@
 /** Goal: lines typed at a terminal can be edited, recalled from the history and pasted. */
 import { Interface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { InteractiveLines } from '../../../src/cli/records/interactive-lines.ts';
+import { InteractiveLineReader } from '../../../src/cli/records/interactive-lines.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { TypingIo } from '../../support/tool-io.ts';
+import { InteractiveIo } from '../../support/tool-io.ts';
 
 const [LEFT, UP, HOME, END] = ['\x1b[D', '\x1b[A', '\x1b[H', '\x1b[F'];
 
 /** Types the pieces as a terminal would send them; resolves to all lines. */
-async function typed(pieces: readonly string[], interrupt = () => {}, io = new TypingIo()): Promise<string[]> {
+async function typed(pieces: readonly string[], interrupt = () => {}, io = new InteractiveIo()): Promise<string[]> {
   const lines: string[] = [];
   const reading = (async () => {
-    for await (const some of new InteractiveLines(io, '> ', interrupt).read()) lines.push(...some);
+    for await (const some of new InteractiveLineReader(io, '> ', interrupt).read()) lines.push(...some);
   })();
   for (const piece of pieces) {
     io.stdin.write(piece);
@@ -40,7 +40,7 @@ test('100 KB that are pasted into one line reach readline in one piece', async (
   const text = 'x'.repeat(100_000);
   const write = vi.spyOn(Interface.prototype, 'write');
   onTestFinished(() => write.mockRestore());
-  const io = Object.assign(new TypingIo(), { clock: new ManualClock() });
+  const io = Object.assign(new InteractiveIo(), { clock: new ManualClock() });
   const [line] = await typed([...(text.match(/.{1,1024}/g) ?? []), '\r'], () => {}, io);
   expect(line === text).toBe(true);
   expect(write.mock.calls.map(([piece]) => piece?.length)).toEqual([100_000]);

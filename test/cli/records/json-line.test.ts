@@ -56,7 +56,7 @@ test('lines of JSON', () => {
 test('whole numbers', () => {
   const near = Array.from({ length: 16 }, (_, power) => [-1, 0, 1].map((step) => 10 ** power + step)).flat();
   const numbers = [...near, -1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER];
-  expect(numbers.map((number) => written((output) => output.integer(number)))).toEqual(numbers.map(String));
+  expect(numbers.map((number) => written((output) => output.writeInteger(number)))).toEqual(numbers.map(String));
 });
 
 test('a search in parts of buffers', () => {

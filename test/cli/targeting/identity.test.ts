@@ -10,14 +10,14 @@ import { ottla } from '../../support/ottla.ts';
 import { freePort } from '../../support/processes.ts';
 import { answerPrompts } from '../../support/prompts.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
-import { TypingIo } from '../../support/tool-io.ts';
+import { InteractiveIo } from '../../support/tool-io.ts';
 import { twoBrokers, type Variables } from '../../support/two-brokers.ts';
 import { until } from '../../support/wait.ts';
 
-const { addressOf, machine, file, run } = twoBrokers();
+const { addressOf, envWithBrokers, file, run } = twoBrokers();
 const words = (line: string): string[] =>
   line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')).split(' ');
-const runLine = (line: string, env: Variables = machine()) => run(words(line), { env, stdin: 'a\n' });
+const runLine = (line: string, env: Variables = envWithBrokers()) => run(words(line), { env, stdin: 'a\n' });
 const portOf = (address: string): number => Number(address.split(':').at(-1));
 
 /** Registers a running node, and returns the path of its entry. */
@@ -68,7 +68,7 @@ describe('the cluster of an instance', () => {
     'kafka-configs --alter --topic right --add-config retention.ms=1',
     'kafka-consumer-groups --delete --group stray',
   ])('is the only one on which %s works', async (line) => {
-    const env = machine();
+    const env = envWithBrokers();
     register(env, 'shop', { bootstrapServers: addressOf('right'), clusterId: 'id-of-shop' });
     for (const more of [' --profile shop', ...(line.startsWith('kafka-') ? [] : [''])]) {
       const { stderr } = await runLine(line + more, env);
@@ -83,11 +83,11 @@ describe('the cluster of an instance', () => {
     const first = await startBroker(options);
     onTestFinished(() => first.close());
     const { bootstrapServers, clusterId, port } = first;
-    const env = machine();
+    const env = envWithBrokers();
     const settings = Object.entries(first.clientOptions('alice').properties).map((entry) => entry.join('='));
     const commandConfig = file(settings.join('\n'));
     const entry = register(env, 'one', { bootstrapServers, clusterId, dataDir: dirname(commandConfig) });
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const producing = ottla(['produce', 't', '--profile', 'one', '--command-config', commandConfig], {
       io,
       env,
@@ -112,7 +112,7 @@ describe('the selected read-only profile', () => {
   const pathOf = (env: Variables): string => join(env['XDG_CONFIG_HOME'] ?? '', 'ottla', 'profiles', 'live.properties');
   const READ_ONLY = { code: 1, stderr: expect.stringContaining('"live" is read-only') };
   async function selected(address: string): Promise<Variables> {
-    const env = machine('left');
+    const env = envWithBrokers('left');
     await runLine(`profile add live -b ${address} --read-only`, env);
     await runLine('profile use live', env);
     return env;
@@ -203,14 +203,14 @@ describe('a deletion', () => {
     '%s asks a terminal which instance',
     async (line) => {
       for (const side of ['LEFT', 'RIGHT']) await runLine(`topics create doomed --if-not-exists -b ${side}`);
-      expect((await ottla(line, { io: new TypingIo(), env: machine('left', 'right') })).code).toBe(0);
+      expect((await ottla(line, { io: new InteractiveIo(), env: envWithBrokers('left', 'right') })).code).toBe(0);
       expect((await runLine('topics --list -b LEFT')).stdout).not.toContain('doomed');
       expect((await runLine('topics delete doomed -b RIGHT')).code).toBe(0);
     },
   );
 
   test('names its target in a script when another instance exists, also a stopped one', async () => {
-    const env = machine('left');
+    const env = envWithBrokers('left');
     const lines = ['topics empty left', 'groups delete none', 'topics --delete --topic none --if-exists'];
     for (const line of lines) expect((await runLine(line, env)).stderr).not.toContain('Using');
     const stopped = await startBroker({ dataDir: join(env['XDG_DATA_HOME'] ?? '', 'ottla', 'broker') });

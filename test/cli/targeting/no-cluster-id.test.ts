@@ -4,7 +4,7 @@ import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.t
 import { ottla } from '../../support/ottla.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
-const { addressOf, machine } = twoBrokers();
+const { addressOf, envWithBrokers } = twoBrokers();
 
 /** Like another listener, it advertises its own address. */
 async function withoutId(address: string, metadataVersion: number): Promise<DelayingProxy> {
@@ -19,7 +19,7 @@ test.each([
   ['without topic ids', 9],
   ['before Kafka 0.10.1', 1],
 ])('%s', async (_name, version) => {
-  const env = machine();
+  const env = envWithBrokers();
   const own = await withoutId(addressOf('left'), version);
   const listener = await withoutId(addressOf('left'), version);
   const other = await withoutId(addressOf('right'), version);
@@ -56,7 +56,7 @@ test.each([
   ['does not list its topics', showing('a'), WITHOUT_LISTING],
   ['shows other topics, but the same brokers', advertising('a'), advertising('b')],
 ])('an address that %s is guarded', async (_name, ...options) => {
-  const env = machine();
+  const env = envWithBrokers();
   const [own, other] = await Promise.all(options.map((each) => DelayingProxy.start(addressOf('left'), each)));
   for (const proxy of [own, other]) onTestFinished(() => proxy?.close());
   await ottla('profile add production --read-only', { address: own?.bootstrap, env });
@@ -66,7 +66,7 @@ test.each([
 });
 
 test('the remembered id of an unreachable profile does not clear a remote cluster that has none', async () => {
-  const env = machine();
+  const env = envWithBrokers();
   const own = await DelayingProxy.start(addressOf('left'));
   await ottla('profile add production --read-only', { address: own.bootstrap, env });
   await ottla('profile use production', { env });

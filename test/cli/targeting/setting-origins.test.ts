@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
-const { addressOf, machine, file, run } = twoBrokers();
+const { addressOf, envWithBrokers, file, run } = twoBrokers();
 
 /** Runs a shell line with variables in front. FILE holds `content`, and HERE is a broker's address. */
-async function script(line: string, content = '', env = machine()) {
+async function script(line: string, content = '', env = envWithBrokers()) {
   const path = file(content.replaceAll(' ', '\n'));
   const words = line.split(' ').map((word) => word.replace(/\bFILE/, path).replace('HERE', addressOf('left')));
   const variables = words.splice(
@@ -99,7 +99,7 @@ describe('a client setting', () => {
   });
 
   test('of a profile', async () => {
-    const env = machine();
+    const env = envWithBrokers();
     await script('ottla profile add dev -b HERE -X retries=x', '', env);
     expect((await script('ottla groups --profile dev', '', env)).stderr).toContain(
       'retries comes from the profile dev',

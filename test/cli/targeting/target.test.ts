@@ -9,7 +9,7 @@ import { type Broker, startBroker } from '../../../src/testing/start-broker.ts';
 import { repository } from '../../support/processes.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
-const { addressOf, machine, file, run } = twoBrokers();
+const { addressOf, envWithBrokers, file, run } = twoBrokers();
 const words = (line: string): string[] =>
   line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')).split(' ');
 let topics = 0;
@@ -21,7 +21,7 @@ describe('naming the target', () => {
     async (line) => {
       for (const more of [{}, { OTTLA_BOOTSTRAP_SERVERS: addressOf('left').replace('localhost', '127.0.0.1') }]) {
         const { reached, stderr } = await run(words(line), {
-          env: { ...machine('left'), ...more },
+          env: { ...envWithBrokers('left'), ...more },
           isStderrTerminal: true,
         });
         expect(reached).toEqual(['left']);
@@ -31,17 +31,17 @@ describe('naming the target', () => {
   );
 
   test('an exported file of the user is named even for the only local broker', async () => {
-    const env = { ...machine('left'), OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
+    const env = { ...envWithBrokers('left'), OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
     expect((await run(['topics'], { env, isStderrTerminal: true })).stderr).toContain(
       `Using ${addressOf('left')} (from`,
     );
   });
 
   test('a script is told when a change has chosen among several brokers, or has taken the chosen profile', async () => {
-    const chosen = machine('left');
+    const chosen = envWithBrokers('left');
     await run(words('profile add staging -b RIGHT'), { env: chosen });
     await run(words('profile use staging'), { env: chosen });
-    for (const env of [machine('left', 'right'), chosen]) {
+    for (const env of [envWithBrokers('left', 'right'), chosen]) {
       const changes = [
         create(),
         'produce orders',
@@ -63,13 +63,13 @@ describe('naming the target', () => {
   });
 
   test('a script that has named its broker, or has only one, is not told', async () => {
-    expect((await run(words(create()), { env: machine('left') })).stderr).toBe('');
-    expect((await run(words(`${create()} -b LEFT`), { env: machine('left', 'right') })).stderr).toBe('');
+    expect((await run(words(create()), { env: envWithBrokers('left') })).stderr).toBe('');
+    expect((await run(words(`${create()} -b LEFT`), { env: envWithBrokers('left', 'right') })).stderr).toBe('');
   });
 
   test('the line about the target is not taken for the error in JSON', async () => {
     const { stdout, stderr } = await run(words('topics delete missing --output json'), {
-      env: machine('left', 'right'),
+      env: envWithBrokers('left', 'right'),
     });
     expect(stderr).toContain('Using');
     expect(stdout).toContain('missing');
@@ -85,7 +85,7 @@ describe('naming the target', () => {
   });
 
   test('a variable that loses against another one gets a remark', async () => {
-    const env = { ...machine(), OTTLA_COMMAND_CONFIG: file(`bootstrap.servers=${addressOf('left')}`) };
+    const env = { ...envWithBrokers(), OTTLA_COMMAND_CONFIG: file(`bootstrap.servers=${addressOf('left')}`) };
     const more = { OTTLA_BOOTSTRAP_SERVERS: addressOf('right'), OTTLA_PROFILE: 'staging' };
     const { stderr } = await run(words(create()), { env: { ...env, ...more } });
     expect(stderr).toContain('OTTLA_BOOTSTRAP_SERVERS has no effect, because OTTLA_COMMAND_CONFIG names');
@@ -104,7 +104,7 @@ describe('a setting that may be meant as an address', () => {
     'brokers=',
   ])('%s stops the use of every default', async (setting) => {
     const [text = ''] = words(setting);
-    const envs = [machine('left'), { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') }];
+    const envs = [envWithBrokers('left'), { ...envWithBrokers(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') }];
     for (const line of LINES)
       for (const env of envs)
         for (const more of [
@@ -124,18 +124,18 @@ describe('a setting that may be meant as an address', () => {
 
   test("is accepted in an application's file when the address is given elsewhere", async () => {
     const text = `server.port=8080\napplication.server=${addressOf('right')}\nspring.kafka.bootstrap-servers=${addressOf('right')}\n`;
-    const [withProfile, chosen] = [machine(), machine()];
+    const [withProfile, chosen] = [envWithBrokers(), envWithBrokers()];
     for (const env of [withProfile, chosen]) await run(words('profile add dev -b LEFT'), { env });
     await run(words('profile use dev'), { env: chosen });
     const ways = [
-      { env: { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') } },
+      { env: { ...envWithBrokers(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') } },
       { env: { ...withProfile, OTTLA_PROFILE: 'dev' } },
       { env: chosen },
       { env: withProfile, option: ' --profile dev' },
       { option: ' -b LEFT' },
       { inFile: `bootstrap.servers=${addressOf('left')}` },
     ];
-    for (const { env = machine(), option = '', inFile = '' } of ways)
+    for (const { env = envWithBrokers(), option = '', inFile = '' } of ways)
       for (const line of ['topics', 'topics --list']) {
         const outcome = await run([...words(line + option), '--command-config', file(text + inFile)], { env });
         expect(outcome).toMatchObject({ code: 0, reached: ['left'] });
@@ -170,7 +170,7 @@ describe('the options', () => {
     '-X --bootstrap-server=host:9092 topics',
     'configs --describe --topic orders -b',
   ])('%s is refused', async (line) => {
-    const outcome = await run(words(line), { env: machine('left') });
+    const outcome = await run(words(line), { env: envWithBrokers('left') });
     expect(outcome).toMatchObject({
       code: 1,
       reached: [],
@@ -195,21 +195,21 @@ describe('the options', () => {
     'configs --describe --topic orders -b LEFT -b RIGHT',
     '--command-config one configs --describe --topic orders --command-config two',
   ])('%s is refused, because it names two', async (line) => {
-    const outcome = await run(words(line), { env: machine('left', 'right') });
+    const outcome = await run(words(line), { env: envWithBrokers('left', 'right') });
     expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringMatching(/twice|two/) });
   });
 
   test('that earlier releases took twice get a warning', async () => {
     const files = ['--command-config', file(`brokers=${addressOf('right')}`), '--command-config', file('acks=1')];
     for (const line of [words('topics -b RIGHT -b LEFT'), ['topics', ...files]])
-      expect(await run(line, { env: machine('left') })).toMatchObject({
+      expect(await run(line, { env: envWithBrokers('left') })).toMatchObject({
         reached: ['left'],
         stderr: expect.stringContaining('only the last one counts'),
       });
   });
 
   test('with an empty file of settings get a warning that names the broker', async () => {
-    const { stderr } = await run(['topics', '--command-config', file('')], { env: machine('left') });
+    const { stderr } = await run(['topics', '--command-config', file('')], { env: envWithBrokers('left') });
     expect(stderr).toContain(`has no settings, so the command uses ${addressOf('left')}`);
   });
 
@@ -223,7 +223,7 @@ describe('the options', () => {
   });
 
   test("a Kafka tool in a script keeps Kafka's error, also when a profile is chosen", async () => {
-    const env = machine('left');
+    const env = envWithBrokers('left');
     await run(words('profile use local-left'), { env });
     const outcome = await run(['--list'], { env, program: 'kafka-topics' });
     expect(outcome).toMatchObject({
@@ -261,7 +261,7 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
   });
   afterAll(() => guarded.close());
   const exported = (address: string) => ({
-    ...machine(),
+    ...envWithBrokers(),
     OTTLA_COMMAND_CONFIG: file(
       `bootstrap.servers=${address}\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=alice\nsasl.password=secret`,
     ),
@@ -286,7 +286,9 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
 
   test('never goes to the address of a profile', async () => {
     const env = exported(guarded.bootstrapServers);
-    expect(await run(words('topics --profile local-left'), { env: { ...env, ...machine('left') } })).toMatchObject({
+    expect(
+      await run(words('topics --profile local-left'), { env: { ...env, ...envWithBrokers('left') } }),
+    ).toMatchObject({
       code: 0,
       reached: ['left'],
     });
@@ -307,13 +309,13 @@ test.each([
   ['produce missing --profile local-right', 'topics create --profile local-right missing'],
   ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
 ])('the command that "%s" offers reaches the same broker', async (line, offered) => {
-  const { stderr } = await run(words(line), { env: machine('right', 'left'), isStderrTerminal: true });
+  const { stderr } = await run(words(line), { env: envWithBrokers('right', 'left'), isStderrTerminal: true });
   expect(stderr).toContain(words(offered).join(' '));
 });
 
 describe('kafka-topics with a verb', () => {
   const topicsTool = (line: string, isStderrTerminal = false) =>
-    run(words(line), { env: machine('left'), program: 'kafka-topics', isStderrTerminal });
+    run(words(line), { env: envWithBrokers('left'), program: 'kafka-topics', isStderrTerminal });
 
   test('creates and lists, also in a script without an address', async () => {
     expect(await topicsTool('create payments --partitions 2 --replication-factor 1')).toMatchObject({
@@ -362,7 +364,7 @@ test('a profile takes several URLs of a schema registry', async () => {
 });
 
 describe('an option that Kafka 4 has replaced', () => {
-  const script = (line: string, env = machine('left')) => {
+  const script = (line: string, env = envWithBrokers('left')) => {
     const [program = '', ...argv] = words(line);
     return run(argv, { program, env, stdin: 'a\n', mayBeEndless: /verifiable-consumer/.test(program) });
   };
@@ -404,7 +406,7 @@ describe('an option that Kafka 4 has replaced', () => {
   });
 
   test('does not get past a read-only profile', async () => {
-    const env = machine();
+    const env = envWithBrokers();
     await script('ottla profile add prod -b RIGHT --read-only', env);
     const outcome = await script('kafka-console-producer --broker-list=RIGHT --topic right', {
       ...env,

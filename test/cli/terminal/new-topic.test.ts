@@ -4,7 +4,7 @@ import { startBroker } from '../../../src/index.ts';
 import { clusters, THREE_COMBINED } from '../../server/broker/cluster-harness.ts';
 import { ottla } from '../../support/ottla.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { TypingIo } from '../../support/tool-io.ts';
+import { InteractiveIo } from '../../support/tool-io.ts';
 
 const { startAll } = clusters();
 let topic = '';
@@ -19,7 +19,7 @@ answerPrompts((question: { readonly default?: string; readonly validate: (text: 
 
 async function createWithEnter(line: string, address: string, name: string): Promise<unknown> {
   [topic, offered] = [name, []];
-  expect((await ottla(line, { address, io: new TypingIo() })).code).toBe(0);
+  expect((await ottla(line, { address, io: new InteractiveIo() })).code).toBe(0);
   const { stdout } = await ottla(['topics', name, '--json'], { address });
   return { offered, ...JSON.parse(stdout)[0] };
 }

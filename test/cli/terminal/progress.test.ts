@@ -91,7 +91,7 @@ test('work that makes no progress has an unknown time left', async () => {
 
 test('work with a growing total shows the elapsed time and the new total', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { label: 'Comparing', unit: 'records', total: 0, isEndless: true });
+  const progress = startProgress(io, { label: 'Comparing', unit: 'records', total: 0, hasGrowingTotal: true });
   progress.advanceTo(0, 2000);
   io.passTime();
   await until('the bar is drawn', () => io.stderr.text.includes('0%, 0 of 2,000 records, 0s'));

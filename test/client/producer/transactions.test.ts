@@ -54,7 +54,7 @@ describe.each([0, 2])('transaction.version %d', (level) => {
     transactions.begin();
     await transactions.commit();
     expect(await committed()).toEqual(['kept']);
-    expect(transactions.identity?.epoch).toBe(level === 2 ? 3 : 0);
+    expect(transactions.producerIdAndEpoch?.epoch).toBe(level === 2 ? 3 : 0);
   });
 
   test('temporary errors of coordinator and leader are not noticed', async () => {

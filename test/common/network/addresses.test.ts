@@ -22,7 +22,7 @@ import { tcpConnector } from '../../../src/common/network/connector.ts';
 import { negotiateVersions } from '../../../src/common/network/negotiation.ts';
 import { fetchFromProvider } from '../../../src/common/network/sasl/identity-provider.ts';
 import { TlsConnector } from '../../../src/common/network/tls/connector.ts';
-import { routeOf, sendRequest } from '../../../src/http/client.ts';
+import { httpConnectOptionsOf, sendRequest } from '../../../src/http/client.ts';
 import { RegistryClient } from '../../../src/schema-registry/sources/http-client.ts';
 import { testCertificate, testKey } from '../../client/certificate.ts';
 import { FakeBroker } from '../../client/fake-broker.ts';
@@ -137,7 +137,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
   });
 
   test('HTTP to a broker', async () => {
-    const route = await routeOf({ config });
+    const route = await httpConnectOptionsOf({ config });
     const get = (port: number) => sendRequest({ address: { host, port }, route, clock }, { path: '/', timeoutMs });
     expect(await get(await httpPort())).toMatchObject({ status: 200, body: '[7]' });
     await expect(get(await freePort())).rejects.toThrow('connect ECONNREFUSED 127.0.0.1');

@@ -29,12 +29,12 @@ function acl(text: string): Acl {
 }
 
 function authorizer(acls: readonly string[], options: Partial<AuthorizerOptions> = {}): Authorizer {
-  const defaults = { superUsers: new Set<string>(), allowsWithoutAcl: false, isLoaded: () => true };
+  const defaults = { superUsers: new Set<string>(), allowIfNoAclFound: false, isLoaded: () => true };
   return new Authorizer({ ...defaults, acls: () => new AclIndex(acls.map(acl)), ...options });
 }
 
 function allowed(rules: Authorizer, topic = 'orders', address = '10.1.2.3'): string {
-  const bits = rules.permissionsOf(ALICE, address).on('TOPIC', topic);
+  const bits = rules.permissionsOf(ALICE, address).authorizedOperations('TOPIC', topic);
   const operations = ['READ', 'WRITE', 'DESCRIBE', 'DESCRIBE_CONFIGS'] as const;
   return operations.filter((operation) => bits & operationBit(operation)).join(' ');
 }
@@ -78,20 +78,20 @@ test('an IPv6 host has to be written as Java prints it', () => {
 });
 
 test("allow.everyone.if.no.acl.found ends with anybody's ACL on the resource", () => {
-  const rules = authorizer(['ALLOW READ orders User:bob'], { allowsWithoutAcl: true });
+  const rules = authorizer(['ALLOW READ orders User:bob'], { allowIfNoAclFound: true });
   expect([allowed(rules, 'orders'), allowed(rules, 'payments')]).toEqual(['', ALL]);
 });
 
 test('no ACL stops a super user or the node itself, but a peer cannot claim to be the node', () => {
   const rules = authorizer(['DENY ALL * User:*'], { superUsers: new Set(['User:alice']) });
   expect(allowed(rules)).toBe(ALL);
-  expect(rules.permissionsOf(THIS_NODE, '::1').on('TOPIC', 'orders')).not.toBe(0);
-  expect(rules.permissionsOf({ ...THIS_NODE }, '::1').on('TOPIC', 'orders')).toBe(0);
+  expect(rules.permissionsOf(THIS_NODE, '::1').authorizedOperations('TOPIC', 'orders')).not.toBe(0);
+  expect(rules.permissionsOf({ ...THIS_NODE }, '::1').authorizedOperations('TOPIC', 'orders')).toBe(0);
 });
 
 test('nothing is allowed while the ACLs are being read', () => {
   let isLoaded = false;
-  const rules = authorizer([], { allowsWithoutAcl: true, isLoaded: () => isLoaded });
+  const rules = authorizer([], { allowIfNoAclFound: true, isLoaded: () => isLoaded });
   expect(allowed(rules)).toBe('');
   isLoaded = true;
   expect(allowed(rules)).toBe(ALL);
@@ -101,10 +101,10 @@ test('a removed ACL ends the permissions that a waiting request holds', () => {
   const acls = ['ALLOW READ orders'];
   const rules = authorizer(acls);
   const permissions = rules.permissionsOf(ALICE, '10.1.2.3');
-  expect(permissions.on('TOPIC', 'orders')).not.toBe(0);
+  expect(permissions.authorizedOperations('TOPIC', 'orders')).not.toBe(0);
   acls.pop();
   rules.aclsChanged();
-  expect(permissions.on('TOPIC', 'orders')).toBe(0);
+  expect(permissions.authorizedOperations('TOPIC', 'orders')).toBe(0);
 });
 
 describe('the permission to write to any topic', () => {

@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { REPEAT_PREFIX } from '../../support/repeat.ts';
+import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { FAULT_KINDS, type FaultKind } from './fault-plan.ts';
 import { type RoundOutcome, runCrashes, type Totals } from './run.ts';
 
@@ -103,7 +103,7 @@ async function main(): Promise<number> {
     'Output of the broker:',
     ...said.slice(0, 40).map((line) => `  ${line}`),
     `The data is kept in ${folder}. before: the data before this start; before-that: the data before the previous start`,
-    REPEAT_PREFIX + again,
+    REPRO_PREFIX + again,
     'The timing may differ in that run.',
   ].join('\n');
   writeFileSync(

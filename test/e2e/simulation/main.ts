@@ -8,7 +8,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { REPEAT_PREFIX } from '../../support/repeat.ts';
+import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
@@ -115,7 +115,7 @@ async function runAll(from: number, count: number): Promise<PoolResult> {
       if (failures.length > 0) {
         if (++failedCount <= MAX_SHOWN) process.stdout.write(`FAILED: ${failures.join('\n')}\n`);
         const options = [...args, '--from', seed, '--seeds 1 --trace'];
-        process.stdout.write(`${REPEAT_PREFIX}npm run simulate -- ${options.join(' ')}\n`);
+        process.stdout.write(`${REPRO_PREFIX}npm run simulate -- ${options.join(' ')}\n`);
       }
       if (performance.now() < shownAtMs + PROGRESS_MS) return;
       shownAtMs = performance.now();

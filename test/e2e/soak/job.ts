@@ -6,7 +6,7 @@ import { chmodSync, closeSync, mkdtempSync, openSync, readdirSync, readFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeTempDir, repository } from '../../support/processes.ts';
-import { REPEAT_PREFIX } from '../../support/repeat.ts';
+import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { IS_WINDOWS, tempDirEnv } from '../../support/system.ts';
 
 export interface Job {
@@ -82,13 +82,13 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
 
   const report = readFileSync(logPath, 'utf8')
     .split('\n')
-    .filter((line) => line.startsWith('FAILED') || line.startsWith(REPEAT_PREFIX));
+    .filter((line) => line.startsWith('FAILED') || line.startsWith(REPRO_PREFIX));
   if (report.length === 0 && (code === 0 || killedBy === 'stop')) {
     removeTempDir(directory);
     return { status: code === 0 ? 'passed' : 'stopped', report };
   }
   if (killedBy === 'timeout') report.push(`FAILED: ${job.name} timed out`);
   if (report.length === 0) report.push(`FAILED: ${job.name} ended with ${signal ?? `exit code ${code}`}`);
-  if (!report.at(-1)?.startsWith(REPEAT_PREFIX)) report.push(REPEAT_PREFIX + job.command);
+  if (!report.at(-1)?.startsWith(REPRO_PREFIX)) report.push(REPRO_PREFIX + job.command);
   return { status: 'failed', report: [...report, `Output: ${logPath}`] };
 }

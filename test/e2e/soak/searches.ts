@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '../../support/processes.ts';
 import { projectFiles } from '../../support/project-files.ts';
-import { repeatCommand } from '../../support/repeat.ts';
+import { reproCommand } from '../../support/repeat.ts';
 import type { Job } from './job.ts';
 
 export interface Search {
@@ -39,7 +39,7 @@ function testSearch(name: string, weight: number, files: readonly string[], file
       name: `${chosen[0]}${chosen.length > 1 ? ` and ${chosen.length - 1} more` : ''}, seed ${seed}`,
       args: ['node_modules/vitest/vitest.mjs', 'run', '--no-file-parallelism', ...chosen],
       env,
-      command: repeatCommand(chosen, env),
+      command: reproCommand(chosen, env),
     };
   };
   return files.length === 0 ? [] : [{ name, weight, nextJob }];

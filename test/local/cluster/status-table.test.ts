@@ -6,7 +6,7 @@ import { systemRandom } from '../../../src/common/base/random.ts';
 import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
 import { Cluster } from '../../../src/local/cluster/cluster.ts';
-import { type ClusterStatus, withProcesses } from '../../../src/local/cluster/status.ts';
+import { type ClusterStatus, withCurrentProcessStates } from '../../../src/local/cluster/status.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
@@ -62,7 +62,7 @@ test('the live status leaves out a node that was removed from the cluster', () =
     random: systemRandom,
     command: { program: '', args: [] },
   });
-  expect(withProcesses(STATUS, cluster).nodes.map(({ node }) => node.id)).toEqual([1, 2]);
+  expect(withCurrentProcessStates(STATUS, cluster).nodes.map(({ node }) => node.id)).toEqual([1, 2]);
   removeTempDir(folder);
 });
 

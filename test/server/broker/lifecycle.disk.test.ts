@@ -112,7 +112,7 @@ describe('a restart', () => {
     const first = await start({ dataDir, topics: ['t'], config });
     await commitOffset(await connect(first), 'group', 7);
     await first.close();
-    const read = vi.spyOn(PartitionLog.prototype, 'readAcrossDamage').mockImplementationOnce(() => {
+    const read = vi.spyOn(PartitionLog.prototype, 'readSkippingCorruption').mockImplementationOnce(() => {
       throw new KafkaError('KAFKA_STORAGE_ERROR', 'EIO: i/o error, read');
     });
     const again = await connect(await start({ dataDir, config }));

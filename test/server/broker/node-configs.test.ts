@@ -141,7 +141,7 @@ test('offsets.topic.compression.codec compresses offsets, and they are there aft
   await sendUntilSuccess(address, [10, 3, { key: 'g' }]);
   const topics = [{ name: 't', partitions: [{ committedOffset: 7 }] }];
   await sendUntilSuccess(address, [8, 8, { groupId: 'g', topics }]);
-  const chunks = broker.internals.logManager.get('__consumer_offsets', 0)?.readAcrossDamage(0, 1000).chunks ?? [];
+  const chunks = broker.internals.logManager.get('__consumer_offsets', 0)?.readSkippingCorruption(0, 1000).chunks ?? [];
   expect(attributes(Buffer.concat(chunks), 0) & CODEC_MASK).toBe(1);
   await broker.close();
   const { bootstrapServers } = await start(1);

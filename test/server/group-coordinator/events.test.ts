@@ -18,7 +18,7 @@ function assignment(topic: string, partitions: readonly number[]): Buffer {
 /** The events of a group without the random part of member ids. */
 function story(harness: GroupHarness, groupId = 'group'): string[] {
   return harness.coordinator.events
-    .ofGroup(groupId)
+    .eventsOf(groupId)
     .map(({ kind, memberId, text }) => `${kind}: ${memberId === null ? '' : 'the member '}${text}`)
     .map((line) => line.replaceAll(/client-[0-9a-f-]{36}/g, 'client-N'));
 }
@@ -48,7 +48,7 @@ test('a classic group: join, assignment, and leave with the reason that the clie
     'rebalance: rebalances after generation 1: client-N left',
     'empty: is empty in generation 2',
   ]);
-  const assigned = harness.coordinator.events.ofGroup('group').find(({ kind }) => kind === 'assigned');
+  const assigned = harness.coordinator.events.eventsOf('group').find(({ kind }) => kind === 'assigned');
   expect(assigned).toMatchObject({ memberId, clientId: 'client', generation: 1 });
   expect(assigned?.partitions).toEqual([{ topic: 'orders', partitions: [0, 1] }]);
 });
@@ -65,7 +65,7 @@ test('a member that does not rejoin in time is removed with this reason', () => 
   stableClassicGroup(harness);
   const second = harness.join(3, joinRequest({ rebalanceTimeoutMs: 5000 }));
   // The first member sends heartbeats, but does not rejoin.
-  const [first] = harness.coordinator.events.ofGroup('group');
+  const [first] = harness.coordinator.events.eventsOf('group');
   for (let waitedMs = 0; waitedMs < 60_000; waitedMs += 5000) {
     harness.clock.advance(5000);
     harness.heartbeat(4, { groupId: 'group', memberId: first?.memberId ?? '', generationId: 1 });
@@ -104,10 +104,10 @@ test('only the newest events are kept, each with limited texts and lists', () =>
   const events = new GroupEvents(new ManualClock(), silentLogger);
   events.add('first', 'other', 'is forgotten');
   for (let i = 0; i < 3000; i++) events.add('second', 'other', `event ${i} ${'x'.repeat(10_000)}`);
-  expect(events.ofGroup('first')).toEqual([]);
-  const kept = events.ofGroup('second');
+  expect(events.eventsOf('first')).toEqual([]);
+  const kept = events.eventsOf('second');
   expect(kept).toHaveLength(2000);
   expect(kept.at(-1)?.text).toMatch(/^event 2999 x+…$/);
   expect(kept.at(-1)?.text.length).toBeLessThan(600);
-  expect(events.ofGroup('second', kept.at(-2)?.number)).toEqual(kept.slice(-1));
+  expect(events.eventsOf('second', kept.at(-2)?.number)).toEqual(kept.slice(-1));
 });

@@ -159,10 +159,10 @@ export class GroupHarness {
       get version() {
         return topics.changes;
       },
-      get newTopicsVersion() {
+      get lastVersionWithNewTopics() {
         return topics.changes;
       },
-      get topicChanges() {
+      get topicChangeCount() {
         return topics.changes;
       },
     };

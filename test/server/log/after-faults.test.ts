@@ -50,7 +50,7 @@ test('a read across damage may begin in a gap that compaction left before it', (
   manager.close(1);
   for (const suffix of ['log', 'index', 'timeindex']) disk.remove(file(1).replace('log', suffix));
   damage(2);
-  expect(restart().readAcrossDamage(1, 1000)).toMatchObject({ baseOffset: 3, nextOffset: 4 });
+  expect(restart().readSkippingCorruption(1, 1000)).toMatchObject({ baseOffset: 3, nextOffset: 4 });
 });
 
 test('a new log start is reported although the disk refuses its epochs', () => {

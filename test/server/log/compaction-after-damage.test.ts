@@ -76,7 +76,7 @@ function damagedAt(offset: number, disk = newDisk()) {
   bytes[at] = (bytes[at] ?? 0) ^ 1;
   disk.writeFileAtomically(FIRST_SEGMENT, bytes);
   const log = open(disk);
-  const repair = (): boolean => log.damage.every((damage) => log.replaceDamaged(damage, [good]));
+  const repair = (): boolean => log.corruptions.every((damage) => log.replaceCorruptRange(damage, [good]));
   return { disk, log, good, repair };
 }
 
@@ -119,10 +119,10 @@ describe.each([
 test('a repair takes place although a compaction has moved the damage meanwhile', () => {
   const { log, good } = damagedAt(2);
   expect(() => keysOf(log)).toThrow('damaged');
-  const [found] = log.damage;
+  const [found] = log.corruptions;
   compactTwice(log);
-  expect(log.damage[0]?.position).not.toBe(found?.position);
-  expect(found !== undefined && log.replaceDamaged(found, [good])).toBe(true);
+  expect(log.corruptions[0]?.position).not.toBe(found?.position);
+  expect(found !== undefined && log.replaceCorruptRange(found, [good])).toBe(true);
   expect(keysOf(log)).toContain('b');
 });
 
@@ -130,7 +130,7 @@ test.each(seedsOf(1, 6))('a repair that rewrites a segment lasts through power f
   const { disk, log } = damagedAt(1, newDisk(seed));
   expect(() => keysOf(log)).toThrow('damaged');
   // The other replica has compacted the damaged record away.
-  expect(log.damage.map((damage) => log.replaceDamaged(damage, []))).toEqual([true]);
+  expect(log.corruptions.map((damage) => log.replaceCorruptRange(damage, []))).toEqual([true]);
   manager.abandon();
   disk.crash();
   expect(keysOf(open(disk))).toEqual(['a', 'b', 'gone', 'c']);
@@ -142,9 +142,9 @@ test('a repair that leaves a gap at the end of a segment lasts through a kill', 
   manager.abandon();
   disk.flipBit(FIRST_SEGMENT, disk.fileSizeBytes(FIRST_SEGMENT) - 2, 0);
   const log = open(disk);
-  expect(log.damage.map((damage) => log.replaceDamaged(damage, []))).toEqual([true]);
+  expect(log.corruptions.map((damage) => log.replaceCorruptRange(damage, []))).toEqual([true]);
   manager.abandon();
-  expect(open(disk).damage).toEqual([]);
+  expect(open(disk).corruptions).toEqual([]);
 });
 
 test('records that replace a truncated, compacted part are compacted, too', () => {

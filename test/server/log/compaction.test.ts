@@ -327,7 +327,7 @@ describe('the cleaner', () => {
       const found = next.get('t', 0);
       expect(recordsOf(found ?? log).slice(-2)).toEqual(['4 z=1', '5 a=z']);
       expect(recordsOf(found ?? log)).toEqual(expect.arrayContaining(['0 x=1', '2 y=1']));
-      expect(found?.damage).toEqual([]);
+      expect(found?.corruptions).toEqual([]);
       next.abandon();
       return found;
     };

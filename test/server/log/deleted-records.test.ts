@@ -108,7 +108,7 @@ test.each(['kill', 'crash'] as const)('a %s at any step keeps the end offset and
       }
       disk[end]();
       const found = start().log;
-      expect([found.logEndOffset, found.damage]).toEqual([4, []]);
+      expect([found.logEndOffset, found.corruptions]).toEqual([4, []]);
       expect(contentsOf(found)).toEqual(['0:a', '1:b', '2:c', '3:d'].slice(found.logStartOffset));
       expect(found.logStartOffset).toBeLessThanOrEqual(offset);
       if (isComplete) expect(found.logStartOffset).toBe(offset);

@@ -191,7 +191,7 @@ describe('in a data dir with many logs', () => {
   test('an unused log has no folder, and answers like one that has', () => {
     const { manager, eager, log, folders } = crowded();
     const answers = (of: PartitionLog) => [
-      [of.topicId, of.sizeBytes, of.newestTimestamp, of.damage, of.activeProducers(), of.positionOf(0)],
+      [of.topicId, of.sizeBytes, of.newestTimestamp, of.corruptions, of.activeProducers(), of.positionOf(0)],
       [of.read(0, 100, 0, true), of.abortedTransactions(0, 0), of.endOffsetForEpoch(3), of.readCommittedEndOffset(0)],
       [-6, -5, -4, -3, -2, -1, 0, 1].map((timestamp) => of.offsetForTimestamp(timestamp)),
       [of.advanceLogStartOffset(0), of.applyRetention(), of.roll(), of.flush(), of.flushInBackground()],

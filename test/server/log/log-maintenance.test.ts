@@ -43,7 +43,7 @@ test('500 idle logs get no visit and no write in an hour, and retention still de
   const { clock, fileSystem, write } = started({ retentionMs: 2 * HOUR_MS });
   const logs = Array.from({ length: 500 }, (_, partition) => write(partition, 'a'));
   clock.advance(10 * MINUTE_MS);
-  const visits = vi.spyOn(PartitionLog.prototype, 'watchChanges');
+  const visits = vi.spyOn(PartitionLog.prototype, 'rearmChangeListener');
   onTestFinished(() => visits.mockRestore());
   const diskCalls = [vi.spyOn(fileSystem, 'open'), vi.spyOn(fileSystem, 'writeFileAtomically')];
   clock.advance(HOUR_MS);

@@ -2,7 +2,7 @@
 import { renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
-import { DamageRegistry } from '../../../src/server/log/recovery/damage-registry.ts';
+import { CorruptionRegistry } from '../../../src/server/log/recovery/damage-registry.ts';
 import { offsetFileName } from '../../../src/server/log/segments/log-files.ts';
 import { keyedBatchOf, T0 } from '../../support/batches.ts';
 import { setUp } from './harness.ts';
@@ -36,7 +36,7 @@ test.each([
   else truncateSync(`${second}.log`, sizeBytes);
   const log = open({}, CLEAN);
   log.detectMissingRanges();
-  expect(log.damage).toMatchObject([{ firstOffset, nextOffset: 4 }]);
+  expect(log.corruptions).toMatchObject([{ firstOffset, nextOffset: 4 }]);
   expect(() => log.read(firstOffset, 1000, 8, true)).toThrow(/damaged/);
 });
 
@@ -48,7 +48,7 @@ test.each([6, 1, 0])('a formerly compacted log with the cleaner offset %i has no
   first.close();
   const log = open({}, CLEAN);
   log.detectMissingRanges(cleanedOffset);
-  expect(log.damage).toEqual([]);
+  expect(log.corruptions).toEqual([]);
 });
 
 test('a follower that was truncated within a gap of its leader has no hole', () => {
@@ -61,19 +61,19 @@ test('a follower that was truncated within a gap of its leader has no hole', () 
   first.close();
   const log = open({}, CLEAN);
   log.detectMissingRanges();
-  expect(log.damage).toEqual([]);
+  expect(log.corruptions).toEqual([]);
 });
 
 test('a hole in a compacted log outlives a compaction and a restart', () => {
   const { open, second, environment } = stoppedLog(1);
-  const options = { ...CLEAN, damageRegistry: new DamageRegistry(environment) };
+  const options = { ...CLEAN, corruptionRegistry: new CorruptionRegistry(environment) };
   truncateSync(`${second}.log`, batchAt(0).length);
   const log = open(COMPACT, options);
   log.detectMissingRanges();
   log.updateHighWatermark(8);
   Array.from(compact(log.cleanable(), dirtyRange(log.cleanable(), undefined, T0), 1 << 20));
   log.close();
-  expect(open(COMPACT, options).damage).toMatchObject([{ firstOffset: 3, nextOffset: 4 }]);
+  expect(open(COMPACT, options).corruptions).toMatchObject([{ firstOffset: 3, nextOffset: 4 }]);
 });
 
 test.each([
@@ -90,15 +90,15 @@ test.each([
   log.updateHighWatermark(6);
   log.advanceLogStartOffset(logStartOffset);
   log.detectMissingRanges();
-  expect([log.segmentBaseOffsets, log.damage]).toEqual([[0, 5], []]);
+  expect([log.segmentBaseOffsets, log.corruptions]).toEqual([[0, 5], []]);
 });
 
 test('a kill during the deletion of a segment is no damage', () => {
   const { open, directory, environment } = stoppedLog();
   const path = `${directory}/${offsetFileName(0, '.log')}`;
   renameSync(path, `${path}.deleted`);
-  const damageRegistry = new DamageRegistry(environment);
-  expect([open({}, { damageRegistry }).logStartOffset, damageRegistry.all]).toEqual([2, []]);
+  const corruptionRegistry = new CorruptionRegistry(environment);
+  expect([open({}, { corruptionRegistry }).logStartOffset, corruptionRegistry.all]).toEqual([2, []]);
 });
 
 test('recorded damage is dropped when it is malformed, belongs to an earlier topic, or is truncated', () => {
@@ -110,10 +110,10 @@ test('recorded damage is dropped when it is malformed, belongs to an earlier top
   const range = { kind: 'undecided', firstOffset: 0, nextOffset: 1 };
   const entry = { topic: 'topic', partition: 0, topicId, ...range, message: '', foundMs: 0 };
   writeFileSync(`${directory}/../ottla-damage.json`, JSON.stringify([null, entry, { ...entry, topicId: earlierId }]));
-  const damageRegistry = new DamageRegistry(environment);
-  damageRegistry.load(`${directory}/..`);
-  const log = open({}, { topicId, damageRegistry });
-  expect(damageRegistry.all).toEqual([entry]);
+  const corruptionRegistry = new CorruptionRegistry(environment);
+  corruptionRegistry.load(`${directory}/..`);
+  const log = open({}, { topicId, corruptionRegistry });
+  expect(corruptionRegistry.all).toEqual([entry]);
   log.truncateTo(0);
-  expect(damageRegistry.all).toEqual([]);
+  expect(corruptionRegistry.all).toEqual([]);
 });

@@ -116,10 +116,10 @@ test('a missing folder is logged, unless the broker has deleted the log itself',
   };
   readMissingFile();
   expect(errors).toEqual([]);
-  directories.first?.add(open({}, { topic: 't' }));
+  directories.metadataLogDir?.add(open({}, { topic: 't' }));
   readMissingFile();
   expect(errors.join()).toMatch(/t-0\/x cannot be used, though the disk of .* works/);
-  directories.first?.closeUncleanly();
+  directories.metadataLogDir?.closeUncleanly();
 });
 
 test('a stop after a disk failure ends, and the next start treats it as unclean', () => {

@@ -81,14 +81,14 @@ describe('after an unclean stop', () => {
     writeFileSync(path, bytes);
     const recovered = open();
     const damage = { path, position: sizeBytes, sizeBytes, firstOffset: second + 1, nextOffset: second + 2 };
-    expect(recovered.damage).toEqual([{ ...damage, kind: 'damaged' }]);
+    expect(recovered.corruptions).toEqual([{ ...damage, kind: 'damaged' }]);
     expect(recovered.logEndOffset).toBe(20);
     expect(contentsOf(recovered, second + 2)).toHaveLength(18 - second);
     expect(() => recovered.read(second + 1, 1000, 20, true)).toThrowError(
       expect.objectContaining({ errorName: 'CORRUPT_MESSAGE' }),
     );
     recovered.truncateTo(second + 1);
-    expect(recovered.damage).toEqual([]);
+    expect(recovered.corruptions).toEqual([]);
     expect(contentsOf(recovered)).toHaveLength(second + 1);
   });
 
@@ -110,11 +110,11 @@ describe('after an unclean stop', () => {
       const end = second + batchesLeft;
       const nextOffset = recovered.segmentBaseOffsets[2];
       expect(recovered.logEndOffset).toBe(20);
-      expect(recovered.damage).toEqual([
+      expect(recovered.corruptions).toEqual([
         { path, position, sizeBytes: 0, firstOffset: end, nextOffset, kind: 'missing' },
       ]);
       recovered.truncateTo(end);
-      expect(recovered.damage).toEqual([]);
+      expect(recovered.corruptions).toEqual([]);
       expect(recovered.logEndOffset).toBe(end);
       expect(recovered.segmentBaseOffsets).toEqual([0, second]);
       expect(contentsOf(recovered)).toHaveLength(end);
@@ -134,7 +134,7 @@ describe('after an unclean stop', () => {
     const third = log.segmentBaseOffsets[2] ?? 0;
     for (const known of [{ recoveryPoint: third }, { cleanedOffset: third }]) {
       const recovered = open(config, known);
-      expect([recovered.logEndOffset, recovered.damage]).toEqual([20, []]);
+      expect([recovered.logEndOffset, recovered.corruptions]).toEqual([20, []]);
       recovered.close(false);
     }
   });
@@ -152,7 +152,7 @@ describe('after an unclean stop', () => {
     expect(log.segmentBaseOffsets.length).toBeGreaterThan(2);
     log.close(false);
     const recovered = follower.open(config);
-    expect(recovered.damage).toEqual([]);
+    expect(recovered.corruptions).toEqual([]);
     expect(contentsOf(recovered)).toHaveLength(7);
   });
 
@@ -443,7 +443,7 @@ describe('a power failure after a truncation', () => {
     log.roll();
     fileSystem.crash();
     const recovered = open();
-    expect(recovered.damage).toMatchObject([{ kind: 'missing', firstOffset: 1, nextOffset: 2 }]);
+    expect(recovered.corruptions).toMatchObject([{ kind: 'missing', firstOffset: 1, nextOffset: 2 }]);
     recovered.truncateTo(1);
     expect(contentsOf(recovered)).toEqual(['0:a']);
   });

@@ -162,8 +162,8 @@ describe.each(SEEDS)('history %i', (seed) => {
         }
         const { values, offset } = readCommitted(log);
         expect(values, `offset ${damaged} is damaged`).toEqual(committed.filter((value) => Number(value) < offset));
-        log.readAcrossDamage(damaged, 400);
-        for (const damage of log.damage) log.replaceDamaged(damage, lost);
+        log.readSkippingCorruption(damaged, 400);
+        for (const damage of log.corruptions) log.replaceCorruptRange(damage, lost);
         expect(readCommitted(log), `offset ${damaged} is repaired`).toEqual({ values: committed, offset: 40 });
         log.close();
         expect(readCommitted(start(true))).toEqual({ values: committed, offset: 40 });
@@ -242,9 +242,9 @@ describe.each(['a restart', 'a truncation', 'a repair'])('a snapshot loaded by %
     if (event === 'a repair') disk.flipBit(`${directory}/00000000000000000003.log`, batch.BATCH_HEADER_SIZE, 0);
     const restarted = start(true, 2);
     if (event === 'a repair') {
-      restarted.readAcrossDamage(3, 400);
-      expect(restarted.damage).toHaveLength(1);
-      for (const damage of restarted.damage) restarted.replaceDamaged(damage, lost);
+      restarted.readSkippingCorruption(3, 400);
+      expect(restarted.corruptions).toHaveLength(1);
+      for (const damage of restarted.corruptions) restarted.replaceCorruptRange(damage, lost);
     }
     return { log: restarted, clock };
   }

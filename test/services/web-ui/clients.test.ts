@@ -174,7 +174,7 @@ const connection: ConnectionInfo = {
   requestCount: 0,
   isPastBootstrap: false,
   lastFetchMs: -1,
-  fetched: [],
+  fetchedPartitions: [],
   connectedMs: 0,
   principal: ANONYMOUS,
 };

@@ -1,7 +1,7 @@
 /** Goal: a button that takes away the majority of the controllers warns first, and only then. */
 import { expect, test } from 'vitest';
 import type { NodeSummary } from '../../../src/services/web-ui/api.ts';
-import { disabledReason, majorityWarning } from '../../../src/services/web-ui/app/screens/cluster/majority.ts';
+import { disabledReason, quorumLossWarning } from '../../../src/services/web-ui/app/screens/cluster/majority.ts';
 
 type State = 'running' | 'paused' | 'stopped';
 
@@ -25,11 +25,11 @@ function nodesWith(states: readonly State[], cutOff?: number): NodeSummary[] {
 
 test('the last controller that the majority needs', () => {
   const nodes = nodesWith(['running', 'running', 'stopped']);
-  expect(majorityWarning(nodes, 2, 'kill')).toBe(
+  expect(quorumLossWarning(nodes, 2, 'kill')).toBe(
     'The quorum is lost: 1 of 3 voters left, 2 required. Topics, leaders and configs cannot change, and the web UI may be stale. To recover, press Start, or run ottla cluster start.',
   );
-  expect(majorityWarning(nodes, 2, 'cut')).toContain('press Heal');
-  expect(majorityWarning(nodesWith(['running', 'running', 'running'], 3), 1, 'pause')).toContain('press Resume');
+  expect(quorumLossWarning(nodes, 2, 'cut')).toContain('press Heal');
+  expect(quorumLossWarning(nodesWith(['running', 'running', 'running'], 3), 1, 'pause')).toContain('press Resume');
 });
 
 test('the last running voter cannot be taken down, and a single node cannot be isolated', () => {
@@ -43,10 +43,10 @@ test('the last running voter cannot be taken down, and a single node cannot be i
 });
 
 test('no warning when enough controllers are left, none leads already, or the node comes back', () => {
-  expect(majorityWarning(nodesWith(['running', 'running', 'running']), 1, 'kill')).toBeUndefined();
-  expect(majorityWarning(nodesWith(['running', 'stopped', 'stopped']), 1, 'kill')).toBeUndefined();
-  expect(majorityWarning(nodesWith(['running', 'running', 'paused']), 3, 'kill')).toBeUndefined();
-  expect(majorityWarning(nodesWith(['running', 'running', 'stopped']), 3, 'start')).toBeUndefined();
+  expect(quorumLossWarning(nodesWith(['running', 'running', 'running']), 1, 'kill')).toBeUndefined();
+  expect(quorumLossWarning(nodesWith(['running', 'stopped', 'stopped']), 1, 'kill')).toBeUndefined();
+  expect(quorumLossWarning(nodesWith(['running', 'running', 'paused']), 3, 'kill')).toBeUndefined();
+  expect(quorumLossWarning(nodesWith(['running', 'running', 'stopped']), 3, 'start')).toBeUndefined();
   const brokers = nodesWith(['running', 'running', 'stopped']).map((node) => ({ ...node, isController: node.id < 2 }));
-  expect(majorityWarning(brokers, 2, 'kill')).toBeUndefined();
+  expect(quorumLossWarning(brokers, 2, 'kill')).toBeUndefined();
 });

@@ -106,8 +106,8 @@ test('when the beginning of the log is deleted, the past begins with the oldest 
   expect(history.sinceMs).toBeGreaterThan(0);
   expect(history.events[0]?.offset).toBeGreaterThanOrEqual(logStartOffset);
   expect(history.events.at(-1)?.text).toContain('topic-11');
-  expect(await history.at(lastOffset)).toMatchObject({ topicCount: 12, activeController: 1 });
-  await expect(history.at(logStartOffset - 2)).rejects.toThrow(`starts at offset ${logStartOffset}`);
+  expect(await history.overviewAt(lastOffset)).toMatchObject({ topicCount: 12, activeController: 1 });
+  await expect(history.overviewAt(logStartOffset - 2)).rejects.toThrow(`starts at offset ${logStartOffset}`);
   removeTempDir(directory);
 });
 

@@ -40,7 +40,7 @@ class MemoryLog implements ReadableLog {
   readonly topic = 'orders';
   readonly partition: number;
   readonly startOffset = 0;
-  readonly newestMs = undefined;
+  readonly maxTimestampMs = undefined;
   readonly batches: Buffer[] = [];
   reads = 0;
   onRead = (): void => {};
@@ -67,7 +67,7 @@ class MemoryLog implements ReadableLog {
     return Buffer.concat(this.batches.slice(offset));
   }
 
-  offsetAt(): number {
+  offsetForTimestamp(): number {
     return 0;
   }
 }

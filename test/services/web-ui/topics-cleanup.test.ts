@@ -19,8 +19,8 @@ function sentences(configs: Record<string, string>, facts: Partial<CleanupInfo> 
   return cleanupMessages({
     config: (name) => values[name] ?? '',
     recordCount: 10,
-    oldestMs: undefined,
-    largestBytes: undefined,
+    oldestTimestampMs: undefined,
+    largestPartitionBytes: undefined,
     hasRolledSegments: undefined,
     nowMs: 100 * DAY_MS,
     ...facts,
@@ -28,13 +28,13 @@ function sentences(configs: Record<string, string>, facts: Partial<CleanupInfo> 
 }
 
 test('retention names the age of the oldest record and the time that is left', () => {
-  expect(sentences({}, { oldestMs: 98 * DAY_MS })).toBe('Oldest record: 2 days old, expires in 5 days.');
-  expect(sentences({}, { oldestMs: 92 * DAY_MS })).toContain(
+  expect(sentences({}, { oldestTimestampMs: 98 * DAY_MS })).toBe('Oldest record: 2 days old, expires in 5 days.');
+  expect(sentences({}, { oldestTimestampMs: 92 * DAY_MS })).toContain(
     'Oldest record: 8 days old, deleted when its whole segment has expired.',
   );
-  expect(sentences({}, { recordCount: 0, oldestMs: 0 })).toBe('');
-  expect(sentences({ 'retention.ms': '-1' }, { oldestMs: 0 })).toBe('');
-  expect(sentences({ 'retention.ms': '-1', 'retention.bytes': '5000000' }, { largestBytes: 1000 })).toBe(
+  expect(sentences({}, { recordCount: 0, oldestTimestampMs: 0 })).toBe('');
+  expect(sentences({ 'retention.ms': '-1' }, { oldestTimestampMs: 0 })).toBe('');
+  expect(sentences({ 'retention.ms': '-1', 'retention.bytes': '5000000' }, { largestPartitionBytes: 1000 })).toBe(
     'Largest partition: 1.0 KB of 5.0 MB.',
   );
 });
@@ -43,8 +43,8 @@ test('compaction says why nothing is compacted yet', () => {
   const compact = { 'cleanup.policy': 'compact' };
   expect(sentences(compact, { hasRolledSegments: false })).toContain('Nothing is compacted yet');
   expect(sentences(compact, { hasRolledSegments: true })).not.toContain('Nothing is compacted yet');
-  expect(sentences(compact, { oldestMs: 0 })).not.toContain('Oldest record');
-  expect(sentences({ 'cleanup.policy': 'compact,delete' }, { oldestMs: 0 })).toMatch(
+  expect(sentences(compact, { oldestTimestampMs: 0 })).not.toContain('Oldest record');
+  expect(sentences({ 'cleanup.policy': 'compact,delete' }, { oldestTimestampMs: 0 })).toMatch(
     /Oldest record.*Compaction starts/,
   );
 });

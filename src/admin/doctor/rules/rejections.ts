@@ -32,8 +32,9 @@ function findingsOf(context: RuleContext): Finding[] {
     // The rule `not-allowed` has the command that grants the permission.
     if (isDenial) return [];
     // The rule `storage-damaged` has the offsets, from the broker that has rejected the fetch.
-    const isDamage = rejection.error === 'CORRUPT_MESSAGE' && !rejection.apis.includes('Produce');
-    if (isDamage && context.brokerView?.storageDamage().some((damage) => damage.topic === topic)) return [];
+    const isCorruption = rejection.error === 'CORRUPT_MESSAGE' && !rejection.apis.includes('Produce');
+    if (isCorruption && context.brokerView?.storageCorruption().some((corruption) => corruption.topic === topic))
+      return [];
     // The topic may have been created since the brokers were asked.
     const isLookup = rejection.apis.join() === 'Metadata' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
     if (isLookup && context.cluster.topics.has(topic ?? '')) return [];
@@ -48,10 +49,10 @@ function findingsOf(context: RuleContext): Finding[] {
       },
       ...describeRejection(rejection, nowMs, prefix),
     };
-    const special = unknownTopic(rejection, finding, context) ?? fencedMember(rejection, finding);
+    const specificFinding = unknownTopic(rejection, finding, context) ?? fencedMember(rejection, finding);
     const status = statuses.get(group ?? '');
     const isGroupStatus = status?.client === clientId && status.label.endsWith(rejectionLabel(rejection));
-    return special ?? (isGroupStatus ? [] : finding);
+    return specificFinding ?? (isGroupStatus ? [] : finding);
   });
 }
 

@@ -8,8 +8,8 @@ import {
 } from '../../../common/base/internal-topics.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
-import type { StorageDamage } from '../../../server/broker/broker-view.ts';
-import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/format.ts';
+import type { StorageCorruption } from '../../../server/broker/broker-view.ts';
+import { commandLine, consumeCommandLine, nameText, subcommandLine } from '../../inspect/format.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import type { RuleContext } from '../context.ts';
 import { type FindingDraft, rule } from '../rule.ts';
@@ -65,18 +65,18 @@ export const STORAGE_RULE = rule({
     const { brokerView, nowMs } = context;
     if (brokerView === undefined) return;
     const lost = new Set(brokerView.lostReplicas().map(nameOfPartition));
-    for (const damage of brokerView.storageDamage()) {
-      const { topic, partition, kind, message } = damage;
+    for (const corruption of brokerView.storageCorruption()) {
+      const { topic, partition, kind, message } = corruption;
       // The rule `records-lost` reports it until the next restart.
       if (kind === 'truncated' && lost.has(partitionName(topic, partition))) continue;
-      const isRecent = nowMs - damage.foundMs < RECENT_MS;
-      if (!isRecent && (isHarmless(damage) || isRefetched(damage))) continue;
+      const isRecent = nowMs - corruption.foundMs < RECENT_MS;
+      if (!isRecent && (isHarmless(corruption) || isRefetched(corruption))) continue;
       yield {
-        severity: severityOf(damage, isRecent),
+        severity: severityOf(corruption, isRecent),
         about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: brokerView.nodeId },
-        sentence: `${topic}-${partition} on broker ${brokerView.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
-        evidence: [message, ...deletionHint(damage)],
-        ...suggestionFor(damage, context),
+        sentence: `${topic}-${partition} on broker ${brokerView.nodeId} ${stateOf(corruption)}. ${effectOf(corruption)}`,
+        evidence: [message, ...deletionHint(corruption)],
+        ...suggestionFor(corruption, context),
       };
     }
   },
@@ -86,47 +86,47 @@ export const STORAGE_RULE = rule({
  * True when truncated records will be fetched from the leader again. A defined `nextOffset` means that no replica had
  * them.
  */
-function isRefetched({ kind, isReplicated, nextOffset }: StorageDamage): boolean {
+function isRefetched({ kind, isReplicated, nextOffset }: StorageCorruption): boolean {
   return kind === 'truncated' && isReplicated && nextOffset === undefined;
 }
 
-function isHarmless({ kind, firstOffset, nextOffset }: StorageDamage): boolean {
+function isHarmless({ kind, firstOffset, nextOffset }: StorageCorruption): boolean {
   return kind === 'rebuilt' || (kind === 'damaged' && firstOffset === nextOffset);
 }
 
-function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage): boolean {
+function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageCorruption): boolean {
   return !STATE_TOPICS.has(topic) && (failsFetches === true || undecidedOffset !== undefined);
 }
 
-function severityOf(damage: StorageDamage, isRecent: boolean): FindingDraft['severity'] {
-  if (isHarmless(damage) || isRefetched(damage)) return 'note';
-  if (damage.kind === 'unopened' || damage.kind === 'removed' || blocksConsumers(damage)) return 'problem';
+function severityOf(corruption: StorageCorruption, isRecent: boolean): FindingDraft['severity'] {
+  if (isHarmless(corruption) || isRefetched(corruption)) return 'note';
+  if (corruption.kind === 'unopened' || corruption.kind === 'removed' || blocksConsumers(corruption)) return 'problem';
   return isRecent ? 'warning' : 'note';
 }
 
-function offsetsOf({ firstOffset, nextOffset }: StorageDamage): string {
+function offsetsOf({ firstOffset, nextOffset }: StorageCorruption): string {
   if (nextOffset === undefined) return `offsets from ${firstOffset} on`;
   return nextOffset > firstOffset + 1 ? `offsets ${firstOffset} to ${nextOffset - 1}` : `offset ${firstOffset}`;
 }
 
-function stateOf(damage: StorageDamage): string {
-  const { kind, firstOffset } = damage;
+function stateOf(corruption: StorageCorruption): string {
+  const { kind, firstOffset } = corruption;
   if (kind === 'unopened') return 'cannot be opened';
-  if (kind === 'removed') return `has lost files with ${offsetsOf(damage)}`;
+  if (kind === 'removed') return `has lost files with ${offsetsOf(corruption)}`;
   if (kind === 'rebuilt') return `had a wrong index in the segment at offset ${firstOffset}`;
-  if (kind === 'undecided') return `has lost the outcome of the transaction at ${offsetsOf(damage)}`;
-  return `${kind === 'damaged' || kind === 'skipped' ? 'is corrupt at' : 'has lost'} ${offsetsOf(damage)}`;
+  if (kind === 'undecided') return `has lost the outcome of the transaction at ${offsetsOf(corruption)}`;
+  return `${kind === 'damaged' || kind === 'skipped' ? 'is corrupt at' : 'has lost'} ${offsetsOf(corruption)}`;
 }
 
-function effectOf(damage: StorageDamage): string {
-  const { topic, kind, failsFetches, undecidedOffset, isReplicated } = damage;
+function effectOf(corruption: StorageCorruption): string {
+  const { topic, kind, failsFetches, undecidedOffset, isReplicated } = corruption;
   if (kind === 'unopened') return 'No offset of this replica can be read or written.';
   if (kind === 'removed')
     return isReplicated
       ? 'Restart the broker, so that it fetches them from another replica.'
       : 'New records may be lost too. Save the records that can still be read, and restart the broker.';
-  if (isHarmless(damage)) return 'No record is lost.';
-  if (isRefetched(damage)) return 'It fetches them again if the leader has them.';
+  if (isHarmless(corruption)) return 'No record is lost.';
+  if (isRefetched(corruption)) return 'It fetches them again if the leader has them.';
   const repair = isReplicated && failsFetches !== undefined ? ' An in-sync replica that has them will repair it.' : '';
   const stateEffect = STATE_TOPICS.get(topic)?.effect;
   if (stateEffect !== undefined) return stateEffect + repair;
@@ -143,17 +143,26 @@ function effectOf(damage: StorageDamage): string {
 }
 
 /** DeleteRecords also deletes intact records, so this is a hint and not a suggested command. */
-function deletionHint(damage: StorageDamage): string[] {
-  const { topic, partition, nextOffset: offset, log } = damage;
-  if (!blocksConsumers(damage) || isHarmless(damage) || !log?.config.cleanupPolicy.includes('delete')) return [];
+function deletionHint(corruption: StorageCorruption): string[] {
+  const { topic, partition, nextOffset: offset, log } = corruption;
+  if (!blocksConsumers(corruption) || isHarmless(corruption) || !log?.config.cleanupPolicy.includes('delete'))
+    return [];
   const json = JSON.stringify({ partitions: [{ topic, partition, offset }] });
   return [
     `deleting all records before offset ${offset} clears this problem: run kafka-delete-records with the --offset-json-file ${json}`,
   ];
 }
 
-function suggestionFor(damage: StorageDamage, { prefix, groups }: RuleContext): OptionalSuggestion {
-  const { topic, partition, topicId, metadataPath, firstOffset, nextOffset, undecidedOffset = firstOffset } = damage;
+function suggestionFor(corruption: StorageCorruption, { prefix, groups }: RuleContext): OptionalSuggestion {
+  const {
+    topic,
+    partition,
+    topicId,
+    metadataPath,
+    firstOffset,
+    nextOffset,
+    undecidedOffset = firstOffset,
+  } = corruption;
   if (metadataPath !== undefined) {
     const write = suggestedCommand('printf', [`version: 0\\ntopic_id: ${topicId}`]);
     return suggest('If its records belong to the current topic', suggestedCommand(`${write} >`, [metadataPath]));
@@ -164,11 +173,11 @@ function suggestionFor(damage: StorageDamage, { prefix, groups }: RuleContext): 
     'To see the offsets and groups of the topic',
     subcommandLine(prefix, 'topic', 'describe', topic),
   );
-  const { log, kind } = damage;
+  const { log, kind } = corruption;
   if (log === undefined || nextOffset === undefined) return describe;
   const [index, offset] = [String(partition), String(nextOffset)];
   const read = (which: string, ...options: string[]) =>
-    suggest(`To read the records ${which}`, consumeLine(prefix, topic, '-p', index, ...options, '-e'));
+    suggest(`To read the records ${which}`, consumeCommandLine(prefix, topic, '-p', index, ...options, '-e'));
   // The active segment's file is still open.
   if (kind === 'removed' && nextOffset === log.logEndOffset)
     return read(
@@ -176,7 +185,7 @@ function suggestionFor(damage: StorageDamage, { prefix, groups }: RuleContext): 
       '-o',
       String(Math.max(log.logStartOffset, log.segmentBaseOffsets.at(-1) ?? 0)),
     );
-  if ((kind !== 'removed' && !blocksConsumers(damage)) || isHarmless(damage)) return describe;
+  if ((kind !== 'removed' && !blocksConsumers(corruption)) || isHarmless(corruption)) return describe;
   const blocked = groups.find(({ partitions }) =>
     partitions.some((it) => {
       const offset = it.committed ?? -1;

@@ -25,7 +25,7 @@ function internalTopics(
   subtopologies: readonly SubtopologyDescription[],
   partitionCountOf: PartitionCountOf,
 ): InternalTopic[] {
-  const largest = (topics: readonly string[]): number =>
+  const maxPartitionCount = (topics: readonly string[]): number =>
     topics.some((topic) => partitionCountOf(topic) === 0)
       ? 0
       : topics.reduce((most, topic) => Math.max(most, partitionCountOf(topic)), 0);
@@ -40,7 +40,7 @@ function internalTopics(
     const repartitions = subtopology.repartitionSourceTopics.map(({ name, partitions }) => {
       const inputs = upstreamInputs.get(name) ?? [];
       // A repartition topic that is read with other topics may get its number from a join.
-      const requiredPartitions = partitions || (ownInputs.length > 1 ? 0 : largest(inputs));
+      const requiredPartitions = partitions || (ownInputs.length > 1 ? 0 : maxPartitionCount(inputs));
       return { name, requiredPartitions, inputs, isChangelog: false };
     });
     const changelogs = subtopology.stateChangelogTopics.map(({ name, partitions }) => {

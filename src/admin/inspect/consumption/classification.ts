@@ -29,7 +29,7 @@ export interface PartitionHistory {
   /** The group's current consumer. Without one and without a commit, its last member. */
   readonly consumer: Pick<ConsumerSession, 'memberId' | 'clientId' | 'connectedMs' | 'lastMs'> | undefined;
   /** The time at which a member first got partitions of the topic. */
-  readonly beganMs: number | undefined;
+  readonly firstAssignedMs: number | undefined;
   /** The fetch history of every replica is complete after this time, and from this offset on. */
   readonly completeSinceMs: number;
   readonly completeFromOffset: number;
@@ -50,12 +50,12 @@ export class OffsetClassification {
   unknownCause: UnknownCause = 'history-lost';
   /** All offsets to classify. */
   #all: OffsetRanges;
-  readonly #outside: OffsetRanges;
+  readonly #excludedOffsets: OffsetRanges;
 
   /** @param floorOffset the first offset after the last test cleanup; earlier offsets are ignored */
   constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
-    this.#outside = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
-    this.#all = subtract(offsetRange(startOffset, endOffset), this.#outside);
+    this.#excludedOffsets = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
+    this.#all = subtract(offsetRange(startOffset, endOffset), this.#excludedOffsets);
   }
 
   get unknown(): OffsetRanges {
@@ -64,7 +64,7 @@ export class OffsetClassification {
 
   /** Moves offsets into one class. Only an offset reset turns consumed records into lag again. */
   mark(kind: SkipCause | 'read' | 'waiting' | 'deleted' | 'unknown', offsets: OffsetRanges): OffsetRanges {
-    const marked = subtract(offsets, this.#outside, kind === 'waiting' ? [] : this.read);
+    const marked = subtract(offsets, this.#excludedOffsets, kind === 'waiting' ? [] : this.read);
     if (marked.length === 0) return marked;
     this.#all = union(this.#all, marked);
     for (const field of ['read', 'waiting', 'deleted'] as const) this[field] = subtract(this[field], marked);
@@ -182,7 +182,7 @@ function classifyReset(
 ): void {
   const { beforeOffset, highestOffset, clientId, firstMs } = series;
   const passed = offsetRange(
-    beforeOffset ?? logStartAt(Math.min(history.beganMs ?? firstMs, firstMs), history, log),
+    beforeOffset ?? logStartAt(Math.min(history.firstAssignedMs ?? firstMs, firstMs), history, log),
     highestOffset,
   );
   const withoutHistory = intersect(passed, offsetRange(0, beforeOffset === null ? 0 : history.completeFromOffset));
@@ -220,7 +220,7 @@ function classifySeries(
   const { matching, exclusive, possible, startMs } = matchChains(session, history.chains);
   const from =
     series.beforeOffset ??
-    logStartAt(Math.min(history.beganMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
+    logStartAt(Math.min(history.firstAssignedMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
   const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
   const ambiguous = intersect(
     committed,
@@ -268,7 +268,7 @@ function classifyUncommitted(
   const session =
     consumer && sessionOf({ ...consumer, beforeOffset: committed, firstMs: lastMs, lastMs }, series, groupId);
   const { matching = [], exclusive = [], startMs = lastMs } = session === undefined ? {} : matchChains(session, chains);
-  const from = committed ?? logStartAt(history.beganMs ?? startMs, history, log);
+  const from = committed ?? logStartAt(history.firstAssignedMs ?? startMs, history, log);
   const deletedRange = offsetRange(from, log.startOffset);
   const newest = matching
     .toSorted((a, b) => (a.deliveries.at(-1)?.firstMs ?? 0) - (b.deliveries.at(-1)?.firstMs ?? 0))

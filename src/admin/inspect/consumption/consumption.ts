@@ -115,7 +115,7 @@ async function withLogs(
   return new Map([...known, ...successfulResults(await readLogOffsets(client, unique, { timeoutMs }))]);
 }
 
-interface Classified {
+interface ClassifiedPartition {
   readonly entry: GroupPartitionInfo;
   readonly log: LogOffsets | undefined;
   readonly classification: OffsetClassification | undefined;
@@ -134,7 +134,7 @@ const pastRanges = ({ read, unknown, unknownCause }: OffsetClassification): Offs
  * offset.
  */
 function logsToCount(
-  classified: readonly Classified[],
+  classified: readonly ClassifiedPartition[],
   topics: Topics,
   options: ConsumptionOptions,
   rangesOf: (classification: OffsetClassification) => OffsetRanges,
@@ -159,7 +159,7 @@ function logsToCount(
 }
 
 function withCounts(
-  { entry, log, classification, dropped, recreated }: Classified,
+  { entry, log, classification, dropped, recreated }: ClassifiedPartition,
   counter: RecordCounter,
 ): GroupPartitionInfo {
   const { topic, partition, committed, member, shareLag } = entry;
@@ -265,7 +265,7 @@ export async function computeConsumption<G extends GroupInfo>(
   const partitions = partitionsOf();
   const classified = groups.map((group, index) => {
     const historyOf = histories.of(group);
-    return (partitions[index] ?? []).map((entry): Classified => {
+    return (partitions[index] ?? []).map((entry): ClassifiedPartition => {
       const log = logs.get(nameOfPartition(entry));
       if (log === undefined) return { entry, log, classification: undefined };
       const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];

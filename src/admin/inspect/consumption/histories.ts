@@ -115,7 +115,7 @@ export class PartitionHistories {
             this.#diagnostics.owners.flatMap((owner) => memberOf(owner, entry) ?? []),
           ),
         ),
-        beganMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
+        firstAssignedMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
         completeSinceMs: highest('completeSinceMs'),
         completeFromOffset: highest('completeFromOffset'),
         deletions: leader.deletions,

@@ -86,6 +86,6 @@ export function unconsumedRecordMessages(group: Group): string[] {
 }
 
 /** A status label with the non-zero counts, such as `caught up, 3 skipped`. */
-export function withCounts(label: string, counts: Readonly<Record<string, number>>): string {
+export function labelWithCounts(label: string, counts: Readonly<Record<string, number>>): string {
   return [label, ...Object.entries(counts).flatMap(([name, total]) => (total ? `${total} ${name}` : []))].join(', ');
 }

@@ -14,13 +14,13 @@ export function sizeOf(set: OffsetRanges): number {
 }
 
 export function union(...sets: readonly OffsetRanges[]): OffsetRanges {
-  const joined: [number, number][] = [];
+  const merged: [number, number][] = [];
   for (const [offset, endOffset] of sets.flat().sort((a, b) => a[0] - b[0])) {
-    const last = joined.at(-1);
+    const last = merged.at(-1);
     if (last !== undefined && offset <= last[1]) last[1] = Math.max(last[1], endOffset);
-    else joined.push([offset, endOffset]);
+    else merged.push([offset, endOffset]);
   }
-  return joined;
+  return merged;
 }
 
 export function subtract(set: OffsetRanges, ...others: readonly OffsetRanges[]): OffsetRanges {

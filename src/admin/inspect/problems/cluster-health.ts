@@ -100,15 +100,17 @@ export function majorityOf(controllers: number): number {
 
 /**
  * Explains why there is no active controller.
- * @param all the number of controllers; 0 when unknown
- * @param present the number of reachable ones, when known
+ * @param controllerCount the number of controllers; 0 when unknown
+ * @param reachableCount the number of reachable ones, when known
  */
-export function quorumText(all: number, present: number | undefined): string {
-  const needed = majorityOf(all);
-  if (all === 1) return present === 0 ? 'its only controller does not answer' : 'its only controller must run';
-  if (present === 0) return `none of its ${all} controllers answers, and ${needed} are needed`;
-  if (present !== undefined && present < needed)
-    return `only ${present} of ${all} controllers ${plural(present, 'answers', 'answer')}, and ${needed} are needed`;
-  const majorityText = all === 0 ? 'more than half of its controllers' : `${needed} of its ${all} controllers`;
+export function quorumText(controllerCount: number, reachableCount: number | undefined): string {
+  const needed = majorityOf(controllerCount);
+  if (controllerCount === 1)
+    return reachableCount === 0 ? 'its only controller does not answer' : 'its only controller must run';
+  if (reachableCount === 0) return `none of its ${controllerCount} controllers answers, and ${needed} are needed`;
+  if (reachableCount !== undefined && reachableCount < needed)
+    return `only ${reachableCount} of ${controllerCount} controllers ${plural(reachableCount, 'answers', 'answer')}, and ${needed} are needed`;
+  const majorityText =
+    controllerCount === 0 ? 'more than half of its controllers' : `${needed} of its ${controllerCount} controllers`;
   return `${majorityText} must run and reach each other`;
 }

@@ -36,7 +36,7 @@ const COORDINATORS = {
 /** A voter that was caught up this recently is running, even when its broker is fenced. */
 const RECENTLY_CAUGHT_UP_MS = 5000;
 /** The errors that a cluster problem may explain. Others are self-explanatory. */
-const VAGUE_ERRORS: ReadonlySet<string> = new Set([
+const DIAGNOSABLE_ERRORS: ReadonlySet<string> = new Set([
   'REQUEST_TIMED_OUT',
   'KAFKA_STORAGE_ERROR',
   'NOT_ENOUGH_REPLICAS',
@@ -53,11 +53,11 @@ const VAGUE_ERRORS: ReadonlySet<string> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
 ]);
 
-export function mayBeExplained({ brokerError, connectionError }: OperationWait): boolean {
-  return brokerError === undefined || connectionError !== undefined || VAGUE_ERRORS.has(brokerError.errorName);
+export function isDiagnosable({ brokerError, connectionError }: OperationWait): boolean {
+  return brokerError === undefined || connectionError !== undefined || DIAGNOSABLE_ERRORS.has(brokerError.errorName);
 }
 
-function isAboutReplicas({ brokerError }: OperationWait): boolean {
+function isNotEnoughReplicas({ brokerError }: OperationWait): boolean {
   return brokerError?.errorName.startsWith('NOT_ENOUGH_REPLICAS') === true;
 }
 
@@ -66,7 +66,7 @@ export function topicsToProbe(wait: OperationWait): readonly string[] | 'all' {
   const { topic, topics = [], coordinatorKey } = wait.subject;
   if (coordinatorKey !== undefined) return [COORDINATORS[coordinatorKey.kind].topic];
   if (topic !== undefined) return [topic];
-  return isAboutReplicas(wait) ? 'all' : topics;
+  return isNotEnoughReplicas(wait) ? 'all' : topics;
 }
 
 /**
@@ -103,12 +103,12 @@ export function findBlockingCause(
     brokerError === undefined || brokerError.errorName === 'REQUEST_TIMED_OUT' ? unresponsiveIds(probe) : [];
   const hasSpecificTarget = subject.node !== undefined || subject.partition !== undefined;
   return unresponsive.length === 0 || hasSpecificTarget
-    ? heldRequestReason(wait, probe)
+    ? pendingRequestReason(wait, probe)
     : { text: unresponsiveText(unresponsive) };
 }
 
 /** Explains a request that got no response from a broker that did respond to the probe. */
-function heldRequestReason(
+function pendingRequestReason(
   { connectionError }: OperationWait,
   { nodes, responsive, mayHaveFaults }: ClusterProbe,
 ): BlockingCause | undefined {
@@ -181,7 +181,7 @@ function subjectText(wait: OperationWait, probe: ClusterProbe): string | undefin
   const { node, topic, partition, coordinatorKey, brokers } = wait.subject;
   if (brokers !== undefined) return unavailableText(probe, brokers);
   if (coordinatorKey !== undefined) return coordinatorText(wait, COORDINATORS[coordinatorKey.kind], probe);
-  const isWrite = wait.subject.isWrite === true || isAboutReplicas(wait);
+  const isWrite = wait.subject.isWrite === true || isNotEnoughReplicas(wait);
   const partitions = topic === undefined ? undefined : probe.topics?.get(topic)?.partitions;
   const isAbsent = topic !== undefined && probe.topics !== undefined && partitions === undefined;
   if (isAbsent) return `no topic is named ${safeLine(JSON.stringify(topic))}`;
@@ -256,8 +256,9 @@ function lostQuorumText(probe: ClusterProbe, local: ControllerCount | undefined)
   if (!isTooFew && (probe.quorum !== undefined || probe.isDescribeQuorumPending !== true)) return undefined;
   // A single broker that is its own controller, or that is late with its configs too, is only slow.
   const [only, ...others] = probe.responsive.values();
-  const isAlone = others.length === 0 && probe.unresponsive.size === 0 && (probe.nodes?.size ?? 1) === 1;
-  if (!isTooFew && isAlone && only !== undefined && (only.size === 0 || isOnlyController(only))) return undefined;
+  const isSingleBroker = others.length === 0 && probe.unresponsive.size === 0 && (probe.nodes?.size ?? 1) === 1;
+  if (!isTooFew && isSingleBroker && only !== undefined && (only.size === 0 || isOnlyController(only)))
+    return undefined;
   return `the cluster has no active controller: ${quorumText(all, present)}`;
 }
 

@@ -28,25 +28,25 @@ export interface UnexpectedRejection extends RejectionSummary {
 }
 
 /** A client that has had no error for this long, or for three of its retry intervals, has recovered from a transient error. */
-const MIN_QUIET_MS = 10_000;
+const MIN_ERROR_FREE_MS = 10_000;
 /** An interactive command ends within this time after its error. */
-const COMMAND_MS = 5000;
+const COMMAND_EXIT_MS = 5000;
 /** A success does not clear these, because it belongs to the other process. */
-const DUPLICATE_INSTANCES: readonly ErrorName[] = ['FENCED_INSTANCE_ID'];
+const DUPLICATE_INSTANCE_ERRORS: readonly ErrorName[] = ['FENCED_INSTANCE_ID'];
 
 /** The rejections that are findings, the oldest first. */
 export function unexpectedRejections(all: readonly RejectionSummary[], nowMs: number): UnexpectedRejection[] {
   const fencings = fencingCounts(
     all.filter((summary) => isFencing(summary) && nowMs - summary.lastMs <= MAX_STREAK_GAP_MS),
   );
-  const open = all.flatMap((summary) => {
+  const unexpected = all.flatMap((summary) => {
     const isRepeated = isFencing(summary) && (fencings.get(summary.transactionalId) ?? 0) > 1;
     const category = isRepeated ? 'repeated-fencing' : categoryOf(summary, nowMs);
     return category === undefined
       ? []
       : { ...summary, category, apis: [summary.api], topics: summary.topic === null ? [] : [summary.topic] };
   });
-  return [...groupBy(open, identityOf).values()].flatMap(mergeRejections).sort((a, b) => a.firstMs - b.firstMs);
+  return [...groupBy(unexpected, identityOf).values()].flatMap(mergeRejections).sort((a, b) => a.firstMs - b.firstMs);
 }
 
 function isFencing({ error, transactionalId }: RejectionSummary): boolean {
@@ -69,25 +69,26 @@ function categoryOf(summary: RejectionSummary, nowMs: number): UnexpectedRejecti
   // A run is the current streak of rejections, and a relapse is a rejection that recurs soon after a success.
   const { api, error, hasEnded, runCount, runSinceMs, lastMs } = summary;
   const tolerance = toleranceOf(summary);
-  const quietMs = nowMs - lastMs;
+  const sinceLastErrorMs = nowMs - lastMs;
   if (tolerance === null) {
     // A producer retries a storage error, and drops its records after any other of these errors.
     const isLoss = api === 'Produce' && (error !== 'KAFKA_STORAGE_ERROR' || summary.circumstance === 'unanswered');
     if (isLoss) return 'lost-records';
     const isRecurring =
-      quietMs <= MAX_STREAK_GAP_MS && (summary.relapseCount > 1 || DUPLICATE_INSTANCES.includes(error));
+      sinceLastErrorMs <= MAX_STREAK_GAP_MS && (summary.relapseCount > 1 || DUPLICATE_INSTANCE_ERRORS.includes(error));
     return !hasEnded || isRecurring ? 'never-normal' : undefined;
   }
-  if (hasEnded || quietMs > MAX_STREAK_GAP_MS) return undefined;
-  const lastedMs = lastMs - runSinceMs;
-  const hasLasted = runCount > tolerance.times && lastedMs >= tolerance.forMs;
+  if (hasEnded || sinceLastErrorMs > MAX_STREAK_GAP_MS) return undefined;
+  const durationMs = lastMs - runSinceMs;
+  const isPersistent = runCount > tolerance.times && durationMs >= tolerance.forMs;
   if (tolerance === INTERACTIVE_COMMAND_TOLERANCE) {
     const isApplication = summary.isConnected || classifyClient(summary.clientId) === 'application';
-    return hasLasted || (isApplication && nowMs - runSinceMs >= COMMAND_MS) ? 'failed-change' : undefined;
+    return isPersistent || (isApplication && nowMs - runSinceMs >= COMMAND_EXIT_MS) ? 'failed-change' : undefined;
   }
   // A success on another broker is not seen here, so a rejection must still be going on.
-  const isOngoing = tolerance.forMs === 0 || quietMs <= Math.max(MIN_QUIET_MS, (3 * lastedMs) / runCount);
-  return hasLasted && isOngoing ? 'lasts' : undefined;
+  const isOngoing =
+    tolerance.forMs === 0 || sinceLastErrorMs <= Math.max(MIN_ERROR_FREE_MS, (3 * durationMs) / runCount);
+  return isPersistent && isOngoing ? 'lasts' : undefined;
 }
 
 /** Equal for the rejections that make one finding. */

@@ -21,10 +21,10 @@ export interface QueriedRecord {
 
 /** The bytes that headers take in a record, with their lengths. */
 export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
-  const stored = (length: number): number => sizeOfVarint(length) + Math.max(length, 0);
+  const encodedSize = (length: number): number => sizeOfVarint(length) + Math.max(length, 0);
   let size = 0;
   for (const { key, keyBytes, value } of headers)
-    size += stored(Buffer.byteLength(keyBytes ?? key)) + stored(value?.length ?? -1);
+    size += encodedSize(Buffer.byteLength(keyBytes ?? key)) + encodedSize(value?.length ?? -1);
   return size;
 }
 
@@ -33,24 +33,24 @@ export type TopicPartitionRef = Pick<QueriedRecord, 'topic' | 'partition'>;
 export interface Condition {
   readonly matches: (record: QueriedRecord) => boolean;
   /** Tells whether all records of a partition match (true) or none (false); undefined when it depends on the record. */
-  readonly covers: (topicPartition: TopicPartitionRef) => boolean | undefined;
+  readonly matchesPartition: (topicPartition: TopicPartitionRef) => boolean | undefined;
   /** Older records do not match. */
   readonly afterMs: number;
   /** The only offset that can match; undefined when there are others. */
   readonly offset?: number | undefined;
 }
 
-const ALWAYS = Number.NEGATIVE_INFINITY;
+const NO_MIN_TIMESTAMP = Number.NEGATIVE_INFINITY;
 
 /** The condition of an empty query. */
-export const matchAll: Condition = { matches: () => true, covers: () => true, afterMs: ALWAYS };
+export const matchAll: Condition = { matches: () => true, matchesPartition: () => true, afterMs: NO_MIN_TIMESTAMP };
 
-export function onRecord(matches: Condition['matches']): Condition {
-  return { matches, covers: () => undefined, afterMs: ALWAYS };
+export function recordCondition(matches: Condition['matches']): Condition {
+  return { matches, matchesPartition: () => undefined, afterMs: NO_MIN_TIMESTAMP };
 }
 
-export function onPartition(matches: (topicPartition: TopicPartitionRef) => boolean): Condition {
-  return { matches, covers: matches, afterMs: ALWAYS };
+export function partitionCondition(matches: (topicPartition: TopicPartitionRef) => boolean): Condition {
+  return { matches, matchesPartition: matches, afterMs: NO_MIN_TIMESTAMP };
 }
 
 const OPTIONAL_ESCAPE = /\\(?:u([\da-fA-F]{4})|(\/)|.)/g;
@@ -69,7 +69,7 @@ export function matchesRawOrUnescaped(text: string, predicate: (text: string) =>
 /** A condition on any of the texts of a record: key, value, names and values of headers. */
 export function anyText(predicate: (text: string) => boolean): Condition {
   const isIn = (text: string | null): boolean => text !== null && matchesRawOrUnescaped(text, predicate);
-  return onRecord(
+  return recordCondition(
     (record) =>
       isIn(record.valueText) ||
       isIn(record.keyText) ||
@@ -77,22 +77,22 @@ export function anyText(predicate: (text: string) => boolean): Condition {
   );
 }
 
-export function not({ matches, covers }: Condition): Condition {
+export function not({ matches, matchesPartition }: Condition): Condition {
   return {
     matches: (record) => !matches(record),
-    covers: (topicPartition) => {
-      const isCovered = covers(topicPartition);
+    matchesPartition: (topicPartition) => {
+      const isCovered = matchesPartition(topicPartition);
       return isCovered === undefined ? undefined : !isCovered;
     },
-    afterMs: ALWAYS,
+    afterMs: NO_MIN_TIMESTAMP,
   };
 }
 
 export function allOf(parts: readonly Condition[]): Condition {
   return {
     matches: (record) => parts.every(({ matches }) => matches(record)),
-    covers: (topicPartition) => {
-      const results = parts.map(({ covers }) => covers(topicPartition));
+    matchesPartition: (topicPartition) => {
+      const results = parts.map(({ matchesPartition }) => matchesPartition(topicPartition));
       return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
     },
     afterMs: Math.max(...parts.map(({ afterMs }) => afterMs)),
@@ -103,8 +103,8 @@ export function allOf(parts: readonly Condition[]): Condition {
 export function anyOf(parts: readonly Condition[]): Condition {
   return {
     matches: (record) => parts.some(({ matches }) => matches(record)),
-    covers: (topicPartition) => {
-      const results = parts.map(({ covers }) => covers(topicPartition));
+    matchesPartition: (topicPartition) => {
+      const results = parts.map(({ matchesPartition }) => matchesPartition(topicPartition));
       return results.includes(true) ? true : results.includes(undefined) ? undefined : false;
     },
     afterMs: Math.min(...parts.map(({ afterMs }) => afterMs)),

@@ -3,7 +3,7 @@ import { compareNumbers, isNumber } from '../../../common/base/text/decimal.ts';
 import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { unquoted } from '../../../common/base/text/json-reader.ts';
 import { parseInstant } from '../../../common/base/text/timestamps.ts';
-import { wildcard } from '../wildcard.ts';
+import { wildcardMatcher } from '../wildcard.ts';
 import type { QueriedRecord } from './conditions.ts';
 
 /** A value in a search. Without quotes, `null` also means a missing key or value, and digits mean a number. */
@@ -21,12 +21,12 @@ export interface FieldValue {
 export type FieldPredicate = (actual: FieldValue) => boolean;
 
 const ANY_MEMBER = Symbol('any member');
-type Step = string | number | typeof ANY_MEMBER;
+type PathStep = string | number | typeof ANY_MEMBER;
 
 /** One step of a path: `.name`, `[0]`, `[-1]`, `[*]`, `[]`, `."any name"` or `["any name"]`. */
 export const PATH_STEP = String.raw`\.([\p{L}\p{M}\p{N}_$@-]+)|\[(-?\d{1,9}|\*?)\]|\.("(?:[^"\\]|\\.)*")|\[("(?:[^"\\]|\\.)*"|'[^']*')\]`;
 
-export function parsePathSteps(path: string): Step[] {
+export function parsePathSteps(path: string): PathStep[] {
   return [...path.matchAll(new RegExp(PATH_STEP, 'gu'))].map(([, name, index, dotted, bracketed = '']) => {
     if (index !== undefined) return index === '' || index === '*' ? ANY_MEMBER : Number(index);
     return name ?? withoutEscapes((dotted ?? bracketed).slice(1, -1));
@@ -37,13 +37,13 @@ export function parsePathSteps(path: string): Step[] {
 const MAX_ALIASED_STEPS = 6;
 
 /** The paths that a user may mean in Protobuf. Its JSON has `orderId` for the field `order_id`, but the keys of a map stay as they are. */
-export function withProtobufNames(steps: readonly Step[]): Step[][] {
-  let paths: Step[][] = [[]];
+export function withProtobufNames(steps: readonly PathStep[]): PathStep[][] {
+  let paths: PathStep[][] = [[]];
   for (const step of steps) {
-    const camel: Step =
+    const camel: PathStep =
       typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
-    const names: Step[] = camel === step || paths.length >= 2 ** MAX_ALIASED_STEPS ? [camel] : [camel, step];
-    paths = paths.flatMap((path) => names.map((name): Step[] => [...path, name]));
+    const names: PathStep[] = camel === step || paths.length >= 2 ** MAX_ALIASED_STEPS ? [camel] : [camel, step];
+    paths = paths.flatMap((path) => names.map((name): PathStep[] => [...path, name]));
   }
   return paths;
 }
@@ -67,7 +67,7 @@ function fieldValueOfJson(json: string): FieldValue {
 }
 
 /** True when a value at a path within JSON text passes the test. Numbers keep all their digits. */
-export function testPath(json: string, steps: readonly Step[], test: FieldPredicate, depth = 0): boolean {
+export function testPath(json: string, steps: readonly PathStep[], test: FieldPredicate, depth = 0): boolean {
   const step = steps[depth];
   if (step === undefined) return test(fieldValueOfJson(json));
   if (typeof step === 'number' && step < 0) {
@@ -87,26 +87,27 @@ export function testPath(json: string, steps: readonly Step[], test: FieldPredic
 const isNull = ({ text, isQuoted }: Literal): boolean => text === 'null' && !isQuoted;
 
 /** The predicate for `field:pattern`, where `*` is a wildcard. */
-export function patternTest(literal: Literal): FieldPredicate {
-  const fits = wildcard(literal.text);
-  return ({ text, kind }) => fits(text) || (kind === 'missing' && isNull(literal));
+export function wildcardPredicate(literal: Literal): FieldPredicate {
+  const matches = wildcardMatcher(literal.text);
+  return ({ text, kind }) => matches(text) || (kind === 'missing' && isNull(literal));
 }
 
-const ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
+const ORDERING_OPERATORS: Readonly<Record<string, (order: number) => boolean>> = {
   '<': (order) => order < 0,
   '<=': (order) => order <= 0,
   '>': (order) => order > 0,
   '>=': (order) => order >= 0,
 };
 
-export const isOperator = (token: string): boolean => ['=', '==', '!='].includes(token) || Object.hasOwn(ORDERS, token);
+export const isOperator = (token: string): boolean =>
+  ['=', '==', '!='].includes(token) || Object.hasOwn(ORDERING_OPERATORS, token);
 
 /** The seconds may be left out. */
 const instantOf = (text: string): ReturnType<typeof parseInstant> =>
   parseInstant(text.replace(/(?<=T\d\d:\d\d)(?=[Z+-])/, ':00'));
 
 /** Compares as numbers when both are numbers, as instants when both are timestamps with a zone, and else as strings. */
-export function comparisonTest(operator: string, literal: Literal): FieldPredicate {
+export function comparisonPredicate(operator: string, literal: Literal): FieldPredicate {
   const expected = literal.text;
   const time = instantOf(expected);
   const order = (text: string): number => {
@@ -115,7 +116,7 @@ export function comparisonTest(operator: string, literal: Literal): FieldPredica
     return compareNumbers(text, expected) ?? (text === expected ? 0 : text < expected ? -1 : 1);
   };
   if (operator === '!=') return ({ text, kind }) => kind !== 'missing' && order(text) !== 0;
-  const isInOrder = ORDERS[operator];
+  const isInOrder = ORDERING_OPERATORS[operator];
   if (isInOrder === undefined) return ({ text, kind }) => (kind === 'missing' ? isNull(literal) : order(text) === 0);
   // Compared as strings, `null` and "n/a" would be greater than every number. A date such as 2026-12-01 is greater than
   // 2026.

@@ -1,19 +1,28 @@
 import { isNumber } from '../../../common/base/text/decimal.ts';
 import { parseSize, sizeWarning } from '../../../common/base/text/sizes.ts';
 import { parseTimestampInput, timestampHint } from '../../../common/base/text/timestamps.ts';
-import { wildcard } from '../wildcard.ts';
+import { wildcardMatcher } from '../wildcard.ts';
 import type { Condition } from './conditions.ts';
-import { allOf, anyOf, anyText, matchAll, matchesRawOrUnescaped, not, onPartition, onRecord } from './conditions.ts';
 import {
-  comparisonTest,
+  allOf,
+  anyOf,
+  anyText,
+  matchAll,
+  matchesRawOrUnescaped,
+  not,
+  partitionCondition,
+  recordCondition,
+} from './conditions.ts';
+import {
+  comparisonPredicate,
   type FieldPredicate,
   isOperator,
   keyOrValueOf,
   type Literal,
   PATH_STEP,
   parsePathSteps,
-  patternTest,
   testPath,
+  wildcardPredicate,
   withoutEscapes,
   withProtobufNames,
 } from './fields.ts';
@@ -85,7 +94,7 @@ interface PathUsage {
 
 const NESTED: Readonly<Record<string, 'array' | 'object'>> = { '[': 'array', '{': 'object' };
 
-function missText({ name, at, reached }: PathUsage): string[] {
+function unmatchedPathWarning({ name, at, reached }: PathUsage): string[] {
   const label = `${name} (character ${at + 1})`;
   if (reached === 'nothing') return [`no record that was searched has ${label}`];
   if (reached === 'array') return [`${label} is an array; ${name}[*] means any of its elements`];
@@ -124,7 +133,7 @@ class Parser {
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
       notes: this.#notes.filter((note) => note !== undefined),
-      unmatchedPathWarnings: () => this.#paths.flatMap(missText),
+      unmatchedPathWarnings: () => this.#paths.flatMap(unmatchedPathWarning),
     };
   }
 
@@ -161,9 +170,9 @@ class Parser {
     const parts = [this.#parseUnary()];
     for (;;) {
       const start = this.#position;
-      const isJoined = this.#takeKeyword('and');
-      const isOver = this.#position === this.#text.length || this.#text[this.#position] === ')';
-      if (!isJoined && (isOver || this.#takeKeyword('or'))) {
+      const hasAnd = this.#takeKeyword('and');
+      const isAtEnd = this.#position === this.#text.length || this.#text[this.#position] === ')';
+      if (!hasAnd && (isAtEnd || this.#takeKeyword('or'))) {
         this.#position = start;
         return parts.length === 1 && parts[0] !== undefined ? parts[0] : allOf(parts);
       }
@@ -213,20 +222,19 @@ class Parser {
       const quoteHint = start === this.#afterValue ? 'a value with blanks needs quotes' : undefined;
       const hint = hintForWord(text, this.#text.slice(this.#position)) ?? quoteHint;
       if (hint !== undefined) {
-        if (start !== this.#afterWarning || /^\p{L}/u.test(text))
-          this.#warnOf(text, start, 'is searched as text', hint);
-        this.#afterWarning = this.#nextWord();
+        if (start !== this.#afterWarning || /^\p{L}/u.test(text)) this.#warn(text, start, 'is searched as text', hint);
+        this.#afterWarning = this.#nextWordPosition();
       }
     }
     const lowerCase = text.toLowerCase();
     return anyText((found) => found.toLowerCase().includes(lowerCase));
   }
 
-  #nextWord(): number {
+  #nextWordPosition(): number {
     return this.#text.length - this.#text.slice(this.#position).trimStart().length;
   }
 
-  #warnOf(text: string, at: number, meaning: string, hint: string | undefined): void {
+  #warn(text: string, at: number, meaning: string, hint: string | undefined): void {
     if (hint !== undefined) this.#notes.push(`"${text}" (character ${at + 1}) ${meaning}: ${hint}`);
   }
 
@@ -249,14 +257,14 @@ class Parser {
     const literal = this.#literal(before);
     if (literal.isQuoted) return literal;
     const operator = isPattern ? ':' : before;
-    this.#warnOf(literal.text, start, 'is compared as text', hintForValue(operator, literal.text));
+    this.#warn(literal.text, start, 'is compared as text', hintForValue(operator, literal.text));
     if (!before.endsWith(':') && !/^(?:true|false|null)$/.test(literal.text) && !isNumber(literal.text))
-      this.#afterValue = this.#nextWord();
+      this.#afterValue = this.#nextWordPosition();
     return literal;
   }
 
   #operator(): string {
-    const start = this.#nextWord();
+    const start = this.#nextWordPosition();
     const token = this.#take(OPERATOR)?.[1] ?? '';
     if (isOperator(token)) return token;
     throw new QueryError(`"${token}" is no operator; there are =, !=, <, <=, > and >=`, start);
@@ -281,9 +289,9 @@ class Parser {
   #keyOrValue(part: 'key' | 'value', path: string, at: number): Condition {
     const operator = this.#text[this.#position - 1] === ':' ? undefined : this.#operator();
     const literal = this.#value(operator ?? `${part}${path}:`);
-    const test = operator === undefined ? patternTest(literal) : comparisonTest(operator, literal);
+    const test = operator === undefined ? wildcardPredicate(literal) : comparisonPredicate(operator, literal);
     if (path === '')
-      return onRecord((record) => {
+      return recordCondition((record) => {
         const { text, kind } = keyOrValueOf(record, part, literal);
         return operator === undefined
           ? matchesRawOrUnescaped(text, (it) => test({ text: it, kind }))
@@ -299,7 +307,7 @@ class Parser {
       if (usage.reached !== 'value') usage.reached = nested ?? 'value';
       return isMatch;
     };
-    return onRecord((record) => {
+    return recordCondition((record) => {
       if (usage.reached === 'no record') usage.reached = 'nothing';
       const message = record.protobufJson(part);
       if (message !== undefined) return protobufPaths.some((path) => testPath(message, path, trackingTest));
@@ -315,17 +323,17 @@ class Parser {
     if (field === 'topic') {
       const name = this.#value(operator);
       if (name.text.startsWith('_') && operator.startsWith('=')) this.#hasInternalTopics = true;
-      const test = comparisonTest(operator, name);
-      return onPartition(({ topic }) => test({ text: topic, kind: 'text' }));
+      const test = comparisonPredicate(operator, name);
+      return partitionCondition(({ topic }) => test({ text: topic, kind: 'text' }));
     }
     const input = (field === 'size' ? this.#take(SIZE)?.[0] : undefined) ?? this.#literal(operator).text;
     const text = field === 'size' ? String(parseSize(input) ?? input) : input;
     if (!isNumber(text)) throw new QueryError(`"${field}" needs a number, received "${input}"`, at);
     if (field === 'size') this.#notes.push(sizeWarning(input));
-    const test = comparisonTest(operator, { text, isQuoted: false });
+    const test = comparisonPredicate(operator, { text, isQuoted: false });
     const passes = (number: number): boolean => test({ text: String(number), kind: 'text' });
-    if (field === 'partition') return onPartition(({ partition }) => passes(partition));
-    return onRecord((record) => passes(field === 'size' ? record.sizeBytes : record.offset));
+    if (field === 'partition') return partitionCondition(({ partition }) => passes(partition));
+    return recordCondition((record) => passes(field === 'size' ? record.sizeBytes : record.offset));
   }
 
   #header(): Condition {
@@ -337,23 +345,22 @@ class Parser {
     if (equalsAt < 0) {
       if (isQuoted && /^\s*(?:[<>=]|!=)/.test(this.#text.slice(this.#position)))
         return header(text, this.#headerTest());
-      if (!isQuoted && text.includes(':'))
-        this.#warnOf(text, at, 'is the name of a header', 'its value follows after =');
+      if (!isQuoted && text.includes(':')) this.#warn(text, at, 'is the name of a header', 'its value follows after =');
       return header(text, () => true);
     }
     const value = { text: text.slice(equalsAt + 1), isQuoted };
-    if (!isQuoted) this.#warnOf(value.text, at + equalsAt + 1, 'is compared as text', hintForValue(':', value.text));
-    if (!isQuoted && value.text === '') this.#afterValue = this.#nextWord();
-    return header(text.slice(0, equalsAt), patternTest(value));
+    if (!isQuoted) this.#warn(value.text, at + equalsAt + 1, 'is compared as text', hintForValue(':', value.text));
+    if (!isQuoted && value.text === '') this.#afterValue = this.#nextWordPosition();
+    return header(text.slice(0, equalsAt), wildcardPredicate(value));
   }
 
   #headerTest(): FieldPredicate {
     const operator = this.#operator();
-    if (/^[<>]/.test(operator)) return comparisonTest(operator, this.#value(operator));
+    if (/^[<>]/.test(operator)) return comparisonPredicate(operator, this.#value(operator));
     const start = this.#position;
     const literal = this.#value(operator, true);
     // Spring writes the texts of headers as JSON, so the quotes may be a part of the value.
-    const tests = [literal, { ...literal, text: this.#text.slice(start, this.#position) }].map(patternTest);
+    const tests = [literal, { ...literal, text: this.#text.slice(start, this.#position) }].map(wildcardPredicate);
     const isEqual: FieldPredicate = (found) => tests.some((test) => test(found));
     return operator === '!=' ? (found) => found.kind !== 'missing' && !isEqual(found) : isEqual;
   }
@@ -363,20 +370,20 @@ class Parser {
     const { text, isQuoted } = field === 'topic' ? this.#value('topic:') : this.#literal(`${field}:`);
     if (field === 'topic') {
       if (text.startsWith('_')) this.#hasInternalTopics = true;
-      const isTopic = wildcard(text);
-      return onPartition(({ topic }) => isTopic(topic));
+      const isTopic = wildcardMatcher(text);
+      return partitionCondition(({ topic }) => isTopic(topic));
     }
     if (field === 'after' || field === 'before') {
       const timeMs = this.#time(field, text, at);
       if (!isQuoted && /^\s+(?:\d\d?:\d\d|ago\b)/.test(this.#text.slice(this.#position)))
-        this.#afterValue = this.#nextWord();
-      if (field === 'before') return onRecord(({ timestampMs }) => timestampMs < timeMs);
-      return { ...onRecord(({ timestampMs }) => timestampMs >= timeMs), afterMs: timeMs };
+        this.#afterValue = this.#nextWordPosition();
+      if (field === 'before') return recordCondition(({ timestampMs }) => timestampMs < timeMs);
+      return { ...recordCondition(({ timestampMs }) => timestampMs >= timeMs), afterMs: timeMs };
     }
     if (!/^\d{1,15}$/.test(text)) throw new QueryError(`"${field}:" needs a number, received "${text}"`, at);
     const number = Number(text);
-    if (field === 'partition') return onPartition(({ partition }) => partition === number);
-    return { ...onRecord(({ offset }) => offset === number), offset: number };
+    if (field === 'partition') return partitionCondition(({ partition }) => partition === number);
+    return { ...recordCondition(({ offset }) => offset === number), offset: number };
   }
 
   #time(field: string, text: string, at: number): number {
@@ -393,8 +400,8 @@ class Parser {
 }
 
 function header(name: string, test: FieldPredicate): Condition {
-  const isName = wildcard(name);
-  return onRecord(({ headers }) =>
+  const isName = wildcardMatcher(name);
+  return recordCondition(({ headers }) =>
     headers.some(
       ({ key, value }) =>
         isName(key) && test({ text: value?.toString() ?? '', kind: value === null ? 'missing' : 'text' }),

@@ -15,7 +15,7 @@ import { MIN_OBSERVATION_MS } from './stalls.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
 /** Kafka ends a transaction after this time, unless its producer asked for more. */
-const DEFAULT_TIMEOUT_MS = 60_000;
+const DEFAULT_TRANSACTION_TIMEOUT_MS = 60_000;
 
 /** True when the consumer of a partition has reached the last stable offset of an open transaction. */
 export function isBlocked(
@@ -65,7 +65,7 @@ function assessTransaction(
     ...details,
     kind: 'held',
     transactionalId,
-    severity: openMs > DEFAULT_TIMEOUT_MS ? 'problem' : 'warning',
+    severity: openMs > DEFAULT_TRANSACTION_TIMEOUT_MS ? 'problem' : 'warning',
     sentence: `${details.sentence} If its producer is dead, abort it.`,
     commandPurpose: 'To abort the transaction',
     command: commandLine(prefix, 'transactions', ...args),
@@ -73,7 +73,7 @@ function assessTransaction(
 }
 
 /** Assesses the oldest transaction that holds back records of the group. */
-export function blockedRecords(
+export function assessBlockedRecords(
   blocked: readonly LaggingPartition[],
   commitIntervalMs: number,
   evidence: GroupEvidence,
@@ -102,7 +102,7 @@ export function blockedRecords(
 }
 
 /** Consumers get no offsets at their start while an open transaction may still change them (KIP-447). */
-export function blockedOffsets(
+export function assessPendingOffsets(
   commitIntervalMs: number,
   evidence: GroupEvidence,
   prefix: CommandPrefix,

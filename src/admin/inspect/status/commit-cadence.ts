@@ -5,7 +5,7 @@ import { arrivalOf, maxOf } from './offset-history.ts';
 import type { PartitionEvidence } from './types.ts';
 
 /** Commits of several partitions within this time are one commit. */
-const SAME_COMMIT_MS = 200;
+const COMMIT_MERGE_WINDOW_MS = 200;
 
 /** A commit that has moved the offset of one partition. */
 interface OffsetAdvance {
@@ -20,12 +20,12 @@ export interface CommitCadence {
   /** The offset advances since the consumer joined, oldest first. */
   readonly advances: readonly OffsetAdvance[];
   /** How many offsets each commit advanced, summed over all partitions. */
-  readonly steps: readonly number[];
+  readonly commitSizes: readonly number[];
   /** The lower and upper bound of the longest time without a commit while there was lag. */
-  readonly pauseMs: number;
-  readonly maxPauseMs: number;
+  readonly longestGapMs: number;
+  readonly longestGapUpperBoundMs: number;
   /** The bounds of the time for one record in the consumer's quickest commit; undefined before the first commit. */
-  readonly recordMs: { readonly min: number; readonly max: number } | undefined;
+  readonly msPerRecord: { readonly min: number; readonly max: number } | undefined;
 }
 
 function advancesOf(consumer: Consumer, partition: PartitionEvidence, sinceMs: number, nowMs: number): OffsetAdvance[] {
@@ -52,7 +52,7 @@ export function cadenceOf(consumer: Consumer, sinceMs: number, nowMs: number): C
   const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];
   for (const { timeMs, offsetCount, arrival } of advances.filter((advance) => advance.timeMs > historyStartMs)) {
     const last = commits.at(-1);
-    if (last === undefined || timeMs - last.timeMs > SAME_COMMIT_MS)
+    if (last === undefined || timeMs - last.timeMs > COMMIT_MERGE_WINDOW_MS)
       commits.push({ timeMs, step: offsetCount, ...arrival });
     else {
       last.step += offsetCount;
@@ -60,16 +60,16 @@ export function cadenceOf(consumer: Consumer, sinceMs: number, nowMs: number): C
       last.toMs = Math.min(last.toMs, arrival.toMs);
     }
   }
-  const pauses = commits.map(({ timeMs, step, fromMs, toMs }, i) => {
+  const gaps = commits.map(({ timeMs, step, fromMs, toMs }, i) => {
     const beforeMs = commits[i - 1]?.timeMs ?? Math.max(sinceMs, historyStartMs);
     return { step, minMs: Math.max(0, timeMs - Math.max(beforeMs, toMs)), maxMs: timeMs - Math.max(beforeMs, fromMs) };
   });
-  const quickest = (key: 'minMs' | 'maxMs'): number => Math.min(...pauses.map((pause) => pause[key] / pause.step));
+  const quickest = (key: 'minMs' | 'maxMs'): number => Math.min(...gaps.map((gap) => gap[key] / gap.step));
   return {
     advances,
-    steps: pauses.map(({ step }) => step),
-    pauseMs: maxOf(pauses, ({ minMs }) => minMs),
-    maxPauseMs: maxOf(pauses, ({ maxMs }) => maxMs),
-    recordMs: pauses.length === 0 ? undefined : { min: quickest('minMs'), max: quickest('maxMs') },
+    commitSizes: gaps.map(({ step }) => step),
+    longestGapMs: maxOf(gaps, ({ minMs }) => minMs),
+    longestGapUpperBoundMs: maxOf(gaps, ({ maxMs }) => maxMs),
+    msPerRecord: gaps.length === 0 ? undefined : { min: quickest('minMs'), max: quickest('maxMs') },
   };
 }

@@ -10,7 +10,7 @@ import { maxOf } from './offset-history.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
 /** A group without members counts as active while its offsets advance this often. */
-const STANDALONE_COMMIT_MS = 15_000;
+const STANDALONE_COMMIT_WINDOW_MS = 15_000;
 
 interface Client {
   readonly clientId: string;
@@ -76,20 +76,23 @@ export function consumersOf(evidence: GroupEvidence): Consumer[] {
  */
 function standaloneConsumer({ partitions, history, nowMs }: GroupEvidence): Consumer[] {
   if (history === null) return [];
-  const emptyMs = maxOf(history.sessions, ({ end }) => end?.timeMs ?? 0);
+  const emptySinceMs = maxOf(history.sessions, ({ end }) => end?.timeMs ?? 0);
   const committed = partitions.filter((partition) => partition.committed !== null);
   const [fetchHistory] = committed.flatMap(({ fetchHistories, commitHistory, next }) => {
-    const isMoving =
-      commitHistory.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - STANDALONE_COMMIT_MS)).length >= 2;
+    const isAdvancing =
+      commitHistory.filter(([timeMs]) => timeMs > Math.max(emptySinceMs, nowMs - STANDALONE_COMMIT_WINDOW_MS)).length >=
+      2;
     const lastMs = commitHistory.at(-1)?.[0] ?? 0;
     return fetchHistories.filter((fetchHistory) => {
       const isCommitter = history.committer !== null && isSameClient(fetchHistory, history.committer);
-      const hasBegunThere = fetchHistory.firstOffset === next && fetchHistory.firstMs >= lastMs;
+      const startsAtCommit = fetchHistory.firstOffset === next && fetchHistory.firstMs >= lastMs;
       const hasCommitted =
         fetchHistory.firstMs <= lastMs &&
         fetchHistory.firstOffset <= (next ?? 0) &&
         (next ?? 0) <= fetchHistory.sentOffset;
-      return fetchHistory.closedMs === null && (isCommitter ? hasBegunThere || hasCommitted : isMoving && hasCommitted);
+      return (
+        fetchHistory.closedMs === null && (isCommitter ? startsAtCommit || hasCommitted : isAdvancing && hasCommitted)
+      );
     });
   });
   if (fetchHistory === undefined) return [];

@@ -8,7 +8,7 @@ import type { GroupEvidence } from './types.ts';
 
 interface EventOrder {
   /** True when a member of a classic group has not joined the last rebalance. */
-  isAwaited(session: MemberSession): boolean;
+  isRejoinPending(session: MemberSession): boolean;
   /** True when a member's departure triggered a rebalance. */
   hasEndedWithRebalance(session: MemberSession): boolean;
   /** The number of rebalances since a member last joined or left. */
@@ -36,7 +36,7 @@ function bySequence(sessions: readonly MemberSession[], rebalances: readonly num
     (sessions.some(({ end }) => end?.sequence === sequence + 1 && end.kind === kind) &&
       leadsToRebalance(sequence + 1, kind));
   return {
-    isAwaited: ({ awaitingSequence = 0 }) => awaitingSequence < last,
+    isRejoinPending: ({ awaitingSequence = 0 }) => awaitingSequence < last,
     hasEndedWithRebalance: ({ end }) => end?.sequence !== undefined && leadsToRebalance(end.sequence, end.kind),
     rebalancesSinceChange: rebalances.filter((sequence) => sequence > lastChange).length,
     initiator: firstSince(last, sessions, ({ awaitingSequence = 0 }) => awaitingSequence),
@@ -51,7 +51,7 @@ function byTime(sessions: readonly MemberSession[], rebalancesMs: readonly numbe
   const lastMs = rebalancesMs.at(-1) ?? 0;
   const lastChangeMs = maxOf(sessions, ({ joinedMs, end }) => end?.timeMs ?? joinedMs ?? 0);
   return {
-    isAwaited: ({ rejoinedMs, joinedMs }) => Math.max(rejoinedMs, joinedMs ?? 0) < lastMs - SAME_REQUEST_MS,
+    isRejoinPending: ({ rejoinedMs, joinedMs }) => Math.max(rejoinedMs, joinedMs ?? 0) < lastMs - SAME_REQUEST_MS,
     hasEndedWithRebalance: ({ end }) =>
       end !== null && rebalancesMs.some((timeMs) => timeMs >= end.timeMs && timeMs - end.timeMs < SAME_REQUEST_MS),
     rebalancesSinceChange: rebalancesMs.filter((timeMs) => timeMs > lastChangeMs).length,

@@ -8,12 +8,12 @@ import type { MemberSession } from '../../../server/broker/operations.ts';
 import type { CommandPrefix } from '../format.ts';
 import { isOpenedBy } from './consumers.ts';
 import * as messages from './messages.ts';
-import { firstArrival, type LaggingPartition, lastCommitMs, maxOf } from './offset-history.ts';
-import { consecutiveRuns, consumerRunsOf, isOngoing, LOOP_PAUSE_MS, MIN_LOOP_RUNS } from './runs.ts';
+import { type LaggingPartition, lastCommitMs, maxOf, oldestLagArrival } from './offset-history.ts';
+import { consecutiveRuns, consumerRunsOf, isOngoing, LOOP_QUIET_PERIOD_MS, MIN_LOOP_RUNS } from './runs.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
 /** An application that leaves on purpose commits at its end, and closes its connections within this time. */
-const CLOSING_MS = 2500;
+const GRACEFUL_CLOSE_MS = 2500;
 /** The Java client says why it leaves a classic group. Other clients, and the new protocol, give no reason. */
 const POLL_TIMEOUT = /poll timeout/;
 const NO_REASON = /^leaves(?:; client reason: not provided)?$/;
@@ -37,9 +37,9 @@ function causeOf(
   if (POLL_TIMEOUT.test(end.text)) return 'poll';
   if (end.kind === 'expired') return TIMED_OUT.test(end.text) ? 'session' : undefined;
   const hasJustCommitted = partitions.some(({ commitHistory }) =>
-    commitHistory.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < CLOSING_MS),
+    commitHistory.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < GRACEFUL_CLOSE_MS),
   );
-  return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted
+  return NO_REASON.test(end.text) && end.timeMs - assignedMs >= GRACEFUL_CLOSE_MS && !hasJustCommitted
     ? 'unspecified'
     : undefined;
 }
@@ -61,10 +61,10 @@ export function repeatedEvictions(
   });
   const evictions = consecutiveRuns(runs);
   const [first, last] = [evictions[0], evictions.at(-1)];
-  if (first === undefined || last === undefined || !isOngoing(evictions, LOOP_PAUSE_MS, nowMs)) return undefined;
+  if (first === undefined || last === undefined || !isOngoing(evictions, LOOP_QUIET_PERIOD_MS, nowMs)) return undefined;
   const [next] = lagging.toSorted((a, b) => lastCommitMs(b) - lastCommitMs(a));
-  const hasWaited = lagging.some((partition) => firstArrival(partition, nowMs).fromMs <= last.endMs);
-  if (next === undefined || !hasWaited || evictions.length < (last.cause === 'unspecified' ? MIN_LOOP_RUNS : 2))
+  const hadLag = lagging.some((partition) => oldestLagArrival(partition, nowMs).fromMs <= last.endMs);
+  if (next === undefined || !hadLag || evictions.length < (last.cause === 'unspecified' ? MIN_LOOP_RUNS : 2))
     return undefined;
   const limit = last.cause === 'session' ? 'the session timeout' : 'max.poll.interval.ms';
   return {
@@ -90,7 +90,7 @@ export function evictedWhileBusy(
   const session = history?.sessions.at(-1);
   const cause = session && causeOf(session, evidence);
   const endMs = session?.end?.timeMs ?? nowMs;
-  if (session === undefined || cause === undefined || (cause === 'unspecified' && nowMs - endMs < CLOSING_MS))
+  if (session === undefined || cause === undefined || (cause === 'unspecified' && nowMs - endMs < GRACEFUL_CLOSE_MS))
     return undefined;
   const inFlight = lagging.filter(({ fetchHistories, next }) =>
     fetchHistories.some(
@@ -98,7 +98,7 @@ export function evictedWhileBusy(
         fetchHistory.clientId === session.clientId &&
         fetchHistory.closedMs === null &&
         isOpenedBy(session, fetchHistory) &&
-        fetchHistory.lastMs < endMs + CLOSING_MS &&
+        fetchHistory.lastMs < endMs + GRACEFUL_CLOSE_MS &&
         fetchHistory.sentOffset > next,
     ),
   );
@@ -107,7 +107,7 @@ export function evictedWhileBusy(
   const position = messages.positionOf(first);
   const sinceMs = Math.min(
     endMs,
-    Math.max(maxOf(partitions, lastCommitMs), firstArrival(first, nowMs).toMs, session.assignedMs),
+    Math.max(maxOf(partitions, lastCommitMs), oldestLagArrival(first, nowMs).toMs, session.assignedMs),
   );
   return {
     kind: 'standing',

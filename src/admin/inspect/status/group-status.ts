@@ -7,13 +7,13 @@
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import {
   droppedRecordMessages,
+  labelWithCounts,
   missedRecordMessages,
   unconsumedRecordMessages,
-  withCounts,
 } from '../consumption/messages.ts';
 import { consumptionTotalsOf, droppedCountOf, missedRecordsOf } from '../consumption/totals.ts';
 import { type CommandPrefix, formatList } from '../format.ts';
-import { blockedOffsets, blockedRecords, isBlocked } from './blocked.ts';
+import { assessBlockedRecords, assessPendingOffsets, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
 import { type Consumer, consumersOf } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
@@ -23,14 +23,22 @@ import { STATUS_LABELS } from './kinds.ts';
 import { fallingBehind } from './lag-growth.ts';
 import { crashLoopStatus, deadMemberStatus, rebalanceStorm } from './membership.ts';
 import * as messages from './messages.ts';
-import { firstArrival, hasLag, type LaggingPartition, lagMsOf, lastCommitMs, maxOf, sumOf } from './offset-history.ts';
+import {
+  hasLag,
+  type LaggingPartition,
+  lagMsOf,
+  lastCommitMs,
+  maxOf,
+  oldestLagArrival,
+  sumOf,
+} from './offset-history.ts';
 import { explainedByRejection } from './rejections.ts';
 import { deadMembers } from './runs.ts';
 import { MIN_OBSERVATION_MS, stallStatus } from './stalls.ts';
 import type { Assessment, GroupEvidence, GroupStatus } from './types.ts';
 
 /** A rebalance, or the discovery of a new partition, takes some seconds. */
-const UNASSIGNED_MS = 30_000;
+const UNASSIGNED_GRACE_MS = 30_000;
 const SLACK_MS = 5000;
 const CONSOLE_GROUP = /^console-consumer-\d+$/;
 
@@ -79,8 +87,8 @@ function notReady(evidence: GroupEvidence): Assessment {
   const sinceMs = evidence.watchedSinceMs ?? evidence.history?.rebalancesMs.at(-1) ?? null;
   const message = `${messages.groupText(evidence)} is not ready, so its members have no tasks.`;
   const base = { label: 'not ready', rule: null, sinceMs, sentence: message };
-  const isLasting = evidence.nowMs - (sinceMs ?? 0) >= MIN_OBSERVATION_MS;
-  return isLasting
+  const isPersistent = evidence.nowMs - (sinceMs ?? 0) >= MIN_OBSERVATION_MS;
+  return isPersistent
     ? { ...base, kind: 'standing', severity: 'warning' }
     : { ...base, kind: 'unknown', severity: 'note' };
 }
@@ -101,14 +109,16 @@ function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], p
       watchedSinceMs === null ? (session?.joinedMs ?? session?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
     return { consumer, cadence: cadenceOf(consumer, sinceMs, nowMs) };
   });
-  const commitIntervalMs = maxOf(consumers, ({ cadence }) => cadence.pauseMs);
-  const owners = new Map(
+  const commitIntervalMs = maxOf(consumers, ({ cadence }) => cadence.longestGapMs);
+  const consumerByPartition = new Map(
     consumers.flatMap(({ consumer }) => consumer.partitions.map((partition) => [partition, consumer])),
   );
-  const blocked = new Set(lagging.filter((partition) => isBlocked(partition, owners.get(partition), evidence)));
+  const blocked = new Set(
+    lagging.filter((partition) => isBlocked(partition, consumerByPartition.get(partition), evidence)),
+  );
   const transaction =
-    blockedOffsets(commitIntervalMs, evidence, prefix) ??
-    blockedRecords([...blocked], commitIntervalMs, evidence, prefix);
+    assessPendingOffsets(commitIntervalMs, evidence, prefix) ??
+    assessBlockedRecords([...blocked], commitIntervalMs, evidence, prefix);
   const dead = deadMembers(evidence);
   const problem =
     repeatedEvictions(evidence, lagging, prefix) ??
@@ -145,7 +155,7 @@ function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], p
     blockedStatus ??
     healthyStatus(
       evidence,
-      lagging.filter((partition) => owners.has(partition) || isSubscribed(evidence, partition)),
+      lagging.filter((partition) => consumerByPartition.has(partition) || isSubscribed(evidence, partition)),
       consumers[0]?.consumer,
     )
   );
@@ -179,10 +189,10 @@ function unassignedStatus(
   const [first] = unassigned;
   if (history === null || members.length === 0 || first === undefined || groupType === 'share') return undefined;
   const rebalanceMs = history.rebalancesMs.at(-1) ?? maxOf(consumers, ({ session }) => session?.assignedMs ?? nowMs);
-  const sinceMs = Math.max(rebalanceMs, firstArrival(first, nowMs).toMs, lastCommitMs(first));
-  if (nowMs - sinceMs < UNASSIGNED_MS) return undefined;
+  const sinceMs = Math.max(rebalanceMs, oldestLagArrival(first, nowMs).toMs, lastCommitMs(first));
+  if (nowMs - sinceMs < UNASSIGNED_GRACE_MS) return undefined;
   const order = eventOrderOf(evidence);
-  const late = preparing.find(({ session }) => session && order.isAwaited(session));
+  const late = preparing.find(({ session }) => session && order.isRejoinPending(session));
   const cause = (): string => {
     if (late !== undefined)
       return `A rebalance waits for ${messages.clientText(late)}, which is still processing records.`;
@@ -238,7 +248,7 @@ function emptyGroupStatus(
       kind: 'stopped',
       severity: 'note',
       rule: null,
-      label: withCounts(STATUS_LABELS.stopped, { skipped, deleted, dropped: droppedCountOf(partitions) }),
+      label: labelWithCounts(STATUS_LABELS.stopped, { skipped, deleted, dropped: droppedCountOf(partitions) }),
       sentence: `${group} has no active members.${lastMember}`,
     };
   const lag = messages.lagText(lagging, nowMs);
@@ -255,7 +265,7 @@ function emptyGroupStatus(
     ),
   );
   const hasReadAll =
-    lagging.every((partition) => firstArrival(partition, nowMs).toMs >= joinedMs) &&
+    lagging.every((partition) => oldestLagArrival(partition, nowMs).toMs >= joinedMs) &&
     (hasFoundNothing || maxOf(partitions, lastCommitMs) >= (ended.at(-2)?.joinedMs ?? 0));
   if (
     isPeriodic &&

@@ -2,7 +2,7 @@
 
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
-import { withCounts } from '../consumption/messages.ts';
+import { labelWithCounts } from '../consumption/messages.ts';
 import { consumptionTotalsOf, droppedCountOf } from '../consumption/totals.ts';
 import { formatList, nameText } from '../format.ts';
 import type { Consumer } from './consumers.ts';
@@ -78,7 +78,7 @@ export function healthyStatus(
     return unknownStatus(evidence, reason, isKnown ? 'group-unclear' : 'nothing-committed');
   }
   const { read: _, unknown: __, ...counts } = consumptionTotalsOf(partitions).records;
-  const label = withCounts('caught up', { ...counts, dropped: droppedCountOf(partitions) });
+  const label = labelWithCounts('caught up', { ...counts, dropped: droppedCountOf(partitions) });
   return {
     ...base,
     kind: 'caught-up',

@@ -7,7 +7,16 @@ import type { CommandPrefix } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';
 import * as messages from './messages.ts';
-import { endOffsetAt, firstArrival, hasLag, lagMsOf, lastCommitMs, maxOf, offsetAt, sumOf } from './offset-history.ts';
+import {
+  endOffsetAt,
+  hasLag,
+  lagMsOf,
+  lastCommitMs,
+  maxOf,
+  offsetAt,
+  oldestLagArrival,
+  sumOf,
+} from './offset-history.ts';
 import { MIN_OBSERVATION_MS } from './stalls.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
@@ -26,13 +35,13 @@ const SAMPLE_INTERVAL_MS = 5000;
 const GROWTH_FACTOR = 1.05;
 const SHORT_WINDOW_GROWTH_FACTOR = 1.25;
 
-interface Point {
+interface LagSample {
   readonly timeMs: number;
   readonly end: number;
   readonly committed: number;
 }
 
-function exceeds(from: Point, to: Point, factor: number): boolean {
+function isLagGrowing(from: LagSample, to: LagSample, factor: number): boolean {
   return to.committed > from.committed && to.end - from.end > factor * (to.committed - from.committed) + 1;
 }
 
@@ -41,7 +50,7 @@ function growthOf(
   consumer: Consumer,
   cadence: CommitCadence,
   { nowMs, watchedSinceMs }: GroupEvidence,
-): [Point, Point] | undefined {
+): [LagSample, LagSample] | undefined {
   const partitions = consumer.partitions.filter(({ next }) => next !== null);
   const starts = partitions.map(
     (partition) =>
@@ -51,7 +60,7 @@ function growthOf(
       partition.commitHistory[0]?.[1] ??
       0,
   );
-  const pointAt = (timeMs: number): Point => ({
+  const pointAt = (timeMs: number): LagSample => ({
     timeMs,
     end: sumOf(partitions, (partition) => endOffsetAt(partition, timeMs)),
     committed: sumOf([...partitions.entries()], ([i, it]) => offsetAt(it.commitHistory, timeMs) ?? starts[i] ?? 0),
@@ -59,9 +68,11 @@ function growthOf(
   if (watchedSinceMs !== null && nowMs - watchedSinceMs < 2 * MIN_WINDOW_MS) {
     const [first, last] = [pointAt(watchedSinceMs), pointAt(nowMs)];
     const isOld = partitions.some(
-      (partition) => hasLag(partition) && nowMs - firstArrival(partition, nowMs).toMs > MIN_WINDOW_MS,
+      (partition) => hasLag(partition) && nowMs - oldestLagArrival(partition, nowMs).toMs > MIN_WINDOW_MS,
     );
-    return nowMs - watchedSinceMs >= MIN_OBSERVATION_MS && isOld && exceeds(first, last, SHORT_WINDOW_GROWTH_FACTOR)
+    return nowMs - watchedSinceMs >= MIN_OBSERVATION_MS &&
+      isOld &&
+      isLagGrowing(first, last, SHORT_WINDOW_GROWTH_FACTOR)
       ? [first, last]
       : undefined;
   }
@@ -71,19 +82,19 @@ function growthOf(
   const seconds = new Map(cadence.advances.map(({ timeMs }) => [Math.floor(timeMs / 1000), timeMs]));
   const times = [...seconds.values()].filter((timeMs) => timeMs >= historyStartMs);
   const recent = times.filter((timeMs, i) => nowMs - timeMs <= WINDOW_MS || i >= times.length - 3).map(pointAt);
-  const isCaughtUp = ({ timeMs, committed }: Point): boolean =>
+  const isCaughtUp = ({ timeMs, committed }: LagSample): boolean =>
     sumOf(partitions, ({ endOffsetHistory }) => offsetAt(endOffsetHistory, timeMs) ?? 0) <= committed;
   const points = recent.slice(Math.max(0, recent.findLastIndex(isCaughtUp)));
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < MIN_WINDOW_MS) return undefined;
-  const distance = ({ timeMs }: Point): number => Math.abs(2 * timeMs - first.timeMs - last.timeMs);
+  const distance = ({ timeMs }: LagSample): number => Math.abs(2 * timeMs - first.timeMs - last.timeMs);
   const middle = points.reduce((best, point) => (distance(point) < distance(best) ? point : best));
   const hasHalves = Math.min(middle.timeMs - first.timeMs, last.timeMs - middle.timeMs) >= SAMPLE_INTERVAL_MS * 0.9;
-  const stillArrive = pointAt(nowMs).end > pointAt(nowMs - 2 * SAMPLE_INTERVAL_MS).end;
+  const isStillProducing = pointAt(nowMs).end > pointAt(nowMs - 2 * SAMPLE_INTERVAL_MS).end;
   const isBehind =
     last.end - last.committed > ((last.end - first.end) * SAMPLE_INTERVAL_MS) / 2 / (last.timeMs - first.timeMs);
-  const grows = hasHalves && exceeds(first, middle, GROWTH_FACTOR) && exceeds(middle, last, GROWTH_FACTOR);
-  return grows && stillArrive && isBehind ? [first, last] : undefined;
+  const grows = hasHalves && isLagGrowing(first, middle, GROWTH_FACTOR) && isLagGrowing(middle, last, GROWTH_FACTOR);
+  return grows && isStillProducing && isBehind ? [first, last] : undefined;
 }
 
 function rateText(perSecond: number): string {
@@ -102,13 +113,13 @@ export function fallingBehind(
   const lagging = consumer.partitions.filter(hasLag);
   if (first === undefined || last === undefined || lagging.length === 0) return undefined;
   // A partition that is stalled lets the lag grow, too, but its consumer has time to spare.
-  const served = consumer.partitions.filter(
+  const recentlyCommitted = consumer.partitions.filter(
     (partition) => last.timeMs - lastCommitMs(partition) < SAMPLE_INTERVAL_MS * 0.8,
   );
-  const keepsUp = served.every(
+  const keepsUp = recentlyCommitted.every(
     (partition) => !hasLag(partition) || lagMsOf(partition, nowMs) <= nowMs - last.timeMs + SAMPLE_INTERVAL_MS,
   );
-  if (keepsUp && lagging.some((partition) => !served.includes(partition))) return undefined;
+  if (keepsUp && lagging.some((partition) => !recentlyCommitted.includes(partition))) return undefined;
   // Markers take offsets, too.
   const recordRatio = sumOf(lagging, ({ lag }) => lag) / sumOf(lagging, ({ log, next }) => log.endOffset - next);
   const rate = (offsets: number): string => rateText((offsets * recordRatio * 1000) / (last.timeMs - first.timeMs));

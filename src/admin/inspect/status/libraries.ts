@@ -10,9 +10,9 @@ const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 const LIBRDKAFKA = /rdkafka|^confluent-kafka/;
 const COMMITS_ON_TIMER = /rdkafka|confluent-kafka|aiokafka/;
 /** The default of `auto.commit.interval.ms`. */
-const AUTO_COMMIT_MS = 5000;
+const AUTO_COMMIT_INTERVAL_MS = 5000;
 const TICK_SLACK_MS = 400;
-const MIN_REPEATS = 3;
+const MIN_REFETCHES = 3;
 const SLACK_MS = 2000;
 
 /** True when the library fetches only after the application has taken the records before. Others, above all librdkafka, fetch far ahead. */
@@ -24,7 +24,7 @@ export function fetchesOnDemand({ software }: FetchHistoryView, { assignor }: Gr
  * The partitions whose last committed record the consumer may still be processing; empty unless its commits look automatic.
  * librdkafka and aiokafka commit on a timer, and include the record that they have just handed to the application.
  */
-export function committedAhead(
+export function autoCommittedInFlight(
   { session, clientId, partitions }: Consumer,
   fetchHistory?: FetchHistoryView,
 ): PartitionEvidence[] {
@@ -35,8 +35,9 @@ export function committedAhead(
     ...commitTimes.filter((timeMs) => timeMs > session.connectedMs).sort((a, b) => a - b),
   ];
   const commits = times.filter((timeMs, i) => timeMs - (times[i - 1] ?? 0) > TICK_SLACK_MS).slice(-3);
-  const ticks = commits.slice(1).map((timeMs, i) => (timeMs - (commits[i] ?? 0)) / AUTO_COMMIT_MS);
-  const isNearInteger = (tick: number): boolean => Math.abs(tick - Math.round(tick)) * AUTO_COMMIT_MS < TICK_SLACK_MS;
+  const ticks = commits.slice(1).map((timeMs, i) => (timeMs - (commits[i] ?? 0)) / AUTO_COMMIT_INTERVAL_MS);
+  const isNearInteger = (tick: number): boolean =>
+    Math.abs(tick - Math.round(tick)) * AUTO_COMMIT_INTERVAL_MS < TICK_SLACK_MS;
   if (ticks.length === 0 || !ticks.every(isNearInteger)) return [];
   return partitions.filter(
     (it) => lastCommitMs(it) >= (commits.at(-1) ?? 0) && (it.next ?? 0) > (it.log?.startOffset ?? 0),
@@ -44,13 +45,13 @@ export function committedAhead(
 }
 
 /** True when heartbeats without fetches most likely mean `pause()`. In a hang, librdkafka goes on fetching, and kafkajs sends no heartbeat. */
-export function pausesOnPurpose(fetchHistory: FetchHistoryView | undefined, { assignor }: GroupEvidence): boolean {
+export function isLikelyPaused(fetchHistory: FetchHistoryView | undefined, { assignor }: GroupEvidence): boolean {
   return assignor === KAFKAJS_ASSIGNOR || LIBRDKAFKA.test(fetchHistory?.software ?? '');
 }
 
 /** True when the consumer goes back to one record again and again. librdkafka may have committed it when it handed it out. */
 export function isRetryingRecord(partition: LaggingPartition, fetchHistory: FetchHistoryView | undefined): boolean {
-  if (fetchHistory === undefined || fetchHistory.repeatCount < MIN_REPEATS) return false;
+  if (fetchHistory === undefined || fetchHistory.repeatCount < MIN_REFETCHES) return false;
   return fetchHistory.repeatedOffset >= partition.next || fetchHistory.repeatedMs > lastCommitMs(partition) + SLACK_MS;
 }
 
@@ -63,5 +64,5 @@ export function isReplaying(partition: LaggingPartition, fetchHistory: FetchHist
   const { repeatCount, repeatedOffset, repeatedMs, firstOffset, firstMs } = fetchHistory;
   const [offset, timeMs] = repeatCount > 0 ? [repeatedOffset, repeatedMs] : [firstOffset, firstMs];
   const isBehind = offset < (offsetAt(partition.commitHistory, timeMs) ?? 0) - 1;
-  return isBehind && lastCommitMs(partition) < timeMs + AUTO_COMMIT_MS + SLACK_MS;
+  return isBehind && lastCommitMs(partition) < timeMs + AUTO_COMMIT_INTERVAL_MS + SLACK_MS;
 }

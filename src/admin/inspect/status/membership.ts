@@ -13,22 +13,22 @@ import { type CommandPrefix, commandLine, formatList } from '../format.ts';
 import { isSameClient } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
 import * as messages from './messages.ts';
-import { firstArrival, hasLag, type LaggingPartition, lastCommitMs, maxOf } from './offset-history.ts';
+import { hasLag, type LaggingPartition, lastCommitMs, maxOf, oldestLagArrival } from './offset-history.ts';
 import {
   type ConsumerRun,
   consecutiveRuns,
   consumerRunsOf,
   type DeadMember,
+  EXIT_CLOSE_WINDOW_MS,
   isOngoing,
-  LOOP_PAUSE_MS,
+  LOOP_QUIET_PERIOD_MS,
   MIN_LOOP_RUNS,
-  SAME_EXIT_MS,
 } from './runs.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
 /** A rolling restart replaces every member. Without a member that stays, only this many restarts count as a storm. */
 const ROLLING_RESTARTS = 5;
-const STORM_PAUSE_MS = 15_000;
+const STORM_QUIET_PERIOD_MS = 15_000;
 const SHORT_SESSION_MS = 60_000;
 /** Rebalances in a minute that no join or leave explains. A cooperative group needs up to three for each of those. */
 const UNEXPLAINED_REBALANCES = 6;
@@ -41,7 +41,7 @@ function runsEndedAt(
   { history, members, nowMs }: GroupEvidence,
 ): ConsumerRun[] {
   const { next, fetchHistories } = partition;
-  const sinceMs = Math.max(lastCommitMs(partition), firstArrival(partition, nowMs).fromMs);
+  const sinceMs = Math.max(lastCommitMs(partition), oldestLagArrival(partition, nowMs).fromMs);
   const served = fetchHistories.filter(({ firstOffset, sentOffset }) => firstOffset <= next && next < sentOffset);
   const memberRuns = runs.filter(
     ({ session, clientId, startMs, endMs }) =>
@@ -72,7 +72,7 @@ function runsEndedAt(
 function attemptsAt({ fetchHistories, next }: LaggingPartition, { clientId, endMs }: ConsumerRun): number {
   const ended = fetchHistories.filter(
     (fetchHistory) =>
-      fetchHistory.clientId === clientId && Math.abs((fetchHistory.closedMs ?? 0) - endMs) < SAME_EXIT_MS,
+      fetchHistory.clientId === clientId && Math.abs((fetchHistory.closedMs ?? 0) - endMs) < EXIT_CLOSE_WINDOW_MS,
   );
   return maxOf(ended, (fetchHistory) =>
     fetchHistory.repeatedOffset === next && fetchHistory.repeatCount >= MIN_LOOP_RUNS
@@ -90,10 +90,10 @@ function isCrashLoop(partition: LaggingPartition, restarts: readonly ConsumerRun
   const isKilledAgain =
     restarts.length === 2 &&
     restarts.every(({ isUncleanExit, session }) => isUncleanExit && session?.closedMs !== null) &&
-    (last?.endMs ?? 0) - (last?.session?.assignedMs ?? 0) < STORM_PAUSE_MS;
+    (last?.endMs ?? 0) - (last?.session?.assignedMs ?? 0) < STORM_QUIET_PERIOD_MS;
   return (
     (restarts.length >= MIN_LOOP_RUNS || isKilledAgain || restarts.some((run) => attemptsAt(partition, run) > 0)) &&
-    isOngoing(restarts, LOOP_PAUSE_MS, nowMs)
+    isOngoing(restarts, LOOP_QUIET_PERIOD_MS, nowMs)
   );
 }
 
@@ -146,7 +146,7 @@ export function crashLoopStatus(
     };
   }
   const isOver = lagging.length === 0 || maxOf(partitions, lastCommitMs) > last.endMs;
-  if (restarts.length < MIN_LOOP_RUNS || (isOver && nowMs - last.endMs > LOOP_PAUSE_MS)) return undefined;
+  if (restarts.length < MIN_LOOP_RUNS || (isOver && nowMs - last.endMs > LOOP_QUIET_PERIOD_MS)) return undefined;
   const [next] = lagging.map(messages.positionOf);
   return {
     ...base,
@@ -197,7 +197,7 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
     first &&
     last &&
     restarts.length >= (hasSteadyMember ? MIN_LOOP_RUNS : ROLLING_RESTARTS) &&
-    isOngoing(restarts, STORM_PAUSE_MS, nowMs)
+    isOngoing(restarts, STORM_QUIET_PERIOD_MS, nowMs)
   ) {
     const cause = `${messages.clientText(last)} joins and leaves.`;
     return status(first.startMs, last.clientId, cause, [last.exitText]);
@@ -209,7 +209,11 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
   const isPlainClassic = evidence.groupType === 'classic' && evidence.assignor !== 'stream';
   const afterChanges = Math.min(recent.length, order.rebalancesSinceChange) - REBALANCES_PER_CHANGE;
   const unexplainedCount = Math.max(recent.length - REBALANCES_PER_CHANGE * changes, afterChanges);
-  if (!isPlainClassic || unexplainedCount < UNEXPLAINED_REBALANCES || nowMs - (recent.at(-1) ?? 0) > STORM_PAUSE_MS)
+  if (
+    !isPlainClassic ||
+    unexplainedCount < UNEXPLAINED_REBALANCES ||
+    nowMs - (recent.at(-1) ?? 0) > STORM_QUIET_PERIOD_MS
+  )
     return undefined;
   const { initiator } = order;
   const cause = `${initiator === undefined ? 'a member' : messages.clientText(initiator)} requests the rebalances, or its topics change.`;

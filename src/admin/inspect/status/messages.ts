@@ -3,7 +3,7 @@
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
-import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../format.ts';
+import { type CommandPrefix, consumeCommandLine, formatList, nameText, subcommandLine } from '../format.ts';
 import type { Suggestion } from '../suggestion.ts';
 import { type LaggingPartition, lagMsOf, maxOf, sumOf } from './offset-history.ts';
 import type { GroupEvidence, RecordPosition } from './types.ts';
@@ -24,8 +24,13 @@ export function positionText(position: RecordPosition): string {
   return `${nameOfPartition(position)} offset ${formatCount(position.offset)}`;
 }
 
-export function stalledText(evidence: GroupEvidence, position: RecordPosition, sinceMs: number, bound = ''): string {
-  return `${groupText(evidence)} is stalled at ${positionText(position)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
+export function stalledText(
+  evidence: GroupEvidence,
+  position: RecordPosition,
+  sinceMs: number,
+  durationPrefix = '',
+): string {
+  return `${groupText(evidence)} is stalled at ${positionText(position)} for ${durationPrefix}${durationText(evidence.nowMs - sinceMs)}`;
 }
 
 /** Lists the other offsets that may be the cause. One bad record can block all partitions of a consumer. */
@@ -73,7 +78,7 @@ export function showRecordCommand(
   const options = ['--partition', String(partition), '--offset', String(offset), '--max', String(max)];
   const commandPurpose =
     max === 1 ? `To see the record at offset ${offset}` : `To see ${max} records from offset ${offset}`;
-  return { command: consumeLine(prefix, topic, ...options), commandPurpose };
+  return { command: consumeCommandLine(prefix, topic, ...options), commandPurpose };
 }
 
 /** True for a {@link showRecordCommand} of this partition. */

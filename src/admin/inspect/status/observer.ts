@@ -8,10 +8,10 @@ import type { DiagnosticsSource } from '../diagnostics.ts';
 import type { CommandPrefix } from '../format.ts';
 import type { GroupInfo } from '../groups.ts';
 import { RecordCounter } from '../record-counter.ts';
-import { recordTimes } from '../record-times.ts';
+import { findRecordTimestamps } from '../record-times.ts';
 import { evidenceOf } from './evidence.ts';
 import { groupStatusOf, isFinishedConsoleGroup } from './group-status.ts';
-import { firstArrival, hasLag } from './offset-history.ts';
+import { hasLag, oldestLagArrival } from './offset-history.ts';
 import { withTransactions } from './open-transactions.ts';
 import { withRejections } from './rejections.ts';
 import { SampledHistory } from './samples.ts';
@@ -126,12 +126,12 @@ export class GroupObserver {
     const cache = this.#timestamps;
     if (cache.size > MAX_CACHED_TIMESTAMPS) cache.clear();
     const old = groups.flatMap(({ partitions, nowMs }) =>
-      partitions.filter(hasLag).filter((entry) => firstArrival(entry, nowMs).fromMs === 0),
+      partitions.filter(hasLag).filter((entry) => oldestLagArrival(entry, nowMs).fromMs === 0),
     );
     const unknown = old.filter((entry) => !cache.has(keyOf(entry))).slice(0, MAX_TIMESTAMPS);
     // Markers may lie before the first record.
     const positions = unknown.map((entry) => ({ ...entry, offset: entry.log.endOffset - entry.lag }));
-    const times = await recordTimes(client, positions, timeoutMs);
+    const times = await findRecordTimestamps(client, positions, timeoutMs);
     for (const [at, entry] of unknown.entries()) if (times[at] !== undefined) cache.set(keyOf(entry), times[at]);
     return cache;
   }

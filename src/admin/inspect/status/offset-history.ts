@@ -30,14 +30,14 @@ export function arrivalOf(
  * counted back from the end. Its own timestamp is used only when it predates the samples, because producers may set
  * any.
  */
-export function firstArrival({ endOffsetHistory, log, lag, nextRecordMs }: LaggingPartition, nowMs: number) {
+export function oldestLagArrival({ endOffsetHistory, log, lag, nextRecordMs }: LaggingPartition, nowMs: number) {
   const { fromMs, toMs } = arrivalOf(endOffsetHistory, log.endOffset - lag, nowMs);
   return fromMs === 0 && nextRecordMs !== null ? { fromMs, toMs: Math.min(toMs, nextRecordMs) } : { fromMs, toMs };
 }
 
 /** The age of the oldest uncommitted record, to the precision of the samples. */
 export function lagMsOf(partition: LaggingPartition, nowMs: number): number {
-  const { fromMs, toMs } = firstArrival(partition, nowMs);
+  const { fromMs, toMs } = oldestLagArrival(partition, nowMs);
   return Math.max(0, Math.round(nowMs - (fromMs === 0 ? toMs : (fromMs + toMs) / 2)));
 }
 

@@ -68,9 +68,9 @@ async function readPendingOffsets(
   const leader = client.metadata.leader(OFFSETS_TOPIC, 0);
   if (missing.length === 0 || leader === undefined) return found;
   const broker = { type: ConfigResourceType.BROKER, name: String(leader.id) };
-  const firstCount = Number(await readConfig(client, broker, 'offsets.topic.num.partitions', options));
-  if (!(firstCount > 0 && firstCount < count)) return found;
-  return new Map([...found, ...(await openInPartitionsOf(client, missing, firstCount, options))]);
+  const configuredCount = Number(await readConfig(client, broker, 'offsets.topic.num.partitions', options));
+  if (!(configuredCount > 0 && configuredCount < count)) return found;
+  return new Map([...found, ...(await openInPartitionsOf(client, missing, configuredCount, options))]);
 }
 
 async function openInPartitionsOf(

@@ -30,7 +30,7 @@ const STEPS = [
 const SYMPTOM_ERRORS: readonly ErrorName[] = ['REBALANCE_IN_PROGRESS', 'MEMBER_ID_REQUIRED', 'UNSTABLE_OFFSET_COMMIT'];
 
 /** A member commits the records that it got before a rejection within this time. */
-const LAST_COMMIT_MS = 10_000;
+const TRAILING_COMMIT_MS = 10_000;
 
 /** Adds the rejections that name the group, and those of its members for its topics. A fetch does not name its group. */
 export function withRejections(
@@ -56,9 +56,11 @@ export function withRejections(
 /** Replaces an assessment when a rejection is the cause of the group's state. */
 export function explainedByRejection(assessed: Assessment, evidence: GroupEvidence, prefix: CommandPrefix): Assessment {
   const { nowMs, rejections = [], members } = evidence;
-  const open = unexpectedRejections(rejections, nowMs).filter((rejection) => explains(rejection, assessed, evidence));
+  const candidates = unexpectedRejections(rejections, nowMs).filter((rejection) =>
+    explains(rejection, assessed, evidence),
+  );
   for (const step of STEPS) {
-    const rejection = open.findLast(({ api }) => step.apis.test(api));
+    const rejection = candidates.findLast(({ api }) => step.apis.test(api));
     if (rejection === undefined) continue;
     // The rejection of a further member does not explain the problem of those that are in the group.
     const hasOtherMembers =
@@ -100,12 +102,14 @@ function explains(rejection: UnexpectedRejection, assessed: Assessment, { nowMs,
   // also show a problem.
   return partitions.some(({ topic: name, partition, fetchHistories, commitHistory }) => {
     if (name !== topic || !rejection.partitions.includes(partition)) return false;
-    const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
+    const sinceMs = Math.max(runSinceMs, lastMs - TRAILING_COMMIT_MS);
     const isRead = fetchHistories.some(
       (fetchHistory) =>
         fetchHistory.clientId === rejection.clientId && fetchHistory.closedMs === null && fetchHistory.lastMs > sinceMs,
     );
-    return !isRead || (assessed.severity !== 'note' && (commitHistory.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
+    return (
+      !isRead || (assessed.severity !== 'note' && (commitHistory.at(-1)?.[0] ?? 0) <= runSinceMs + TRAILING_COMMIT_MS)
+    );
   });
 }
 

@@ -7,12 +7,12 @@ import type { GroupEvidence, MemberEvidence } from './types.ts';
 export const MIN_LOOP_RUNS = 3;
 const LOOP_WINDOW_MS = 600_000;
 /** A loop is over when there was no exit for this long, or for three of its periods. */
-export const LOOP_PAUSE_MS = 60_000;
+export const LOOP_QUIET_PERIOD_MS = 60_000;
 /** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
-const RECONNECT_MS = 7000;
-const STATIC_RESTART_MS = 15_000;
+const RECONNECT_GRACE_MS = 7000;
+const STATIC_RESTART_GRACE_MS = 15_000;
 /** The connections of a process that ends close within this time. */
-export const SAME_EXIT_MS = 500;
+export const EXIT_CLOSE_WINDOW_MS = 500;
 
 /** A run of an application that has ended. */
 export interface ConsumerRun {
@@ -41,7 +41,7 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
     if (session === undefined || sinceMs === undefined) return [];
     const candidates = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
     // A new connection with its client id counts as a reconnect, unless a new member with that client id has joined.
-    const mayBeBack = (): boolean =>
+    const mayHaveReconnected = (): boolean =>
       (history?.reconnections ?? []).some(
         (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,
       ) &&
@@ -49,10 +49,10 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
     const hasEnded = (): boolean =>
       candidates.some(({ fetchHistories }) =>
         fetchHistoriesOf(member, session, fetchHistories).some(
-          ({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < SAME_EXIT_MS,
+          ({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < EXIT_CLOSE_WINDOW_MS,
         ),
-      ) && !mayBeBack();
-    const graceMs = member.isStatic ? STATIC_RESTART_MS : hasEnded() ? SAME_EXIT_MS : RECONNECT_MS;
+      ) && !mayHaveReconnected();
+    const graceMs = member.isStatic ? STATIC_RESTART_GRACE_MS : hasEnded() ? EXIT_CLOSE_WINDOW_MS : RECONNECT_GRACE_MS;
     return nowMs - sinceMs >= graceMs ? { member, session, sinceMs } : [];
   });
 }
@@ -88,7 +88,9 @@ export function consecutiveRuns<R extends ConsumerRun>(runs: readonly R[]): R[] 
 }
 
 /** True while the next run of a loop is not overdue. */
-export function isOngoing(sequence: readonly ConsumerRun[], pauseMs: number, nowMs: number): boolean {
+export function isOngoing(sequence: readonly ConsumerRun[], quietPeriodMs: number, nowMs: number): boolean {
   const [firstMs = 0, lastMs = 0] = [sequence[0]?.endMs, sequence.at(-1)?.endMs];
-  return nowMs - lastMs < Math.max(pauseMs, (MIN_LOOP_RUNS * (lastMs - firstMs)) / Math.max(1, sequence.length - 1));
+  return (
+    nowMs - lastMs < Math.max(quietPeriodMs, (MIN_LOOP_RUNS * (lastMs - firstMs)) / Math.max(1, sequence.length - 1))
+  );
 }

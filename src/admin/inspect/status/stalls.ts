@@ -10,26 +10,26 @@ import type { FetchHistoryView } from '../../../server/broker/operations.ts';
 import { type CommandPrefix, formatList } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';
-import { committedAhead, fetchesOnDemand, isReplaying, isRetryingRecord, pausesOnPurpose } from './libraries.ts';
+import { autoCommittedInFlight, fetchesOnDemand, isLikelyPaused, isReplaying, isRetryingRecord } from './libraries.ts';
 import * as messages from './messages.ts';
-import { firstArrival, hasLag, type LaggingPartition, lastCommitMs, maxOf, sumOf } from './offset-history.ts';
+import { hasLag, type LaggingPartition, lastCommitMs, maxOf, oldestLagArrival, sumOf } from './offset-history.ts';
 import type { Assessment, GroupEvidence, PartitionEvidence } from './types.ts';
 
 /** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
-const PAUSE_MS = 10_000;
-const STREAMS_PAUSE_MS = 40_000;
+const MIN_COMMIT_GAP_MS = 10_000;
+const STREAMS_MIN_COMMIT_GAP_MS = 40_000;
 const SLACK_MS = 2000;
 /** An external cluster must be observed for this long to see one commit at the default interval. */
 export const MIN_OBSERVATION_MS = 5500;
 /** Few applications commit less often than once a minute. */
-const RARE_COMMIT_MS = 65_000;
+const MAX_COMMIT_INTERVAL_MS = 65_000;
 /** `max.poll.interval.ms`: a member that needs longer for its records loses its partitions. */
-const LONG_PAUSE_MS = 300_000;
+const MAX_POLL_INTERVAL_MS = 300_000;
 /** A fetch waits for up to five seconds at the broker, and heartbeats come as often. */
-const FETCH_PAUSE_MS = 7000;
-const HEARTBEAT_PAUSE_MS = 10_000;
+const MAX_FETCH_GAP_MS = 7000;
+const MAX_HEARTBEAT_GAP_MS = 10_000;
 /** The consumer of a retry topic pauses until its next record is due. */
-const PLANNED_PAUSE_MS = 30_000;
+const MAX_DELIBERATE_PAUSE_MS = 30_000;
 /** The assumed processing time per record when there are no commits to measure it by. It is lower for large batches. */
 const SMALL_BATCH = { count: 30, recordMs: 1200 };
 const LARGE_BATCH_RECORD_MS = 300;
@@ -39,7 +39,7 @@ interface Stall {
   readonly partition: LaggingPartition;
   readonly sinceMs: number;
   /** The time without a commit, excluding the time in which the consumer was busy with older records. */
-  readonly pauseMs: number;
+  readonly commitGapMs: number;
   /** Undefined when the consumer's connection is not known for certain. */
   readonly fetchHistory: FetchHistoryView | undefined;
   readonly isFetching: boolean;
@@ -74,7 +74,7 @@ function stallOf(
     watchedSinceMs ??
     consumer.session?.assignedMs ??
     (consumer.memberId === null ? maxOf(fetchHistories, (fetchHistory) => fetchHistory.firstMs) : nowMs);
-  const awaitedMs = maxOf(fetchHistories, (fetchHistory) =>
+  const caughtUpUntilMs = maxOf(fetchHistories, (fetchHistory) =>
     fetchHistory.awaitedOffset <= partition.log.endOffset - partition.lag &&
     fetchHistory.awaitedOffset <= partition.next + 1
       ? fetchHistory.awaitedUntilMs
@@ -83,61 +83,64 @@ function stallOf(
   const fetchHistory = fetchHistories.length === 1 ? fetchHistories[0] : undefined;
   // A new member that fails at the same record does not reset the stall.
   const beginMs = isRetryingRecord(partition, fetchHistory) ? 0 : assignedMs;
-  const sinceMs = Math.max(lastCommitMs(partition), firstArrival(partition, nowMs).toMs, beginMs, awaitedMs);
+  const sinceMs = Math.max(lastCommitMs(partition), oldestLagArrival(partition, nowMs).toMs, beginMs, caughtUpUntilMs);
   // An application with a backlog works through one partition after the other.
-  const busyMs = maxOf(cadence.advances, ({ timeMs, arrival }) => {
-    const isBehind = timeMs - arrival.toMs > cadence.pauseMs + SLACK_MS || arrival.fromMs <= sinceMs;
+  const busyUntilMs = maxOf(cadence.advances, ({ timeMs, arrival }) => {
+    const isBehind = timeMs - arrival.toMs > cadence.longestGapMs + SLACK_MS || arrival.fromMs <= sinceMs;
     return isBehind && timeMs - sinceMs <= 2 * (timeMs - arrival.fromMs) ? timeMs : 0;
   });
   return {
     partition,
     sinceMs,
-    pauseMs: nowMs - Math.max(sinceMs, busyMs),
+    commitGapMs: nowMs - Math.max(sinceMs, busyUntilMs),
     fetchHistory,
-    isFetching: fetchHistories.some(({ lastMs }) => nowMs - lastMs < FETCH_PAUSE_MS),
+    isFetching: fetchHistories.some(({ lastMs }) => nowMs - lastMs < MAX_FETCH_GAP_MS),
     mayHaveStopped:
-      fetchHistories.length === 0 || fetchHistories.some(({ lastMs }) => nowMs - lastMs >= FETCH_PAUSE_MS),
+      fetchHistories.length === 0 || fetchHistories.some(({ lastMs }) => nowMs - lastMs >= MAX_FETCH_GAP_MS),
   };
 }
 
 /** The time that a consumer may need for the records that it has fetched and not committed. */
-function batchMs(stalls: readonly Stall[], { recordMs }: CommitCadence): number {
+function estimateBatchProcessingMs(stalls: readonly Stall[], { msPerRecord }: CommitCadence): number {
   const batches = stalls.map(({ partition: { next, lag }, fetchHistory, isFetching }) => {
     const { sentOffset = next, sentFromOffset = next } = isFetching ? {} : (fetchHistory ?? {});
     return {
       count: Math.max(0, Math.min(lag, sentOffset - next)),
-      isBegun: sentFromOffset < next && next < sentOffset,
+      isPartlyCommitted: sentFromOffset < next && next < sentOffset,
     };
   });
   // An application that commits in the middle of a batch does not wait for its end.
-  if (batches.some(({ isBegun }) => isBegun)) return 0;
+  if (batches.some(({ isPartlyCommitted }) => isPartlyCommitted)) return 0;
   const total = sumOf(batches, (batch) => batch.count);
   const small = Math.min(total, SMALL_BATCH.count);
   const guessMs = small * SMALL_BATCH.recordMs + (total - small) * LARGE_BATCH_RECORD_MS;
-  if (recordMs === undefined) return Math.min(guessMs, LONG_PAUSE_MS);
-  return Math.min(Math.max(2 * total * recordMs.min, Math.min(guessMs, 2 * total * recordMs.max)), LONG_PAUSE_MS);
+  if (msPerRecord === undefined) return Math.min(guessMs, MAX_POLL_INTERVAL_MS);
+  return Math.min(
+    Math.max(2 * total * msPerRecord.min, Math.min(guessMs, 2 * total * msPerRecord.max)),
+    MAX_POLL_INTERVAL_MS,
+  );
 }
 
 function hasCommit({ committed }: PartitionEvidence): boolean {
   return committed !== null;
 }
 
-function commonDivisor(a: number, b: number): number {
-  return b === 0 ? a : commonDivisor(b, a % b);
+function gcd(a: number, b: number): number {
+  return b === 0 ? a : gcd(b, a % b);
 }
 
 /** Assesses a consumer that goes on fetching and does not commit. */
-function assessFetching(stall: Stall, uncommitted: number, { steps }: CommitCadence, evidence: GroupEvidence) {
-  const takesRecords = stall.fetchHistory !== undefined && fetchesOnDemand(stall.fetchHistory, evidence);
-  const isLong = stall.pauseMs >= RARE_COMMIT_MS;
-  if (takesRecords) {
-    const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
-    return isOverdue && steps.length > 0 ? 'stalled' : 'consuming';
+function assessFetching(stall: Stall, uncommitted: number, { commitSizes }: CommitCadence, evidence: GroupEvidence) {
+  const isPolling = stall.fetchHistory !== undefined && fetchesOnDemand(stall.fetchHistory, evidence);
+  const isLong = stall.commitGapMs >= MAX_COMMIT_INTERVAL_MS;
+  if (isPolling) {
+    const isOverdue = uncommitted > 2 * maxOf(commitSizes, (step) => step) && (commitSizes.length >= 2 || isLong);
+    return isOverdue && commitSizes.length > 0 ? 'stalled' : 'consuming';
   }
   // A consumer that fills a cache reads from the start each time, and never commits.
-  if (steps.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'stalled' : 'unclear';
+  if (commitSizes.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'stalled' : 'unclear';
   // It may commit after every so many records.
-  return steps.length >= 2 && steps.reduce(commonDivisor) > uncommitted ? 'unclear' : 'stalled';
+  return commitSizes.length >= 2 && commitSizes.reduce(gcd) > uncommitted ? 'unclear' : 'stalled';
 }
 
 function causeOf(
@@ -147,25 +150,26 @@ function causeOf(
   cadence: CommitCadence,
   evidence: GroupEvidence,
 ): readonly [Cause, 'stalled' | 'unclear' | 'consuming'] {
-  const { partition, fetchHistory, pauseMs } = stall;
+  const { partition, fetchHistory, commitGapMs } = stall;
   const { nowMs, history } = evidence;
   if (history === null) {
-    const isOld = nowMs - firstArrival(partition, nowMs).toMs >= RARE_COMMIT_MS;
-    const isOverdue = cadence.steps.length >= 2 && pauseMs >= PAUSE_MS;
+    const isOld = nowMs - oldestLagArrival(partition, nowMs).toMs >= MAX_COMMIT_INTERVAL_MS;
+    const isOverdue = cadence.commitSizes.length >= 2 && commitGapMs >= MIN_COMMIT_GAP_MS;
     return ['no-history', isOld || isOverdue ? 'stalled' : 'unclear'];
   }
   if (isRetryingRecord(partition, fetchHistory)) return ['retrying', 'stalled'];
   if (
     consumer.session !== undefined &&
-    nowMs - consumer.session.lastHeartbeatMs >= HEARTBEAT_PAUSE_MS &&
+    nowMs - consumer.session.lastHeartbeatMs >= MAX_HEARTBEAT_GAP_MS &&
     stall.mayHaveStopped
   )
     return ['unresponsive', 'stalled'];
-  if (pauseMs < LONG_PAUSE_MS && isReplaying(partition, fetchHistory)) return ['replaying', 'unclear'];
+  if (commitGapMs < MAX_POLL_INTERVAL_MS && isReplaying(partition, fetchHistory)) return ['replaying', 'unclear'];
   if (stall.isFetching) {
     const uncommitted = sumOf(consumer.partitions, ({ lag }) => lag ?? 0);
     // The commits of the other partitions show that this one is left out.
-    const isLeftOut = cadence.advances.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
+    const isLeftOut =
+      cadence.advances.filter(({ timeMs }) => timeMs > stall.sinceMs + MIN_COMMIT_GAP_MS / 2).length >= 2;
     return [
       stall.mayHaveStopped ? 'ambiguous' : 'fetching',
       isLeftOut ? 'stalled' : assessFetching(stall, uncommitted, cadence, evidence),
@@ -173,14 +177,14 @@ function causeOf(
   }
   if (
     consumer.session !== undefined &&
-    nowMs - stall.sinceMs < PLANNED_PAUSE_MS &&
-    pausesOnPurpose(fetchHistory, evidence)
+    nowMs - stall.sinceMs < MAX_DELIBERATE_PAUSE_MS &&
+    isLikelyPaused(fetchHistory, evidence)
   )
     return ['paused', 'unclear'];
   const hasUncommittedRecords = (fetchHistory?.sentOffset ?? 0) > partition.next;
   return [
     hasUncommittedRecords ? 'processing' : 'not-fetching',
-    pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled',
+    commitGapMs < estimateBatchProcessingMs(stalls, cadence) ? 'unclear' : 'stalled',
   ];
 }
 
@@ -208,16 +212,20 @@ export function stallStatus(
   prefix: CommandPrefix,
 ): Assessment | undefined {
   const { groupType, assignor, history } = evidence;
-  const minPauseMs =
+  const minGapMs =
     groupType === 'streams' || assignor === 'stream'
-      ? STREAMS_PAUSE_MS
+      ? STREAMS_MIN_COMMIT_GAP_MS
       : history === null
         ? MIN_OBSERVATION_MS
-        : PAUSE_MS;
-  const usualPauseMs = Math.max(minPauseMs, 2 * cadence.pauseMs + SLACK_MS, cadence.maxPauseMs + SLACK_MS);
+        : MIN_COMMIT_GAP_MS;
+  const stallThresholdMs = Math.max(
+    minGapMs,
+    2 * cadence.longestGapMs + SLACK_MS,
+    cadence.longestGapUpperBoundMs + SLACK_MS,
+  );
   const all = lagging.map((partition) => stallOf(partition, consumer, cadence, evidence));
   const found = all
-    .filter(({ pauseMs }) => pauseMs >= usualPauseMs)
+    .filter(({ commitGapMs }) => commitGapMs >= stallThresholdMs)
     .map((stall) => ({ stall, result: causeOf(stall, all, consumer, cadence, evidence) }))
     // An application most likely hangs in the partition of its last commit.
     .sort(
@@ -247,12 +255,12 @@ function assessmentOf(
     ...(cause === 'retrying' && fetchHistory && { offset: fetchHistory.repeatedOffset }),
   };
   const [group, client] = [messages.groupText(evidence), messages.clientText(consumer)];
-  const bound = cause === 'no-history' ? 'at least ' : '';
-  const time = `${bound}${durationText(nowMs - sinceMs)}`;
+  const durationPrefix = cause === 'no-history' ? 'at least ' : '';
+  const time = `${durationPrefix}${durationText(nowMs - sinceMs)}`;
   const otherSuspects =
     cause === 'retrying' || cause === 'not-fetching' ? '' : messages.otherSuspectsText(stalled, partition);
-  const isAll = partitions.filter(hasLag).length === stalled.length;
-  const scope = isAll ? '' : ` in ${formatList(stalled, nameOfPartition)}`;
+  const areAllStalled = partitions.filter(hasLag).length === stalled.length;
+  const scope = areAllStalled ? '' : ` in ${formatList(stalled, nameOfPartition)}`;
   const hasCommits = partitions.some(hasCommit);
   const base = {
     sinceMs,
@@ -262,7 +270,7 @@ function assessmentOf(
     evidence: [`${messages.lagText(stalled, nowMs)}${scope}`, messages.nextRecordText(stalled)],
     ...messages.showRecordCommand(prefix, position),
   };
-  if (result !== 'stalled' && cause === 'fetching' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
+  if (result !== 'stalled' && cause === 'fetching' && !hasCommits && nowMs - sinceMs >= MAX_COMMIT_INTERVAL_MS) {
     const message = `${group} has never committed an offset, although ${client} has been fetching for ${time}. Each restart follows auto.offset.reset.`;
     const kind = result === 'consuming' ? 'working' : 'unknown';
     return { kind, severity: 'note', rule: 'nothing-committed', sentence: message, sinceMs, client: consumer.clientId };
@@ -271,7 +279,7 @@ function assessmentOf(
     const message = `${group} has not committed past ${messages.positionText(position)} for ${time}. Consumer ${client} may be slow, paused or stuck.`;
     return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence: message };
   }
-  const isOneBehind = cause === 'fetching' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
+  const isOneBehind = cause === 'fetching' && hasCommits && areAllStalled && stalled.every(({ lag }) => lag === 1);
   const offByOne = isOneBehind
     ? ' Committing the offset of a record instead of the next offset also leaves a lag of 1.'
     : '';
@@ -292,9 +300,9 @@ function assessmentOf(
   const subscribed = evidence.members.find(({ memberId }) => memberId === partition.memberId)?.topics ?? [];
   const isUnsubscribed =
     evidence.groupType === 'classic' && subscribed.length > 0 && !subscribed.includes(position.topic);
-  const isHanging = cause !== 'retrying' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + PAUSE_MS;
+  const isHanging = cause !== 'retrying' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + MIN_COMMIT_GAP_MS;
   // A partition without lag comes first: it is quiet, so its last record is the least likely to be a coincidence.
-  const suspects = (isHanging ? committedAhead(consumer, fetchHistory) : [])
+  const suspects = (isHanging ? autoCommittedInFlight(consumer, fetchHistory) : [])
     .sort((a, b) => (a.lag ?? 0) - (b.lag ?? 0))
     .map(({ topic, partition, next }) => ({ topic, partition, offset: (next ?? 0) - 1 }));
   const [suspect] = suspects;
@@ -305,9 +313,9 @@ function assessmentOf(
     ...base,
     ...(suspect && messages.showRecordCommand(prefix, suspect, 2)),
     kind: 'standing',
-    severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
+    severity: nowMs - sinceMs > MAX_POLL_INTERVAL_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
-    sentence: `${messages.stalledText(evidence, position, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Consumer ${client} ${isUnsubscribed ? UNSUBSCRIBED : CAUSES[cause]}${hint ?? ''}${offByOne || otherSuspects}`,
-    notFetchingSinceMs: fetchHistory !== undefined && nowMs - fetchedMs >= PAUSE_MS ? fetchedMs : null,
+    sentence: `${messages.stalledText(evidence, position, sinceMs, durationPrefix)}${hasCommits ? '' : ', and has never committed an offset'}. Consumer ${client} ${isUnsubscribed ? UNSUBSCRIBED : CAUSES[cause]}${hint ?? ''}${offByOne || otherSuspects}`,
+    notFetchingSinceMs: fetchHistory !== undefined && nowMs - fetchedMs >= MIN_COMMIT_GAP_MS ? fetchedMs : null,
   };
 }

@@ -16,7 +16,7 @@ export interface LocalClientConfig {
   readonly address: string;
 }
 
-function isAmong(address: string, addresses: readonly string[]): boolean {
+function matchesAnyAddress(address: string, addresses: readonly string[]): boolean {
   const normalized = normalizeAddress(address);
   return normalized !== undefined && addresses.some((other) => normalizeAddress(other) === normalized);
 }
@@ -27,7 +27,7 @@ export function findLocalClientConfig(
   { env }: Pick<CommandContext, 'env'>,
 ): LocalClientConfig | undefined {
   for (const { bootstrapServers, addresses: all = [], internalAddress, commandConfig: file } of runningNodes(env)) {
-    const matches = [bootstrapServers, ...all].some((address) => isAmong(address, addresses));
+    const matches = [bootstrapServers, ...all].some((address) => matchesAnyAddress(address, addresses));
     if (matches && typeof file === 'string' && existsSync(file))
       return { file, address: internalAddress ?? bootstrapServers };
   }
@@ -43,7 +43,11 @@ export function commandConfigExportLine(
   io: Pick<CommandContext, 'env'>,
 ): string | undefined {
   const local = findLocalClientConfig(addresses, io);
-  if (local === undefined || !isAmong(local.address, addresses) || local.file === io.env['OTTLA_COMMAND_CONFIG'])
+  if (
+    local === undefined ||
+    !matchesAnyAddress(local.address, addresses) ||
+    local.file === io.env['OTTLA_COMMAND_CONFIG']
+  )
     return undefined;
   return setVariableLine('OTTLA_COMMAND_CONFIG', local.file);
 }

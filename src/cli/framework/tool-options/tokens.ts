@@ -8,12 +8,12 @@ export interface OptionToken {
 }
 
 /** Maps each flag that ottla adds to a Kafka tool, such as `--profile`, to its option name. */
-export type AddedOptions = ReadonlyMap<string, string>;
+export type ExtensionOptions = ReadonlyMap<string, string>;
 
 export interface ScannedCommandLine {
   /** The tool's own options, and its subcommand. */
   readonly options: readonly OptionToken[];
-  readonly added: readonly (OptionToken & { readonly flag: string })[];
+  readonly extensions: readonly (OptionToken & { readonly flag: string })[];
   /** The command line without ottla's extension options. */
   readonly args: readonly string[];
   /** The arguments that belong to no option. */

@@ -13,8 +13,8 @@ const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   options: ACLS_OPTIONS,
   helpMessage: 'This tool helps to manage acls on kafka.',
   parserErrors: 'message and usage',
-  connects: { writes: ['add', 'remove'], destroys: ['remove'] },
-  failure: toCommandError,
+  connects: { writes: ['add', 'remove'], deletesData: ['remove'] },
+  mapError: toCommandError,
   // Many guides write `--cluster kafka-cluster`. That is the resource's only name, so it is not a stray argument.
   rewriteArgs: (line) =>
     line.options.some(({ name }) => name === 'cluster')

@@ -37,7 +37,7 @@ export function principalsOf(
   line: AclsCommandLine,
   option: 'allow-principal' | 'deny-principal' | 'principal',
 ): string[] {
-  return [...new Set(line.valuesGiven(option).map(parsePrincipal))];
+  return [...new Set(line.explicitValuesOf(option).map(parsePrincipal))];
 }
 
 const RESOURCE_OPTIONS = {
@@ -55,7 +55,7 @@ export function resourcesOf(line: AclsCommandLine): ResourceFilter[] {
   const resources: ResourceFilter[] = [];
   for (const [option, type] of Object.entries(RESOURCE_OPTIONS) as [keyof typeof RESOURCE_OPTIONS, ResourceType][]) {
     // Kafka trims every name but a transactional id.
-    const names = line.valuesGiven(option).map((text) => (type === 'TRANSACTIONAL_ID' ? text : text.trim()));
+    const names = line.explicitValuesOf(option).map((text) => (type === 'TRANSACTIONAL_ID' ? text : text.trim()));
     for (const name of new Set(names)) {
       resources.push({ resourceType: AclResource[type], resourceName: name, patternType });
     }
@@ -90,7 +90,7 @@ function entriesFor(line: AclsCommandLine, operations: readonly OperationName[])
   ] as const;
   return permissionOptions.flatMap(([principalOption, hostOption, permission]) => {
     const principals = principalsOf(line, principalOption);
-    const hostArgs = line.valuesGiven(hostOption).map((host) => host.trim());
+    const hostArgs = line.explicitValuesOf(hostOption).map((host) => host.trim());
     const hosts = hostArgs.length > 0 ? [...new Set(hostArgs)] : ['*'];
     return principals.flatMap((principal) =>
       operations.flatMap((operation) =>

@@ -6,7 +6,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { executionException, JavaException, javaMessageOf, javaTrace, rootCauseMessage } from '../../java/errors.ts';
 import { logText } from '../../java/log-line.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
-import { javaFailure, messageAndTrace, oneLine } from '../output/failures.ts';
+import { errorWithStackTrace, javaFailure, oneLine } from '../output/failures.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 
 /** The address and the settings of an admin client. */
@@ -93,7 +93,7 @@ export async function runAdminCommand(
   use: (admin: KafkaClient) => Promise<void>,
 ): Promise<void> {
   const admin = await openAdmin(io, address).catch((error: unknown) => {
-    throw messageAndTrace(error);
+    throw errorWithStackTrace(error);
   });
   try {
     await use(admin);

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../../java/errors.ts';
 import { printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { withAdmin } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -21,7 +21,7 @@ const SPEC: CommandLineSpec<typeof BROKER_API_VERSIONS_OPTIONS> = {
   helpMessage: 'This tool helps to retrieve broker version information.',
   parserErrors: 'message and trace',
   connects: {},
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092': 'Show the API versions of each broker',
   },

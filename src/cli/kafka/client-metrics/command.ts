@@ -12,7 +12,7 @@ import { printLine } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { type AdminActionContext, addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -27,8 +27,8 @@ const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
   options: CLIENT_METRICS_OPTIONS,
   helpMessage: 'This tool helps to manipulate and describe client metrics configurations.',
   parserErrors: 'message and usage',
-  connects: { writes: ['alter', 'delete'], destroys: ['delete'], requiredApi: 'ListConfigResources' },
-  failure: messageAndTrace,
+  connects: { writes: ['alter', 'delete'], deletesData: ['delete'], requiredApi: 'ListConfigResources' },
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092 --alter --name consumers --metrics org.apache.kafka.consumer. --interval 30000':
       'Ask consumers for their metrics every 30 s',
@@ -97,8 +97,8 @@ async function alter(context: ActionContext): Promise<void> {
   const name = line.has('generate-name') ? randomUuid(io.random) : (line.valueOf('name') ?? '');
   const ops = [
     ['interval.ms', line.has('interval') ? line.valueOf('interval') : undefined],
-    ['metrics', line.has('metrics') ? line.valuesGiven('metrics').join(',') : undefined],
-    ['match', line.has('match') ? line.valuesGiven('match').join(',') : undefined],
+    ['metrics', line.has('metrics') ? line.explicitValuesOf('metrics').join(',') : undefined],
+    ['match', line.has('match') ? line.explicitValuesOf('match').join(',') : undefined],
   ].flatMap(([config, value]) => {
     if (config === undefined || value === undefined) return [];
     return [{ name: config, op: value === '' ? AlterConfigOpType.DELETE : AlterConfigOpType.SET, value }];

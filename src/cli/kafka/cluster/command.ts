@@ -12,7 +12,7 @@ import { logErrorUnlessTerminal } from '../../java/log-line.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, type SubcommandContext, withAdmin, withExecutionException } from '../admin/admin-session.ts';
-import { javaFailure, messageAndTrace, printFailure } from '../output/failures.ts';
+import { errorWithStackTrace, javaFailure, printFailure } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { argparseUsage } from '../parsers/argparse/help.ts';
@@ -29,9 +29,9 @@ const SPEC: ArgparseSpec = {
   connects: {
     deprecatedConfigOption: 'config',
     writes: ['unregister', 'unregister-controller'],
-    destroys: ['unregister', 'unregister-controller'],
+    deletesData: ['unregister', 'unregister-controller'],
   },
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     'cluster-id --bootstrap-server localhost:9092': 'Show the cluster ID',
     'list-endpoints --bootstrap-server localhost:9092': 'List the brokers',

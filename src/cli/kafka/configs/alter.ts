@@ -255,7 +255,7 @@ async function printOtherMechanismHint(
 export async function alter(line: ConfigsCommandLine, entities: Entities, io: CommandContext): Promise<void> {
   await withAdmin(io, addressOf(line), async (admin) => {
     const added = addedConfigs(line, io);
-    const deleted = line.valuesGiven('delete-config').map((name) => name.trim());
+    const deleted = line.explicitValuesOf('delete-config').map((name) => name.trim());
     const isSplit =
       io.tool?.legacyUsages.has('--zookeeper') && entities.types.join() === 'users' && !entities.names.includes('');
     for (const changes of isSplit ? splitByMechanism({ added, deleted }) : [{ added, deleted }])

@@ -18,7 +18,7 @@ const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
   parserErrors: 'message',
   connects: {
     writes: ['alter'],
-    destroys: ['delete-config'],
+    deletesData: ['delete-config'],
     prefersController: altersOnlyCredentials,
   },
   supportsJsonOutput: true,

@@ -59,14 +59,14 @@ function givenDefaultFlags(line: ConfigsCommandLine): DefaultFlag[] {
 
 function typesOf(line: ConfigsCommandLine): string[] {
   return [
-    ...line.valuesGiven('entity-type'),
+    ...line.explicitValuesOf('entity-type'),
     ...givenNameFlags(line).map((flag) => NAME_FLAGS[flag]),
     ...givenDefaultFlags(line).map((flag) => DEFAULT_FLAGS[flag]),
   ];
 }
 
 function namesOf(line: ConfigsCommandLine): string[] {
-  const names = line.valuesGiven('entity-name');
+  const names = line.explicitValuesOf('entity-name');
   let next = 0;
   const inOrder = line.occurrences
     .filter((option) => option === 'entity-name' || option === 'entity-default')

@@ -115,7 +115,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     confirm: () => source.confirm(),
     close(timeoutMs) {
       // Kafka's tool seeks back to the first record that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
-      source.seekToUnread();
+      source.discardBufferedRecords();
       return source.close(timeoutMs).then(() => source.uncommittedCount);
     },
   };

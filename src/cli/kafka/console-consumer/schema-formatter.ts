@@ -1,7 +1,7 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
-import { readSchemaId, withHeader } from '../../../schema-registry/serde/record-decoder.ts';
+import { prependSchemaHeader, readSchemaId } from '../../../schema-registry/serde/record-decoder.ts';
 import { type KeyOrValue, schemaPrefixLength } from '../../../schema-registry/serde/wire-format.ts';
 import type { SchemaIdOrGuid, SchemaSource } from '../../../schema-registry/sources/source.ts';
 import type { ConsoleOptions } from '../../../schema-registry/types.ts';
@@ -134,7 +134,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
   #uncachedSchemaId(record: RecordView, topic: string, part: KeyOrValue): SchemaIdOrGuid | undefined {
     if (part === 'key' && (!this.#printsKey || this.#keyDeserializer !== undefined)) return undefined;
     const bytes = record[part]();
-    const schemaId = bytes === null ? undefined : readSchemaId(withHeader(bytes, record.headers(), part));
+    const schemaId = bytes === null ? undefined : readSchemaId(prependSchemaHeader(bytes, record.headers(), part));
     return schemaId === undefined || this.#schemas?.getCached(schemaId, `${topic}-${part}`) ? undefined : schemaId;
   }
 
@@ -158,7 +158,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
       return this.#idSeparator === undefined
         ? null
         : this.#withId(this.#nullLiteral, part === 'key' ? this.#nullLiteral : 'null');
-    const framed = withHeader(bytes, record.headers(), part);
+    const framed = prependSchemaHeader(bytes, record.headers(), part);
     const schemaId = readSchemaId(framed);
     const schema = schemaId === undefined ? undefined : this.#schemas?.getCached(schemaId, `${topic}-${part}`);
     // JSON output always has the key, so one without a known schema is printed raw.

@@ -15,7 +15,13 @@ import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
 import { DeliveryReport, LineProducer, type LineSerializer } from './line-producer.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
-import { checkArgs, hasBatchSize, type ProducerCommandLine, producerProperties, readerProperties } from './settings.ts';
+import {
+  checkArgs,
+  hasExplicitBatchSize,
+  type ProducerCommandLine,
+  producerProperties,
+  readerProperties,
+} from './settings.ts';
 import { singlePartitionHint } from './warnings.ts';
 
 export const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
@@ -30,7 +36,7 @@ export const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
     deprecatedConfigOption: 'producer.config',
     deprecatedPropertyOption: 'producer-property',
   },
-  failure,
+  mapError,
   examples: {
     '--bootstrap-server localhost:9092 --topic my-topic': 'Send each line that you type',
     '--bootstrap-server localhost:9092 --topic t --reader-property parse.key=true --reader-property key.separator=:':
@@ -115,7 +121,7 @@ async function produceWithProgress(
     await new LineProducer(producer, reader, report, io, {
       sync,
       serializer,
-      hasBatchSize: hasBatchSize(line, io),
+      hasExplicitBatchSize: hasExplicitBatchSize(line, io),
     }).run();
   } catch (error) {
     if (shutdown.exitCode === undefined) thrown = error;
@@ -139,7 +145,7 @@ async function produceWithProgress(
   return shutdown.exitCode ?? 1;
 }
 
-function failure(error: unknown): CommandError {
+function mapError(error: unknown): CommandError {
   if (error instanceof TypeError) return uncaughtException(error);
   return javaFailure(error, { stderr: `${error instanceof JoptError ? error.message : traceHead(error)}\n` });
 }

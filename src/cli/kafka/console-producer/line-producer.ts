@@ -8,7 +8,7 @@ import { printDeferredHints } from '../../framework/warnings.ts';
 import { JavaException } from '../../java/errors.ts';
 import { logLine } from '../../java/log-line.ts';
 import { BatchSizer } from '../../records/batch-sizer.ts';
-import type { InteractiveLines } from '../../records/interactive-lines.ts';
+import type { InteractiveLineReader } from '../../records/interactive-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
 import { connectTopicWithWarning } from './warnings.ts';
@@ -41,19 +41,19 @@ export class LineProducer {
   readonly #report: DeliveryReport;
   readonly #io: CommandContext;
   readonly #sync: boolean;
-  readonly #hasBatchSize: boolean;
+  readonly #hasExplicitBatchSize: boolean;
   readonly #isInteractive: boolean;
-  #terminalInput: InteractiveLines | undefined;
+  #terminalInput: InteractiveLineReader | undefined;
   #hasTopicMetadata = false;
   #batchSizer: BatchSizer | undefined;
   #hasLoggedInvalidTopic = false;
   #mustDrain = false;
   /** The arrival time of the chunk; it is the timestamp of its records. */
-  #nowMs = -1;
+  #chunkTimestampMs = -1;
   /** Lines that cannot be sent immediately. */
   #pendingLines: Buffer[] = [];
 
-  /** @param options hasBatchSize: true when the user chose batch.size; it is then never changed */
+  /** @param options hasExplicitBatchSize: true when the user chose batch.size; it is then never changed */
   constructor(
     producer: Producer,
     reader: LineMessageReader,
@@ -61,7 +61,7 @@ export class LineProducer {
     io: CommandContext,
     options: {
       readonly sync: boolean;
-      readonly hasBatchSize: boolean;
+      readonly hasExplicitBatchSize: boolean;
       readonly serializer: LineSerializer | undefined;
     },
   ) {
@@ -71,7 +71,7 @@ export class LineProducer {
     this.#report = report;
     this.#io = io;
     this.#sync = options.sync;
-    this.#hasBatchSize = options.hasBatchSize;
+    this.#hasExplicitBatchSize = options.hasExplicitBatchSize;
     this.#isInteractive = io.terminal.stdin && io.terminal.stdout;
   }
 
@@ -89,7 +89,7 @@ export class LineProducer {
       maxLineBytes(this.#producer.config.maxRequestSize),
     );
     for await (const chunk of this.#io.stdin) {
-      this.#nowMs = this.#io.clock.nowMs();
+      this.#chunkTimestampMs = this.#io.clock.nowMs();
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
       try {
         scanner.push(bytes);
@@ -108,9 +108,9 @@ export class LineProducer {
   // Interactive lines are sent as soon as Enter is pressed, round-robin, so that the user can see records spread over
   // the partitions.
   async #runInteractive(): Promise<void> {
-    const { InteractiveLines } = await import('../../records/interactive-lines.ts');
+    const { InteractiveLineReader } = await import('../../records/interactive-lines.ts');
     this.#producer.isRoundRobin = true;
-    this.#terminalInput = new InteractiveLines(this.#io, '>');
+    this.#terminalInput = new InteractiveLineReader(this.#io, '>');
     for await (const lines of this.#terminalInput.read()) {
       this.#pendingLines.push(...lines.map((line) => Buffer.from(line)));
       await this.#sendPending();
@@ -176,7 +176,7 @@ export class LineProducer {
       if (this.#io.terminal.stderr) this.#printWarning(await connectTopicWithWarning(this.#producer, topic));
       else await this.#producer.connectTopic(topic);
       this.#hasTopicMetadata = true;
-      if (!this.#hasBatchSize && !this.#sync) {
+      if (!this.#hasExplicitBatchSize && !this.#sync) {
         this.#batchSizer = new BatchSizer(this.#producer);
         this.#batchSizer.add(topic);
       }
@@ -207,7 +207,18 @@ export class LineProducer {
   #sendSlice(source: Buffer, { keyStart, keyLength, valueStart, valueLength }: KeyValueSplitter): void {
     const { topic } = this.#reader;
     try {
-      if (!this.#producer.sendSlice(topic, -1, this.#nowMs, source, keyStart, keyLength, valueStart, valueLength))
+      if (
+        !this.#producer.sendSlice(
+          topic,
+          -1,
+          this.#chunkTimestampMs,
+          source,
+          keyStart,
+          keyLength,
+          valueStart,
+          valueLength,
+        )
+      )
         this.#mustDrain = true;
     } catch (error) {
       this.#onSendError(error, keyLength, valueLength);

@@ -92,7 +92,7 @@ function userProperties(line: ProducerCommandLine, io: CommandContext): Properti
 }
 
 /** True when the user chose batch.size, by an option, a property or a file. */
-export function hasBatchSize(line: ProducerCommandLine, io: CommandContext): boolean {
+export function hasExplicitBatchSize(line: ProducerCommandLine, io: CommandContext): boolean {
   return line.count('batch-size', 'max-partition-memory-bytes') > 0 || userProperties(line, io).has('batch.size');
 }
 

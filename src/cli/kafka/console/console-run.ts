@@ -104,7 +104,7 @@ async function consume(
     failure = { error };
   }
   const uncommittedCount = await source.close(options.timeoutMs === undefined ? undefined : CLOSE_TIMEOUT_MS);
-  const warning = loop?.output.warningAtEnd(uncommittedCount);
+  const warning = loop?.output.redeliveryWarningAtExit(uncommittedCount);
   if (warning !== undefined) io.stderr.write(`${io.calledAs}: ${warning}\n`);
   io.stderr.write(`Processed a total of ${loop?.count ?? 0} messages\n`);
   if (failure !== undefined) logError(io, UNKNOWN_ERROR, failure.error, logger);

@@ -112,7 +112,7 @@ export class MessageLoop {
         // At a terminal, `--timeout-ms` ends the tool without an exception.
         if (remainingMs < 0 && terminal.stderr) return;
         if (remainingMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
-        const pollMs = await output.pump(poll, () => this.#source.confirm?.());
+        const pollMs = await output.pollAndWrite(poll, () => this.#source.confirm?.());
         remainingMs = output.count > count ? timeoutMs : remainingMs - pollMs;
       } catch (error) {
         output.buffer.flush();

@@ -16,9 +16,9 @@ export const ADDRESS_AND_DESERIALIZERS = {
   'value-deserializer': text('deserializer for values', 'The name of the class to use for deserializing values.'),
 };
 
-/** @param positions the `print.` properties that Kafka's text lists between the key and the partition */
-export function formatterOptions(positions: readonly string[]) {
-  const switches = positions.map((name) => ` print.${name}=true|false\n`).join('');
+/** @param extraFields the `print.` properties that Kafka's text lists between the key and the partition */
+export function formatterOptions(extraFields: readonly string[]) {
+  const switches = extraFields.map((name) => ` print.${name}=true|false\n`).join('');
   const description = `The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n${switches} print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers.`;
   const deprecationNotice = 'This option will be removed in a future version. Use --formatter-property instead.';
   return {

@@ -36,8 +36,8 @@ export async function resetOffsets(context: GroupsContext, request: ResetOffsets
   const plans: GroupPlan[] = [];
   await withProgress(io, { label: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
     for (const [group, description] of described) {
-      const before = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
-      plans.push({ group, before, offsets: await planOf(context, request, group, description, progress) });
+      const previousOffsets = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
+      plans.push({ group, previousOffsets, offsets: await planOf(context, request, group, description, progress) });
       progress.advanceTo(plans.length);
     }
   });

@@ -35,7 +35,7 @@ const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
   parserErrors: 'uncaught',
   connects: {
     writes: ['delete', 'delete-offsets', 'execute'],
-    destroys: ['delete', 'delete-offsets', 'execute'],
+    deletesData: ['delete', 'delete-offsets', 'execute'],
     offline: ['validate-regex'],
   },
   promptedActions: { delete: ['group', 'all-groups'], 'delete-offsets': ['group', 'topic'] },
@@ -57,7 +57,7 @@ const NO_EXECUTE_WARNING =
 /** The names that the user can choose from: the groups of the cluster, and the topics of the given group. */
 function promptChoices(line: GroupsCommandLine, io: CommandContext) {
   const names = resourceNameLookup(io, addressOf(line));
-  const [group, ...more] = line.valuesGiven('group');
+  const [group, ...more] = line.explicitValuesOf('group');
   const topicsOfGroup = async () => {
     const topics = group === undefined || more.length > 0 ? [] : await names.topicsOf(group);
     // A group without offsets can start with any topic.

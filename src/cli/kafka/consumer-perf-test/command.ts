@@ -6,7 +6,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS } from '../../framework/graceful-shutdown.ts';
 import type { OptionDeclaration } from '../../framework/tool-options/jopt.ts';
 import { javaRegex } from '../../java/regex.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import {
@@ -29,8 +29,8 @@ import { CONSUMER_PERF_OPTIONS } from './options.ts';
 type Options = Omit<typeof CONSUMER_PERF_OPTIONS, 'group'> & { readonly group: OptionDeclaration };
 type PerfCommandLine = CommandLine<Options>;
 
-const NEW_FIELDS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
-const OLD_FIELDS = 'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec';
+const FETCH_COLUMNS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
+const THROUGHPUT_COLUMNS = 'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec';
 /**
  * The range of the random number in the default group name. Kafka's tool takes any number below 100,000. Here it always has five
  * digits, so that the column with the number has the same width in every help text.
@@ -45,7 +45,7 @@ const SPEC: CommandLineSpec<Options> = {
   helpMessage: 'This tool is used to verify the consumer performance.',
   parserErrors: 'message and usage',
   connects: { clientKinds: ['consumer', 'group'], writes: true, deprecatedConfigOption: 'consumer.config' },
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   optionsFor,
   examples: {
     '--bootstrap-server localhost:9092 --topic t --num-records 1000000': 'Read a million records',
@@ -78,23 +78,23 @@ class JoinTimes {
   readonly #assigned = new Set<string>();
   #startMs: number;
   totalMs = 0;
-  roundMs = 0;
+  sinceLastReportMs = 0;
 
   constructor(io: CommandContext) {
     this.#io = io;
     this.#startMs = io.clock.nowMs();
   }
 
-  assigned(partitions: readonly TopicPartition[]): void {
+  onAssigned(partitions: readonly TopicPartition[]): void {
     if (this.#assigned.size === 0) {
       const elapsedMs = this.#io.clock.nowMs() - this.#startMs;
       this.totalMs += elapsedMs;
-      this.roundMs += elapsedMs;
+      this.sinceLastReportMs += elapsedMs;
     }
     for (const { topic, partition } of partitions) this.#assigned.add(partitionName(topic, partition));
   }
 
-  revoked(partitions: readonly TopicPartition[]): void {
+  onRevoked(partitions: readonly TopicPartition[]): void {
     for (const { topic, partition } of partitions) this.#assigned.delete(partitionName(topic, partition));
     if (this.#assigned.size === 0) this.#startMs = this.#io.clock.nowMs();
   }
@@ -139,8 +139,8 @@ class PerfRun {
     const consumer = await GroupConsumer.create(propertiesOf(this.#line, this.#io), subscription, {
       environment: clientEnvironment(this.#io),
       listener: {
-        partitionsAssigned: (added) => this.#joins.assigned(added),
-        partitionsRevoked: (revoked) => this.#joins.revoked(revoked),
+        partitionsAssigned: (added) => this.#joins.onAssigned(added),
+        partitionsRevoked: (revoked) => this.#joins.onRevoked(revoked),
       },
     });
     try {
@@ -161,16 +161,16 @@ class PerfRun {
     const { recordLimit, timeoutMs, intervalMs } = this.#limits;
     const total = this.#total;
     let nowMs = clock.nowMs();
-    let lastMs = nowMs;
+    let lastConsumedMs = nowMs;
     const progress = showProgress(this.#line, this.#io);
     try {
-      while (total.records < recordLimit && nowMs - lastMs <= timeoutMs) {
+      while (total.records < recordLimit && nowMs - lastConsumedMs <= timeoutMs) {
         const count = await consumer.poll(POLL_MS, (cursor) => {
           total.records++;
           total.bytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
         });
         nowMs = clock.nowMs();
-        if (count > 0) lastMs = nowMs;
+        if (count > 0) lastConsumedMs = nowMs;
         if (count > 0 && nowMs - this.#reportedAtMs >= intervalMs) this.#report(nowMs);
         progress.advanceTo(total.records);
       }
@@ -182,10 +182,15 @@ class PerfRun {
 
   #report(nowMs: number): void {
     if (this.#line.has('show-detailed-stats')) {
-      const columns = formatStats(this.#total, this.#reported, nowMs - this.#reportedAtMs, this.#joins.roundMs);
+      const columns = formatStats(
+        this.#total,
+        this.#reported,
+        nowMs - this.#reportedAtMs,
+        this.#joins.sinceLastReportMs,
+      );
       this.#io.stdout.write(`${this.#format(nowMs)}, 0, ${columns}\n`);
     }
-    this.#joins.roundMs = 0;
+    this.#joins.sinceLastReportMs = 0;
     this.#reportedAtMs = nowMs;
     this.#reported = { ...this.#total };
   }
@@ -201,7 +206,7 @@ export const tool = joptTool(SPEC, async (line, io) => {
   const run = new PerfRun(line, io);
   if (!line.has('hide-header')) {
     const first = line.has('show-detailed-stats') ? 'time, threadId' : 'start.time, end.time';
-    io.stdout.write(`${first}, ${OLD_FIELDS}, ${NEW_FIELDS}\n`);
+    io.stdout.write(`${first}, ${THROUGHPUT_COLUMNS}, ${FETCH_COLUMNS}\n`);
   }
   await run.run();
 });

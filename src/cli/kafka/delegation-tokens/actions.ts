@@ -8,7 +8,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { executionException, illegalArgument } from '../../java/errors.ts';
 import { parsePrincipal } from '../../java/principal.ts';
 import type { AdminActionContext } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { TokensCommandLine } from './options.ts';
 import { formatLocalDate, javaList, kafkaDate, kafkaTable, printNewToken, printTokens, tokenJson } from './print.ts';
@@ -34,7 +34,7 @@ export async function runAction(context: ActionContext): Promise<void> {
     else await changeExpiry(context);
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
-    throw messageAndTrace(executionException(error), FRIENDLY_MESSAGES[error.errorName]);
+    throw errorWithStackTrace(executionException(error), FRIENDLY_MESSAGES[error.errorName]);
   }
 }
 
@@ -67,11 +67,11 @@ function decodeHmac(text: string): Buffer {
 
 async function create(context: ActionContext): Promise<void> {
   const { admin, line, io } = context;
-  const renewers = line.valuesGiven('renewer-principal').map(parsePrincipal);
+  const renewers = line.explicitValuesOf('renewer-principal').map(parsePrincipal);
   const lifetime = periodOf(line, 'max-life-time-period');
   const parameters = `renewers :${javaList(renewers)} , max-life-time-period :${lifetime.text}`;
   printIfPiped(context, `Calling create token operation with ${parameters}\n`);
-  const [owner] = line.valuesGiven('owner-principal').map(parsePrincipal);
+  const [owner] = line.explicitValuesOf('owner-principal').map(parsePrincipal);
   const token = await createDelegationToken(admin, { owner, renewers, maxLifetimeMs: lifetime.ms });
   if (line.output === 'json') printJson(io, tokenJson(token));
   else if (io.terminal.stdout) printNewToken(token, admin.config, io);
@@ -80,7 +80,7 @@ async function create(context: ActionContext): Promise<void> {
 
 async function describe(context: ActionContext): Promise<void> {
   const { admin, line, io } = context;
-  const owners = line.valuesGiven('owner-principal').map(parsePrincipal);
+  const owners = line.explicitValuesOf('owner-principal').map(parsePrincipal);
   const ownersText = owners.length === 0 ? 'current user.' : `owners: ${javaList(owners)}`;
   printIfPiped(context, `Calling describe token operation for ${ownersText}\n`);
   const tokens = await describeDelegationTokens(admin, owners.length === 0 ? undefined : owners);

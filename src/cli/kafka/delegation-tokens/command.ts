@@ -1,7 +1,7 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { DELEGATION_TOKENS_OPTIONS, type TokensCommandLine } from './options.ts';
 
@@ -14,8 +14,8 @@ const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
   options: DELEGATION_TOKENS_OPTIONS,
   helpMessage: 'This tool helps to create, renew, expire, or describe delegation tokens.',
   parserErrors: 'message and trace',
-  connects: { writes: ['create', 'renew', 'expire'], destroys: ['expire'] },
-  failure: messageAndTrace,
+  connects: { writes: ['create', 'renew', 'expire'], deletesData: ['expire'] },
+  mapError: errorWithStackTrace,
   examples: {
     [`${CONNECTION_ARGS} --create --max-life-time-period -1 --renewer-principal User:bob`]:
       'Create a token that another user can renew',

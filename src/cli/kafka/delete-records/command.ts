@@ -9,7 +9,7 @@ import { withProgress } from '../../terminal/progress.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { findDuplicates } from '../admin/json-file.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -24,10 +24,10 @@ const SPEC: CommandLineSpec<typeof DELETE_RECORDS_OPTIONS> = {
   options: DELETE_RECORDS_OPTIONS,
   helpMessage: 'This tool helps to delete records of the given partitions down to the specified offset.',
   parserErrors: 'message and trace',
-  connects: { writes: true, destroys: true },
+  connects: { writes: true, deletesData: true },
   supportsJsonOutput: true,
   promptsWithoutArguments: canPrompt,
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092 --offset-json-file offsets.json':
       'Delete the records before the offsets in a file',

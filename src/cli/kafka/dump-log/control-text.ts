@@ -12,7 +12,7 @@ import {
 } from '../../../common/records/control-record.ts';
 import type { RecordCursor } from '../../../common/records/record-cursor.ts';
 import { type ReadableSchema, schemaJson } from '../formatters/schema-json.ts';
-import { WideReader } from '../formatters/wide-reader.ts';
+import { BigIntReader } from '../formatters/wide-reader.ts';
 
 const KRAFT_RECORDS: ReadonlyMap<number, readonly [title: string, schema: ReadableSchema]> = new Map<
   number,
@@ -38,5 +38,5 @@ export function controlText(cursor: RecordCursor): string {
   const [title, schema] = known;
   // The first field of each of these records is the version of the record's schema.
   const version = Math.min(value.readInt16BE(0), schema.versions.max);
-  return ` ${title} ${schemaJson(schema, version, schema.decode(new WideReader(value), version))}`;
+  return ` ${title} ${schemaJson(schema, version, schema.decode(new BigIntReader(value), version))}`;
 }

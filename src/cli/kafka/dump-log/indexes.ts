@@ -6,7 +6,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../../java/errors.ts';
 import { batchesOf, openForReading, readEntireFile } from './batch-reader.ts';
 import type { DumpErrors } from './dump-errors.ts';
-import { noSuchElement, startOffsetOf } from './log-file.ts';
+import { baseOffsetOfFile, noSuchElement } from './log-file.ts';
 import type { DumpOptions } from './options.ts';
 
 const OFFSET_ENTRY_BYTES = 8;
@@ -60,7 +60,7 @@ function timeEntries(bytes: Buffer, baseOffset: number): TimeEntry[] {
 
 /** Dumps an `.index` file; the `.log` file must be in the same directory. */
 export function dumpOffsetIndex(file: string, options: DumpOptions, errors: DumpErrors, io: CommandContext): void {
-  const baseOffset = startOffsetOf(file);
+  const baseOffset = baseOffsetOfFile(file);
   const log = openForReading(siblingFile(file, '.log'), io.cwd);
   try {
     const path = resolve(io.cwd, file);
@@ -124,7 +124,7 @@ function maxTimestampOf(bytes: Buffer, cursor: RecordCursor): number {
 
 /** Dumps a `.timeindex` file; the `.log` and `.index` files must be in the same directory. */
 export function dumpTimeIndex(file: string, options: DumpOptions, errors: DumpErrors, io: CommandContext): void {
-  const baseOffset = startOffsetOf(file);
+  const baseOffset = baseOffsetOfFile(file);
   const path = resolve(io.cwd, file);
   const log = openForReading(siblingFile(file, '.log'), io.cwd);
   try {

@@ -18,13 +18,13 @@ const BYTES_PER_KIB = 1024;
 const YIELD_INTERVAL_BYTES = 1024 * BYTES_PER_KIB;
 
 /** The base offset of a segment, from its file name. Throws like Java's Long.parseLong. */
-export function startOffsetOf(file: string): number {
+export function baseOffsetOfFile(file: string): number {
   return parseInteger(basename(file).split('.')[0] ?? '');
 }
 
 function title(file: string): string {
   const name = basename(file);
-  if (name.endsWith('.log')) return `Log starting offset: ${startOffsetOf(file)}\n`;
+  if (name.endsWith('.log')) return `Log starting offset: ${baseOffsetOfFile(file)}\n`;
   if (name === 'bootstrap.checkpoint') return 'KRaft bootstrap snapshot\n';
   const match = /^(\d{20})-(\d{10})/.exec(name);
   if (match === null) throw numberFormatException(name.slice(0, 20));

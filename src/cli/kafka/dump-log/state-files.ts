@@ -3,7 +3,7 @@ import { crc32c, readInt64 } from '../../../common/records/record-batch.ts';
 import { decodeProducerSnapshot } from '../../../server/log/producers/producer-snapshot.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { readEntireFile } from './batch-reader.ts';
-import { startOffsetOf } from './log-file.ts';
+import { baseOffsetOfFile } from './log-file.ts';
 
 const TRANSACTION_ENTRY_BYTES = 34;
 /** A producer snapshot has a version, a CRC of all later bytes and a number of producers (`producer-snapshot.ts`). */
@@ -62,7 +62,7 @@ function snapshotProblem(bytes: Buffer): string {
 
 /** Dumps a `.txnindex` file: the aborted transactions of a segment. */
 export function dumpTransactionIndex(file: string, io: CommandContext): void {
-  startOffsetOf(file);
+  baseOffsetOfFile(file);
   const bytes = readEntireFile(file, io.cwd);
   for (let at = 0; at + TRANSACTION_ENTRY_BYTES <= bytes.length; at += TRANSACTION_ENTRY_BYTES) {
     io.stdout.write(

@@ -1,6 +1,6 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
-import { messageAndTrace, terseError } from '../output/failures.ts';
+import { errorWithStackTrace, terseError } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import type { TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -16,7 +16,7 @@ const SPEC: CommandLineSpec<typeof E2E_LATENCY_OPTIONS> = {
   helpMessage: 'This tool measures end-to-end latency in Kafka by sending messages and timing their reception.',
   parserErrors: 'message and usage',
   connects: { clientKinds: ['producer', 'consumer'], writes: true },
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   rewriteArgs: convertPositionalArgs,
   beforeChecks: checkPositionalArgs,
   examples: {

@@ -27,7 +27,7 @@ export interface LatencySettings {
   readonly properties: Properties;
 }
 
-function bytes(random: Random, count: number): Buffer {
+function randomPayload(random: Random, count: number): Buffer {
   return Buffer.alloc(count, FIRST_LETTER + random.int(LETTERS));
 }
 
@@ -77,11 +77,11 @@ export class LatencyRun {
     const { topic } = this.#settings;
     const { client } = fetcher;
     const deadlineMs = () => this.#io.clock.nowMs() + client.config.defaultApiTimeoutMs;
-    const countOf = async () => {
+    const fetchPartitionCount = async () => {
       const { topics } = await client.fetchMetadata([topic], deadlineMs());
       return topics[0]?.errorCode === 0 ? topics[0].partitions.length : 0;
     };
-    let count = await countOf();
+    let count = await fetchPartitionCount();
     if (count === 0) {
       const creationNotice = 'Will create topic with 1 partition(s) and replication factor = 1';
       this.#io.stdout.write(`Topic "${topic}" does not exist. ${creationNotice}\n`);
@@ -92,7 +92,7 @@ export class LatencyRun {
       }
       while (count === 0) {
         await client.sleep(client.retryBackoffMs(0));
-        count = await countOf();
+        count = await fetchPartitionCount();
       }
     }
     const partitions = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
@@ -111,11 +111,11 @@ export class LatencyRun {
     const latencies: number[] = [];
     let totalMs = 0;
     for (let i = 0; i < numRecords; i++) {
-      const key = keySize > 0 ? bytes(random, keySize) : null;
-      const value = bytes(random, recordSize);
+      const key = keySize > 0 ? randomPayload(random, keySize) : null;
+      const value = randomPayload(random, recordSize);
       const headers = Array.from({ length: numHeaders }, () => ({
-        key: bytes(random, headerKeySize),
-        value: headerSize === -1 ? null : bytes(random, headerSize),
+        key: randomPayload(random, headerKeySize),
+        value: headerSize === -1 ? null : randomPayload(random, headerSize),
       }));
       const beginMs = clock.monotonicMs();
       producer.send(topic, { key, value, headers });

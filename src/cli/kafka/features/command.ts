@@ -31,10 +31,10 @@ const SPEC: ArgparseSpec = {
   errorText,
   connects: {
     writes: ['upgrade', 'downgrade', 'disable'],
-    destroys: ['downgrade', 'disable'],
+    deletesData: ['downgrade', 'disable'],
     offline: ['version-mapping', 'feature-dependencies'],
   },
-  failure: (error) => javaFailure(error, { stderr: `${javaMessageOf(error)}\n` }),
+  mapError: (error) => javaFailure(error, { stderr: `${javaMessageOf(error)}\n` }),
   examples: {
     '--bootstrap-server localhost:9092 describe': 'Show the feature levels',
     '--bootstrap-server localhost:9092 upgrade --release-version 4.4': 'Upgrade all features to a release',

@@ -7,7 +7,7 @@ import type { OutputBuffer } from '../../records/output-buffer.ts';
 import { recordTypes } from './coordinator-parser.ts';
 import type { MessageFormatter, RecordOrigin, RecordView } from './formatter.ts';
 import { schemaJson } from './schema-json.ts';
-import { WideReader } from './wide-reader.ts';
+import { BigIntReader } from './wide-reader.ts';
 
 /** The key and value schemas of a topic's record types, by their number. */
 type RecordTypes = ReadonlyMap<number, { readonly key: MessageSchema; readonly value: MessageSchema }>;
@@ -48,7 +48,7 @@ class CoordinatorFormatter implements MessageFormatter {
     try {
       const keyText = `{"type":${type},"data":${messageJson(schemas.key, 0, key)}}`;
       const value = record.value();
-      output.text(`{"key":${keyText},"value":${value === null ? 'null' : valueJson(schemas.value, value)}}`);
+      output.writeText(`{"key":${keyText},"value":${value === null ? 'null' : valueJson(schemas.value, value)}}`);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       throw new Error(`Could not read record at offset ${record.offset} due to: ${error.message}`, { cause: error });
@@ -64,7 +64,7 @@ function valueJson(schema: MessageSchema, value: Buffer): string {
 
 // The message starts after the version, which takes two bytes.
 function messageJson(schema: MessageSchema, version: number, bytes: Buffer): string {
-  const decoded: Readonly<Record<string, unknown>> = schema.decode(new WideReader(bytes, 2), version);
+  const decoded: Readonly<Record<string, unknown>> = schema.decode(new BigIntReader(bytes, 2), version);
   return schemaJson(schema, version, withStatusName(decoded));
 }
 

@@ -15,7 +15,7 @@ import {
   transactionLogValue,
 } from '../../../server/transaction-coordinator/record-schemas.ts';
 import type { MessageFormatter } from './formatter.ts';
-import { WideReader } from './wide-reader.ts';
+import { BigIntReader } from './wide-reader.ts';
 
 function scalaObject(name: string, fields: Readonly<Record<string, string | number>>, end = ''): string {
   return `${name}(${Object.entries(fields)
@@ -97,9 +97,9 @@ function formatter(
     writeTo(record, _origin, output) {
       const key = record.key();
       if (key === null || key.length < 2 || !types.includes(key.readInt16BE(0))) return;
-      const name = keyText(new WideReader(key, 2));
+      const name = keyText(new BigIntReader(key, 2));
       const value = record.value();
-      output.text(`${name}::${value === null ? 'NULL' : valueText(new WideReader(value), name)}\n`);
+      output.writeText(`${name}::${value === null ? 'NULL' : valueText(new BigIntReader(value), name)}\n`);
     },
   };
 }

@@ -23,7 +23,7 @@ import {
 } from '../../../server/transaction-coordinator/record-schemas.ts';
 import { JavaException } from '../../java/errors.ts';
 import { type ReadableSchema, schemaJson } from './schema-json.ts';
-import { WideReader } from './wide-reader.ts';
+import { BigIntReader } from './wide-reader.ts';
 
 interface RecordType {
   readonly key: MessageSchema;
@@ -61,7 +61,7 @@ function decodedJson(schema: ReadableSchema, base64: string): string {
     const bytes = Buffer.from(base64, 'base64');
     const version = bytes.readInt16BE(0);
     const supportedVersion = Math.min(version, schema.versions.max);
-    return schemaJson(schema, supportedVersion, schema.decode(new WideReader(bytes.subarray(2)), supportedVersion));
+    return schemaJson(schema, supportedVersion, schema.decode(new BigIntReader(bytes.subarray(2)), supportedVersion));
   } catch {
     return JSON.stringify(base64);
   }
@@ -93,7 +93,7 @@ function valueText(type: RecordType, bytes: Buffer): string {
   if (!includesVersion(type.value.versions, version)) {
     throw new RangeError(`Cannot read version ${version} of ${type.value.name}`);
   }
-  const value = type.value.decode(new WideReader(bytes.subarray(2)), version);
+  const value = type.value.decode(new BigIntReader(bytes.subarray(2)), version);
   let json = schemaJson(type.value, version, value);
   if (type.value.name === 'GroupMetadataValue' && 'protocolType' in value && value['protocolType'] === 'consumer') {
     json = withConsumerProtocol(json);
@@ -116,7 +116,7 @@ function parse(types: ReadonlyMap<number, RecordType>, cursor: RecordCursor): Me
     if (type === undefined) {
       return { key: `Unknown record type ${typeNumber} at offset ${cursor.offset}, skipping.` };
     }
-    const decodedKey = type.key.decode(new WideReader(key.subarray(2)), 0);
+    const decodedKey = type.key.decode(new BigIntReader(key.subarray(2)), 0);
     const value = cursor.value();
     return {
       key: `{"type":"${typeNumber}","data":${schemaJson(type.key, 0, decodedKey)}}`,

@@ -64,12 +64,12 @@ export class DefaultMessageFormatter implements MessageFormatter {
     const headersDeserializer = deserializerOf(properties, 'headers', reportError);
     const writers: Record<string, WriteField> = {
       timestamp: (record, { timestampType }, output) =>
-        output.text(timestampType === 'NoTimestampType' ? 'NO_TIMESTAMP' : `${timestampType}:${record.timestamp}`),
-      partition: (_record, origin, output) => output.text(`Partition:${origin.partition}`),
-      offset: (record, _origin, output) => output.text(`Offset:${record.offset}`),
-      delivery: (_record, origin, output) => output.text(`Delivery:${origin.deliveryCount ?? 'NOT_PRESENT'}`),
+        output.writeText(timestampType === 'NoTimestampType' ? 'NO_TIMESTAMP' : `${timestampType}:${record.timestamp}`),
+      partition: (_record, origin, output) => output.writeText(`Partition:${origin.partition}`),
+      offset: (record, _origin, output) => output.writeText(`Offset:${record.offset}`),
+      delivery: (_record, origin, output) => output.writeText(`Delivery:${origin.deliveryCount ?? 'NOT_PRESENT'}`),
       // Kafka's tool does not pass the leader epoch to the formatter, not even in Kafka 4.4.
-      epoch: (_record, _origin, output) => output.text('Epoch:NOT_PRESENT'),
+      epoch: (_record, _origin, output) => output.writeText('Epoch:NOT_PRESENT'),
       headers: (record, _origin, output) => this.#writeHeaders(record, headersDeserializer, output),
       key: (record, _origin, output) => this.#writeBytes(record.key(), keyDeserializer, output),
       value: (record, _origin, output) => this.#writeBytes(record.value(), valueDeserializer, output),
@@ -88,7 +88,7 @@ export class DefaultMessageFormatter implements MessageFormatter {
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
     // The most frequent case: only the value is printed.
     if (this.#isValueOnly && record.valueLength >= 0) {
-      output.sliceAndByte(record.buffer, record.valueStart, record.valueStart + record.valueLength, LINE_FEED);
+      output.writeSliceAndByte(record.buffer, record.valueStart, record.valueStart + record.valueLength, LINE_FEED);
       return;
     }
     for (const { write, separator } of this.#fields) {
@@ -99,10 +99,10 @@ export class DefaultMessageFormatter implements MessageFormatter {
 
   #writeHeaders(record: RecordView, deserializer: Deserializer | undefined, output: OutputBuffer): void {
     const headers = record.headers();
-    if (headers.length === 0) output.text('NO_HEADERS');
+    if (headers.length === 0) output.writeText('NO_HEADERS');
     headers.forEach((header, i) => {
       if (i > 0) output.write(this.#headersSeparator);
-      output.text(`${header.key}:`);
+      output.writeText(`${header.key}:`);
       this.#writeBytes(header.value, deserializer, output);
     });
   }
@@ -111,7 +111,7 @@ export class DefaultMessageFormatter implements MessageFormatter {
   #writeBytes(bytes: Buffer | null, deserializer: Deserializer | undefined, output: OutputBuffer): void {
     const nonNullBytes = bytes ?? this.#nullLiteral;
     const printed = deserializer === undefined ? nonNullBytes : deserializer(nonNullBytes);
-    if (typeof printed === 'string') output.text(printed);
+    if (typeof printed === 'string') output.writeText(printed);
     else output.write(printed);
   }
 }

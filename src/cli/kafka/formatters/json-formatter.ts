@@ -40,7 +40,7 @@ export class JsonMessageFormatter implements MessageFormatter {
       value: readBytes(record.value(), this.#value),
     };
     this.#writer.begin(decoded, output);
-    if (deliveryCount !== undefined) output.text(`,"deliveryCount":${deliveryCount}`);
+    if (deliveryCount !== undefined) output.writeText(`,"deliveryCount":${deliveryCount}`);
     this.#writer.end(output);
   }
 }

@@ -27,7 +27,7 @@ const SPEC: CommandLineSpec<typeof GET_OFFSETS_OPTIONS> = {
   helpMessage: 'An interactive shell for getting topic-partition offsets.',
   parserErrors: 'error occurred',
   connects: {},
-  failure,
+  mapError,
   examples: {
     '--bootstrap-server localhost:9092 --topic orders': 'Show the end offsets',
     '--bootstrap-server localhost:9092 --topic orders --time earliest': 'Show the start offsets',
@@ -97,7 +97,7 @@ async function print(
   }
 }
 
-function failure(error: unknown): CommandError {
+function mapError(error: unknown): CommandError {
   const [reason, trace] = [javaMessageOf(error), error instanceof TerseError ? '' : `${javaTrace(error)}\n\n`];
   return javaFailure(error, { stderr: `Error occurred: ${reason}\n${trace}`, reason });
 }

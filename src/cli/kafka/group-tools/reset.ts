@@ -84,7 +84,7 @@ export function parseTopicPartitions(text: string): TopicPartition[] {
 export interface GroupPlan {
   readonly group: string;
   /** The offsets before the change. Only a terminal shows them. */
-  readonly before: OffsetsByPartitionName;
+  readonly previousOffsets: OffsetsByPartitionName;
   readonly offsets: readonly PlannedOffset[];
 }
 
@@ -122,9 +122,9 @@ export async function printPlans(
     return;
   }
   if (io.terminal.stdout) {
-    const rows = plans.flatMap(({ group, before, offsets }) =>
+    const rows = plans.flatMap(({ group, previousOffsets, offsets }) =>
       offsets.map(({ topic, partition, offset }) => {
-        const old = before.get(partitionName(topic, partition));
+        const old = previousOffsets.get(partitionName(topic, partition));
         return [group, topic, `${partition}`, old === undefined ? MISSING : `${old}`, `${offset}`];
       }),
     );
@@ -227,10 +227,10 @@ async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Off
     case 'shift-by':
       return shiftOffsets(context, await input.currentOffsets(), partitions, scenario.count);
     case 'to-datetime':
-      return atTime(context, partitions, timeOf(scenario.kind, scenario.text));
+      return offsetsForTimestamp(context, partitions, parseTimeOption(scenario.kind, scenario.text));
     case 'by-duration': {
-      const durationMs = timeOf(scenario.kind, scenario.text);
-      return atTime(context, partitions, Math.floor(context.io.clock.nowMs() - durationMs));
+      const durationMs = parseTimeOption(scenario.kind, scenario.text);
+      return offsetsForTimestamp(context, partitions, Math.floor(context.io.clock.nowMs() - durationMs));
     }
     case 'from-file':
       return fromFile(context, input, scenario.text);
@@ -248,7 +248,7 @@ function offsetsAt(
 }
 
 // Kafka's tool wraps a ParseException, but not the exception of Duration.parse.
-export function timeOf(option: 'to-datetime' | 'by-duration', text: string): number {
+export function parseTimeOption(option: 'to-datetime' | 'by-duration', text: string): number {
   try {
     return option === 'to-datetime' ? parseDateTime(text) : parseDurationMs(text);
   } catch (error) {
@@ -260,7 +260,7 @@ export function timeOf(option: 'to-datetime' | 'by-duration', text: string): num
   }
 }
 
-async function atTime(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number) {
+async function offsetsForTimestamp(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number) {
   const found = await offsetsAt(context, partitions, { kind: 'to-time', timeMs });
   for (const { topic, partition } of found.filter(({ requestedOffset }) => requestedOffset < 0)) {
     const message = `Partition ${partition} from topic ${topic} is empty.`;

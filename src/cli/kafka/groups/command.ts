@@ -4,7 +4,7 @@ import { illegalArgument } from '../../java/errors.ts';
 import { printGroupToolHints } from '../../targeting/sibling-tools.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -40,7 +40,7 @@ function check(line: GroupsCommandLine): void {
   line.requireOneAction(['list'], '--list.');
   const type = line.valueOf('group-type');
   if (type !== undefined && !Object.hasOwn(TYPE_NAMES, type.toLowerCase())) {
-    throw messageAndTrace(illegalArgument('--group-type must be a valid group type.'));
+    throw errorWithStackTrace(illegalArgument('--group-type must be a valid group type.'));
   }
   line.forbidWith('consumer', 'group-type', 'protocol', 'share', 'streams');
   line.forbidWith('share', 'consumer', 'group-type', 'protocol', 'streams');

@@ -9,7 +9,7 @@ import { withProgress } from '../../terminal/progress.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { arrayIn, findDuplicates, objectOf, operationFailed, partitionIn, readJsonFile } from '../admin/json-file.ts';
 import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
@@ -28,7 +28,7 @@ const SPEC: CommandLineSpec<typeof LEADER_ELECTION_OPTIONS> = {
     'preferred replicas and unclean replicas.',
   parserErrors: 'message and trace',
   connects: { writes: true, deprecatedConfigOption: 'admin.config' },
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092 --election-type preferred --all-topic-partitions':
       'Elect the preferred leader of every partition',
@@ -48,7 +48,7 @@ function promptHelpers(line: ElectionCommandLine, io: CommandContext) {
   };
   const required = (...names: (keyof typeof LEADER_ELECTION_OPTIONS)[]) => {
     const missing = names.filter((name) => !line.has(name));
-    const error = messageAndTrace(adminCommandFailed(`Missing required option(s): ${missing.join(', ')}`));
+    const error = errorWithStackTrace(adminCommandFailed(`Missing required option(s): ${missing.join(', ')}`));
     if (missing.length > 0) throw line.errorOrPrompt(error, missing.slice(0, 1), choices);
   };
   return { required, choices };
@@ -61,7 +61,7 @@ function checkArgs(line: ElectionCommandLine, io: CommandContext): void {
   const targets = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const;
   if (line.count(...targets) !== 1) {
     const error = adminCommandFailed(`One and only one of the following options is required: ${targets.join(', ')}`);
-    throw line.count(...targets) === 0 ? line.errorOrPrompt(messageAndTrace(error), targets, choices) : error;
+    throw line.count(...targets) === 0 ? line.errorOrPrompt(errorWithStackTrace(error), targets, choices) : error;
   }
   if (line.has('topic')) required('partition');
   if (!line.has('topic') && line.has('partition'))
@@ -122,7 +122,7 @@ function topLevelFailure(error: unknown, io: CommandContext): unknown {
     return new JavaException('java.lang.RuntimeException', javaToString(executionException(error)), { cause: error });
   }
   io.stdout.write(`${message}\n`);
-  const { details } = messageAndTrace(adminCommandFailed(message));
+  const { details } = errorWithStackTrace(adminCommandFailed(message));
   return new CommandError(error.errorName as ErrorCode, message, details);
 }
 

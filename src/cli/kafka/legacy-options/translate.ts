@@ -28,8 +28,8 @@ export function withCurrentClassName(option: OptionToken): OptionToken {
 }
 
 /** The option that has ZooKeeper's address, with only that address as its value. */
-export function zooKeeperOption({ added }: ScannedCommandLine): OptionToken | undefined {
-  for (const { name, value } of added.toReversed()) {
+export function zooKeeperOption({ extensions }: ScannedCommandLine): OptionToken | undefined {
+  for (const { name, value } of extensions.toReversed()) {
     const prefix = findLegacyOption(name)?.zooKeeperPrefix;
     if (prefix !== undefined && (value ?? '').startsWith(prefix)) return { name, value: value?.slice(prefix.length) };
   }
@@ -42,7 +42,7 @@ export function zooKeeperOption({ added }: ScannedCommandLine): OptionToken | un
  */
 export function translateOptions(
   tool: ToolDeclaration,
-  { added, options }: ScannedCommandLine,
+  { extensions, options }: ScannedCommandLine,
   found: LegacyUsages,
 ): OptionToken[] {
   if (Object.hasOwn(LEGACY_SCRIPTS, tool.name)) found.set(tool.name, `using ${LEGACY_SCRIPTS[tool.name]}`);
@@ -54,7 +54,7 @@ export function translateOptions(
         legacy.legacyOutput ? `its successor ${legacy.replacement} prints JSON` : `using ${legacy.replacement}`,
       );
   }
-  return added.flatMap(({ name, flag, value }) => {
+  return extensions.flatMap(({ name, flag, value }) => {
     const legacy = findLegacyOption(name);
     if (legacy === undefined) return [];
     found.set(`--${name}`, legacy.subcommand ? `using ${legacy.subcommand}` : 'ignored');

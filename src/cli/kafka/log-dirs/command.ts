@@ -9,7 +9,7 @@ import { executionException, parseInteger } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -25,14 +25,14 @@ const SPEC: CommandLineSpec<typeof LOG_DIRS_OPTIONS> = {
   helpMessage: 'This tool helps to query log directory usage on the specified brokers.',
   parserErrors: 'message and trace',
   connects: {},
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092 --describe': 'Show the size of each partition',
     '--bootstrap-server localhost:9092 --describe --topic-list orders': 'Show only one topic',
   },
 };
 
-function list(text: string | undefined): string[] {
+function parseCommaList(text: string | undefined): string[] {
   return (text ?? '').split(',').filter((part) => part !== '');
 }
 
@@ -40,7 +40,7 @@ function replicasOf(dir: LogDirDescription, topics: ReadonlySet<string>): Replic
   return inPartitionHashOrder(dir.replicas.filter(({ topic }) => topics.size === 0 || topics.has(topic)));
 }
 
-function document(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, topics: ReadonlySet<string>): unknown {
+function logDirsJson(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, topics: ReadonlySet<string>): unknown {
   return {
     brokers: [...brokers].map(([broker, dirs]) => ({
       broker,
@@ -64,8 +64,8 @@ async function print(
   line: LogDirsCommandLine,
   io: CommandContext,
 ): Promise<void> {
-  const topics = new Set(list(line.valueOf('topic-list')));
-  if (line.output === 'json') printJson(io, document(brokers, topics));
+  const topics = new Set(parseCommaList(line.valueOf('topic-list')));
+  if (line.output === 'json') printJson(io, logDirsJson(brokers, topics));
   else if (io.terminal.stdout) {
     const rows = [...brokers].flatMap(([broker, dirs]) =>
       dirs.flatMap((dir) =>
@@ -88,14 +88,14 @@ async function print(
       { title: 'Lag', dropOrder: 1 },
     ] as const;
     await writeTable(io, headers, rows, 'These brokers have no such partitions.');
-  } else io.stdout.write(`${JSON.stringify(document(brokers, topics))}\n`);
+  } else io.stdout.write(`${JSON.stringify(logDirsJson(brokers, topics))}\n`);
 }
 
 function describe(line: LogDirsCommandLine, io: CommandContext): Promise<void> {
   return withAdmin(io, addressOf(line), async (admin) => {
     const { nodes } = await describeCluster(admin);
     const existing = nodes.map(({ id }) => id).sort((a, b) => a - b);
-    const requested = new Set(list(line.valueOf('broker-list')).map(parseInteger));
+    const requested = new Set(parseCommaList(line.valueOf('broker-list')).map(parseInteger));
     const unknown = [...requested].filter((id) => !existing.includes(id));
     if (unknown.length > 0) {
       const reason = `The given brokers do not exist from --broker-list: ${unknown.join(',')}. Current existent brokers: ${existing.join(',')}`;

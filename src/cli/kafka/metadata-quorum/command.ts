@@ -10,7 +10,7 @@ import { paddedTable } from '../../java/padded-table.ts';
 import { uuidFromJavaText } from '../../java/uuid.ts';
 import { printColoured, terminalTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
-import { messageAndTrace, terseError } from '../output/failures.ts';
+import { errorWithStackTrace, terseError } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
@@ -24,8 +24,8 @@ const SPEC: ArgparseSpec = {
   supportsJsonOutput: true,
   parser: METADATA_QUORUM_PARSER,
   helpExitCode: 0,
-  connects: { writes: ['add-controller', 'remove-controller'], destroys: ['remove-controller'] },
-  failure: messageAndTrace,
+  connects: { writes: ['add-controller', 'remove-controller'], deletesData: ['remove-controller'] },
+  mapError: errorWithStackTrace,
   examples: {
     '--bootstrap-server localhost:9092 describe --status': 'Show the quorum leader',
     '--bootstrap-server localhost:9092 describe --replication': 'Show the lag of each controller',

@@ -28,7 +28,7 @@ export function terseError(text: string, code: ErrorCode = 'FAILED', message = t
 }
 
 /** The usual format: the message, the first line of the stack trace and an empty line. */
-export function messageAndTrace(error: unknown, message?: string): CommandError {
+export function errorWithStackTrace(error: unknown, message?: string): CommandError {
   return javaFailure(error, { stderr: `${javaMessageOf(error)}\n${javaTrace(error)}\n\n` }, message);
 }
 

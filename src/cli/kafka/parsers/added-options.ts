@@ -7,7 +7,7 @@ import { parseTunnels } from '../../../common/network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
 import type { TargetOptions } from '../../framework/target-state.ts';
 import type { ToolDeclaration } from '../../framework/tool.ts';
-import type { AddedOptions, OptionToken, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
+import type { ExtensionOptions, OptionToken, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
 import { mergedOptions } from '../../targeting/target-options.ts';
 import { findLegacyOption, legacyOptionsOf } from '../legacy-options/translate.ts';
 
@@ -22,22 +22,22 @@ const TARGET_OPTIONS: Readonly<Record<string, Exclude<keyof TargetOptions, 'prop
   '--command-property': 'commandProperty',
 };
 
-export function addedOptionsOf(tool: ToolDeclaration, canWatch: boolean): AddedOptions {
+export function extensionOptionsOf(tool: ToolDeclaration, canWatch: boolean): ExtensionOptions {
   const { options, parser, connects } = tool;
   const parsers = parser === undefined ? [] : [parser, ...(parser.subcommands ?? [])];
   const toolFlags = [
     ...Object.keys(options ?? {}).map((option) => `--${option}`),
     ...parsers.flatMap((part) => part.arguments.flatMap(({ flags }) => flags)),
   ];
-  const added = new Map<string, string>(connects === undefined ? [] : Object.entries(TARGET_OPTIONS)).set(
+  const extensions = new Map<string, string>(connects === undefined ? [] : Object.entries(TARGET_OPTIONS)).set(
     '--json',
     'json',
   );
-  if (canWatch) added.set('-w', 'watch').set('--watch', 'watch');
+  if (canWatch) extensions.set('-w', 'watch').set('--watch', 'watch');
   for (const { name } of legacyOptionsOf(tool))
-    if (!toolFlags.includes(`--${name}`)) added.set(`--${name}`, name).set(`-${name}`, name);
-  for (const flag of toolFlags) added.delete(flag);
-  return added;
+    if (!toolFlags.includes(`--${name}`)) extensions.set(`--${name}`, name).set(`-${name}`, name);
+  for (const flag of toolFlags) extensions.delete(flag);
+  return extensions;
 }
 
 /**
@@ -49,15 +49,15 @@ const ATTACHED_VALUE = /^(-b)(?!=)([^=]*:\d[^=]*)$|^(-X)(?!=)(.+)$|^([^=]*)=(.*)
 /** Feeds command-line arguments to a parser, and intercepts the options that ottla adds. */
 export class ArgReader implements ScannedCommandLine {
   readonly options: OptionToken[] = [];
-  readonly added: (OptionToken & { flag: string })[] = [];
+  readonly extensions: (OptionToken & { flag: string })[] = [];
   readonly args: string[] = [];
   readonly unconsumed: string[] = [];
   readonly rest: string[];
-  readonly #known: AddedOptions;
+  readonly #extensionOptions: ExtensionOptions;
 
-  constructor(argv: readonly string[], known: AddedOptions = new Map()) {
+  constructor(argv: readonly string[], extensionOptions: ExtensionOptions = new Map()) {
     this.rest = [...argv];
-    this.#known = known;
+    this.#extensionOptions = extensionOptions;
   }
 
   /** Takes the next argument, whatever it is. */
@@ -74,14 +74,14 @@ export class ArgReader implements ScannedCommandLine {
       ATTACHED_VALUE.exec(arg)
         ?.slice(1)
         .filter((part) => part !== undefined) ?? [];
-    const name = this.#known.get(flag);
+    const name = this.#extensionOptions.get(flag);
     const legacy = findLegacyOption(name);
     const isFlag = name === 'json' || name === 'watch' || legacy?.isFlag === true;
     if (name === undefined || (isFlag && attachedValue !== undefined)) return this.take();
     this.rest.shift();
     const value = attachedValue ?? (isFlag || /^-(?!\d+$)/.test(this.rest[0] ?? '') ? undefined : this.rest.shift());
     if (name === 'json') this.options.push({ name: 'output', value: 'json' });
-    else this.added.push({ name, flag, value });
+    else this.extensions.push({ name, flag, value });
     if (legacy?.subcommand !== undefined) this.rest.push(legacy.subcommand);
     return this.next();
   }
@@ -92,11 +92,11 @@ export class ArgReader implements ScannedCommandLine {
  * there are none.
  */
 export function mergeTargetOptions(
-  { added }: ScannedCommandLine,
-  leading: TargetOptions | undefined,
+  { extensions }: ScannedCommandLine,
+  globalOptions: TargetOptions | undefined,
 ): TargetOptions | undefined {
-  let options = leading;
-  for (const { flag, value } of added) {
+  let options = globalOptions;
+  for (const { flag, value } of extensions) {
     const field = TARGET_OPTIONS[flag];
     if (field === undefined) continue;
     if (!value) throw usageError(`${flag} lacks its value`);

@@ -35,7 +35,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
 
   /** The format from `--output`, an option that ottla adds to every tool. */
   get output(): 'text' | 'json' {
-    return this.valuesGiven('output').at(-1) === 'json' ? 'json' : 'text';
+    return this.explicitValuesOf('output').at(-1) === 'json' ? 'json' : 'text';
   }
 
   /** Appends the answers to a prompt. */

@@ -1,5 +1,5 @@
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
-import type { AddedOptions, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
+import type { ExtensionOptions, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
 import { ArgReader } from './added-options.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
 
@@ -126,9 +126,9 @@ function splitAtEquals(token: string): { name: string; value: string | undefined
 export function scanOptions(
   declarations: OptionDeclarations,
   argv: readonly string[],
-  added?: AddedOptions,
+  extensions?: ExtensionOptions,
 ): TokenizedCommandLine {
-  return new Tokenizer(declarations, new ArgReader(argv, added)).run();
+  return new Tokenizer(declarations, new ArgReader(argv, extensions)).run();
 }
 
 /** Like {@link scanOptions}, but throws {@link JoptError}. Also returns the arguments that belong to no option. */

@@ -136,10 +136,10 @@ export function joptTool<D extends OptionDeclarations>(
   baseSpec: CommandLineSpec<D>,
   action: ToolAction<CommandLine<D>>,
 ): ParsingTool {
-  const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
+  const parse: ParsingTool['parse'] = (argv, extensions, outerIo) => {
     const spec = { ...baseSpec, options: baseSpec.optionsFor?.(outerIo) ?? baseSpec.options };
     const declarations = { ...OUTPUT_OPTION, ...spec.options };
-    let scanned = scanOptions(declarations, argv, added);
+    let scanned = scanOptions(declarations, argv, extensions);
     let error: unknown;
     try {
       scanned = spec.rewriteArgs?.(scanned, outerIo) ?? scanned;

@@ -25,13 +25,13 @@ export class ParsedOptions<D extends OptionDeclarations> {
   }
 
   /** The values on the command line, without defaults. */
-  valuesGiven(name: JoptOptionName<D>): string[] {
+  explicitValuesOf(name: JoptOptionName<D>): string[] {
     return this.options.flatMap((option) => (option.name === name ? (option.value ?? []) : []));
   }
 
   /** The values on the command line, or the defaults when there are none. */
   valuesOf(name: JoptOptionName<D>): readonly string[] {
-    const values = this.valuesGiven(name);
+    const values = this.explicitValuesOf(name);
     return values.length > 0 ? values : (this.declarations[name]?.defaults ?? []);
   }
 

@@ -7,7 +7,7 @@ import {
   promptName,
   promptText,
 } from '../../terminal/terminal.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import type { MissingOptionError, PromptableOption } from './missing-option.ts';
 
 async function promptForValue(
@@ -16,7 +16,7 @@ async function promptForValue(
 ): Promise<string> {
   const message = `${name}: ${description}`;
   const names = await option.choices?.().catch((error: unknown) => {
-    throw messageAndTrace(error);
+    throw errorWithStackTrace(error);
   });
   if (names !== undefined && names.length > 0) return promptName(message, names, promptOptions.allowsCustomValue);
   const validateType: AnswerValidator | undefined = option.isNumber

@@ -1,7 +1,7 @@
 import { ADMIN_CONFIG, HELP_AND_VERSION, text } from '../../framework/tool-options/jopt.ts';
 import { elect } from '../leader-election/command.ts';
 import { LEADER_ELECTION_OPTIONS } from '../leader-election/options.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 
@@ -23,7 +23,7 @@ const SPEC: CommandLineSpec<typeof OPTIONS> = {
   helpMessage: 'This tool moves the leadership of partitions back to their preferred replicas.',
   parserErrors: 'message and trace',
   connects: { writes: true, deprecatedConfigOption: 'admin.config' },
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: { '--bootstrap-server localhost:9092': 'Elect the preferred leader of every partition' },
 };
 

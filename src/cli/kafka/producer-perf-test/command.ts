@@ -45,7 +45,7 @@ class PerfRun {
   readonly #io: CommandContext;
   readonly #stats: PerfStats;
   #steadyStateStats: PerfStats | undefined;
-  #steadyFromMs = Number.POSITIVE_INFINITY;
+  #steadyStateStartMs = Number.POSITIVE_INFINITY;
   #failed = 0;
   #batches = 0;
   #bytes = 0;
@@ -74,7 +74,7 @@ class PerfRun {
       const latencyMs = nowMs - cursor.timestamp;
       const bytes = Math.max(cursor.valueLength, 0);
       this.#stats.record(latencyMs, bytes, nowMs);
-      if (cursor.timestamp >= this.#steadyFromMs) this.#steadyStateStats?.record(latencyMs, bytes, nowMs);
+      if (cursor.timestamp >= this.#steadyStateStartMs) this.#steadyStateStats?.record(latencyMs, bytes, nowMs);
     });
   }
 
@@ -122,7 +122,7 @@ class PerfRun {
 
   #enterSteadyState(): void {
     this.#steadyStateStats = this.#newStats(this.#settings.numRecords - this.#settings.warmupRecords, true);
-    this.#steadyFromMs = this.#io.clock.nowMs();
+    this.#steadyStateStartMs = this.#io.clock.nowMs();
     this.#stats.isQuiet = true;
   }
 

@@ -19,7 +19,13 @@ import { withProgress } from '../../terminal/progress.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { operationFailed } from '../admin/json-file.ts';
 import { printJson } from '../output/json-output.ts';
-import { assignmentJson, currentPartitions, logDirsOf, partitionsOfTopics, stateOf } from './assignments.ts';
+import {
+  assignmentJson,
+  currentPartitions,
+  logDirsOf,
+  partitionsOfTopics,
+  reassignmentStatesOf,
+} from './assignments.ts';
 import {
   directoryMoveStates,
   directoryMovesOf,
@@ -140,7 +146,7 @@ async function verify(context: ReassignContext): Promise<void> {
   const { admin, line, io } = context;
   const plan = planOf(context);
   const running = await withExecutionException(listPartitionReassignments(admin));
-  const states = await stateOf(admin, plan.toSorted(comparePartitions), running);
+  const states = await reassignmentStatesOf(admin, plan.toSorted(comparePartitions), running);
   const documents: unknown[] = [];
   if (line.output === 'text') io.stdout.write('Status of partition reassignment:\n');
   for (const { partition, current, isRunning } of states) {

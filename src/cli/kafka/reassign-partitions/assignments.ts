@@ -86,18 +86,18 @@ export async function logDirsOf(
 }
 
 /** The state of a planned partition. */
-export interface PlannedState {
+export interface ReassignmentState {
   readonly partition: PlannedPartition;
   readonly current: readonly number[];
   readonly isRunning: boolean;
 }
 
 /** Reads the state of each planned partition. A missing partition has no replicas. */
-export async function stateOf(
+export async function reassignmentStatesOf(
   admin: KafkaClient,
   plan: readonly PlannedPartition[],
   running: readonly PartitionReassignment[],
-): Promise<PlannedState[]> {
+): Promise<ReassignmentState[]> {
   const byName = new Map(running.map((move) => [nameOfPartition(move), move.replicas]));
   const others = plan.filter(({ topic, partition }) => !byName.has(partitionName(topic, partition)));
   const topics = [...new Set(others.map(({ topic }) => topic))];

@@ -15,7 +15,7 @@ const SPEC: CommandLineSpec<typeof REASSIGN_PARTITIONS_OPTIONS> = {
   helpMessage: 'This tool helps to move topic partitions between replicas.',
   parserErrors: 'uncaught',
   connects: { writes: ['execute', 'cancel', 'verify'], requiredApi: 'ListPartitionReassignments' },
-  failure,
+  mapError,
   examples: {
     '--bootstrap-server localhost:9092 --generate --topics-to-move-json-file topics.json --broker-list 1,2,3':
       'Generate a reassignment plan',
@@ -68,7 +68,7 @@ function check(line: ReassignCommandLine): Action {
   return action;
 }
 
-function failure(error: unknown): CommandError {
+function mapError(error: unknown): CommandError {
   const reason = javaMessageOf(error);
   return javaFailure(error, { stdout: `Error: ${reason}\n${javaTrace(error)}\n\n`, reason });
 }

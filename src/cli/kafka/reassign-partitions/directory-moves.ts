@@ -126,7 +126,7 @@ export async function startDirectoryMoves(
 ): Promise<void> {
   let pending = byBroker(moves);
   if (pending.length === 0) return;
-  const areStarted = await pollUntil(admin.polling(line.longOf('timeout') ?? 10_000, RETRY_MS), async () => {
+  const areStarted = await pollUntil(admin.pollOptions(line.longOf('timeout') ?? 10_000, RETRY_MS), async () => {
     const results = await alterReplicaLogDirs(admin, pending);
     const waiting: DirectoryMove[] = [];
     for (const move of pending) {

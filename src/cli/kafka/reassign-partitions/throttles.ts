@@ -17,7 +17,7 @@ const LEADER_REPLICAS = 'leader.replication.throttled.replicas';
 const FOLLOWER_REPLICAS = 'follower.replication.throttled.replicas';
 
 /** Sets configs of topics or brokers; null removes one. */
-async function apply(
+async function alterConfigs(
   admin: KafkaClient,
   type: 'TOPIC' | 'BROKER',
   names: readonly (string | number)[],
@@ -49,9 +49,13 @@ export async function clearThrottles(
     if (line.output === 'text') io.stdout.write(text);
   };
   printText(`Clearing broker-level throttles on ${plural(brokers.length, 'broker')} ${brokers.join(',')}\n`);
-  await apply(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: null, [FOLLOWER_RATE]: null, [LOG_DIRS_RATE]: null }));
+  await alterConfigs(admin, 'BROKER', brokers, () => ({
+    [LEADER_RATE]: null,
+    [FOLLOWER_RATE]: null,
+    [LOG_DIRS_RATE]: null,
+  }));
   printText(`Clearing topic-level throttles on ${plural(topics.length, 'topic')} ${topics.join(',')}\n`);
-  await apply(admin, 'TOPIC', topics, () => ({ [LEADER_REPLICAS]: null, [FOLLOWER_REPLICAS]: null }));
+  await alterConfigs(admin, 'TOPIC', topics, () => ({ [LEADER_REPLICAS]: null, [FOLLOWER_REPLICAS]: null }));
 }
 
 interface Move {
@@ -102,7 +106,7 @@ export async function throttleMoves(
   if (rate >= 0) await throttleBetweenBrokers(context, rate, movesOf(plan, current, running));
   if (logDirRate < 0) return;
   const brokers = [...new Set(directoryMoves.map(({ brokerId }) => brokerId))];
-  await apply(admin, 'BROKER', brokers, () => ({ [LOG_DIRS_RATE]: String(logDirRate) }));
+  await alterConfigs(admin, 'BROKER', brokers, () => ({ [LOG_DIRS_RATE]: String(logDirRate) }));
   if (line.output === 'text') io.stdout.write(`The replica-alter-dir throttle limit was set to ${logDirRate} B/s\n`);
 }
 
@@ -120,11 +124,11 @@ async function throttleBetweenBrokers(
       .sort()
       .join(',');
   const topics = [...new Set(moves.map(({ topic }) => topic))];
-  await apply(admin, 'TOPIC', topics, (topic) => ({
+  await alterConfigs(admin, 'TOPIC', topics, (topic) => ({
     [LEADER_REPLICAS]: listOf(topic, 'sources'),
     [FOLLOWER_REPLICAS]: listOf(topic, 'destinations'),
   }));
   const brokers = [...new Set(moves.flatMap(({ sources, destinations }) => [...sources, ...destinations]))];
-  await apply(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: String(rate), [FOLLOWER_RATE]: String(rate) }));
+  await alterConfigs(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: String(rate), [FOLLOWER_RATE]: String(rate) }));
   if (line.output === 'text') io.stdout.write(`The inter-broker throttle limit was set to ${rate} B/s\n`);
 }

@@ -31,12 +31,12 @@ class PartitionSizes {
   }
 
   /** The progress of a replica that is copied from other brokers. */
-  added(broker: number): Omit<TransferProgress, 'replicas'> {
+  addingReplicaProgress(broker: number): Omit<TransferProgress, 'replicas'> {
     return clampedProgress(this.#current.get(broker), Math.max(0, ...this.#current.values()));
   }
 
   /** The progress of a replica that is copied to another directory. */
-  moved(broker: number): Omit<TransferProgress, 'replicas'> | undefined {
+  futureReplicaProgress(broker: number): Omit<TransferProgress, 'replicas'> | undefined {
     const size = this.#future.get(broker);
     return size === undefined ? undefined : clampedProgress(size, this.#current.get(broker) ?? size);
   }
@@ -64,7 +64,7 @@ function sizesOf(
 }
 
 /** Adds up the progress of the replicas that reassignments add and of the replicas that change their directory. */
-export function transferOf(
+export function transferProgressOf(
   running: readonly PartitionReassignment[],
   moves: readonly DirectoryMove[],
   directories: ReadonlyMap<number, KafkaError | readonly LogDirDescription[]>,
@@ -72,9 +72,11 @@ export function transferOf(
   const sizes = sizesOf(directories);
   const parts = [
     ...running.flatMap(({ topic, partition, addingReplicas }) =>
-      addingReplicas.map((id) => sizes.get(partitionName(topic, partition))?.added(id)),
+      addingReplicas.map((id) => sizes.get(partitionName(topic, partition))?.addingReplicaProgress(id)),
     ),
-    ...moves.map(({ topic, partition, brokerId }) => sizes.get(partitionName(topic, partition))?.moved(brokerId)),
+    ...moves.map(({ topic, partition, brokerId }) =>
+      sizes.get(partitionName(topic, partition))?.futureReplicaProgress(brokerId),
+    ),
   ].filter((part) => part !== undefined);
   const sum = (field: 'copiedBytes' | 'totalBytes') => parts.reduce((bytes, part) => bytes + part[field], 0);
   return { replicas: parts.length, copiedBytes: sum('copiedBytes'), totalBytes: sum('totalBytes') };
@@ -89,7 +91,7 @@ export async function printTransferProgress(
   if (!io.terminal.stderr || running.length + moves.length === 0) return;
   const readTransfer = async (): Promise<TransferProgress> => {
     const { nodes } = await describeCluster(admin);
-    return transferOf(
+    return transferProgressOf(
       running,
       moves,
       await describeLogDirs(

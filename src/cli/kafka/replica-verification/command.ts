@@ -1,6 +1,6 @@
 import { logLine } from '../../java/log-line.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { REPLICA_VERIFICATION_OPTIONS } from './options.ts';
 
@@ -16,7 +16,7 @@ const SPEC: CommandLineSpec<typeof REPLICA_VERIFICATION_OPTIONS> = {
   connects: { address: 'broker-list' },
   beforeChecks: (_, io) =>
     logLine(io, 'WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER),
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   examples: {
     '--broker-list localhost:9092 --time -2 --report-interval-ms 1000':
       'Compare the replicas of all topics from their start on; Ctrl-C ends it',

@@ -102,7 +102,7 @@ class Verification {
     this.#topicIds = topicIds;
     this.#io = io;
     this.#isJson = line.output === 'json';
-    const progressOptions = { label: 'Comparing', unit: 'records', total: 0, isEndless: true } as const;
+    const progressOptions = { label: 'Comparing', unit: 'records', total: 0, hasGrowingTotal: true } as const;
     this.#progress = this.#isJson ? NO_PROGRESS : startProgress(io, progressOptions);
     this.#reportIntervalMs = line.longOf('report-interval-ms') ?? 30_000;
     this.#limits = {

@@ -9,7 +9,7 @@ import { NEEDS_NO_TARGET, TargetError } from '../../targeting/target-options.ts'
 import { warnOfLegacyUsages } from '../legacy-options/translate.ts';
 import { printFailure, uncaughtException } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
-import { addedOptionsOf } from '../parsers/added-options.ts';
+import { extensionOptionsOf } from '../parsers/added-options.ts';
 import { resolveTarget } from './tool-target.ts';
 
 function muteAfterReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {
@@ -45,7 +45,7 @@ function runAndReport(
       return run.readOnlyError === undefined ? exitCode : printFailure(io, run.readOnlyError);
     } catch (error) {
       if (io.env['OTTLA_DEBUG'] !== undefined && error instanceof Error) io.stderr.write(`${error.stack}\n`);
-      return printFailure(io, run.readOnlyError ?? (tool.failure ?? uncaughtException)(error));
+      return printFailure(io, run.readOnlyError ?? (tool.mapError ?? uncaughtException)(error));
     }
   });
 }
@@ -61,8 +61,8 @@ export async function runKafkaTool(
   const run: ToolRun = { connects: tool.connects, hasOttlaSyntax, legacyUsages: new Map(outerIo.tool?.legacyUsages) };
   const io = ioWith(outerIo, { name: outerIo.calledAs, tool: run });
   if ('run' in tool) return runAndReport(tool, run, io, (innerIo) => tool.run(argv, innerIo));
-  const line = tool.parse(argv, addedOptionsOf(tool, hasOttlaSyntax), io);
-  if (line.added.some(({ name }) => name === 'watch') && !io.isWatching) {
+  const line = tool.parse(argv, extensionOptionsOf(tool, hasOttlaSyntax), io);
+  if (line.extensions.some(({ name }) => name === 'watch') && !io.isWatching) {
     const { watch } = await import('../../runner/watch.ts');
     return runAndReport(tool, run, io, () => watch(outerIo, (screen) => runKafkaTool(tool, argv, screen, true)));
   }

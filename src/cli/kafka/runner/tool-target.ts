@@ -10,7 +10,7 @@ import type { Target, TargetOptions } from '../../framework/target-state.ts';
 import type { ConnectionSpec, Tool, ToolCommandLine, ToolRun } from '../../framework/tool.ts';
 import type { OptionToken } from '../../framework/tool-options/tokens.ts';
 import { warn } from '../../framework/warnings.ts';
-import { findPastedArg, findStrayArg, strayArgMessage } from '../../runner/stray-args.ts';
+import { findStrayArg, findUnicodeMangledArg, strayArgMessage } from '../../runner/stray-args.ts';
 import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
@@ -57,7 +57,7 @@ function checkStrayArgs(
     absentOptions,
   });
   if (strayArgProblem !== undefined && usesDefault) throw usageError(strayArgMessage(strayArgProblem));
-  const warning = io.terminal.stderr ? (strayArgProblem ?? findPastedArg(line.args)) : undefined;
+  const warning = io.terminal.stderr ? (strayArgProblem ?? findUnicodeMangledArg(line.args)) : undefined;
   if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
 }
 
@@ -81,34 +81,35 @@ const READ_ONLY_ACTIONS = ['list', 'describe'];
  */
 async function withZooKeeper(
   targetOptions: TargetOptions,
-  connect: string | undefined,
+  zkConnect: string | undefined,
   options: readonly OptionToken[],
   run: ToolRun,
   io: CommandContext,
 ): Promise<TargetOptions> {
-  if (connect === undefined || (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined)
+  if (zkConnect === undefined || (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined)
     return targetOptions;
-  const { checkDeletion, chooseZooKeeperOwner, controllerOf, localZooKeeperOwners, withoutUnknownChroot } =
+  const { checkDeletion, resolveZooKeeperInstance, controllerOf, localZooKeeperCandidates, withoutUnknownChroot } =
     await import('./zookeeper-option.ts');
-  const { destroys = [], prefersController } = run.connects ?? {};
+  const { deletesData = [], prefersController } = run.connects ?? {};
   const names = options.map(({ name }) => name);
-  const owners = localZooKeeperOwners(io);
+  const candidates = localZooKeeperCandidates(io);
   run.checkPromptedOption = (promptedOption) => {
     const all = [...names, promptedOption];
     // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
     const mayPurge = all.includes('alter') && (all.includes('config') || all.includes('delete-config'));
-    if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect, owners);
+    if (deletesData === true || mayPurge || deletesData.some((name) => all.includes(name)))
+      checkDeletion(zkConnect, candidates);
   };
   run.checkPromptedOption('');
   const maySetRetention = options.some(
     ({ name, value = '' }) => name === 'add-config-file' || (name === 'add-config' && value.includes('retention.')),
   );
-  const effectiveConnect = maySetRetention ? connect : withoutUnknownChroot(connect, owners);
+  const effectiveConnect = maySetRetention ? zkConnect : withoutUnknownChroot(zkConnect, candidates);
   const bootstrapServer = prefersController?.(options)
-    ? controllerOf(effectiveConnect, owners)?.controllerAddress
+    ? controllerOf(effectiveConnect, candidates)?.controllerAddress
     : undefined;
   return bootstrapServer === undefined
-    ? { ...targetOptions, profile: chooseZooKeeperOwner(effectiveConnect, owners) }
+    ? { ...targetOptions, profile: resolveZooKeeperInstance(effectiveConnect, candidates) }
     : { ...targetOptions, bootstrapServer };
 }
 
@@ -126,12 +127,12 @@ export async function resolveTarget(
   const zooKeeper = zooKeeperOption(line);
   const options = [...line.options, ...renamed];
   const has = (...names: readonly string[]): boolean => options.some(({ name }) => names.includes(name));
-  const added = mergeTargetOptions(line, io.target.options);
-  io.target.options = added;
+  const extensionTarget = mergeTargetOptions(line, io.target.options);
+  io.target.options = extensionTarget;
   const { connects } = tool;
   const isEmpty =
     line.args.length + renamed.length === 0 &&
-    (added ?? zooKeeper) === undefined &&
+    (extensionTarget ?? zooKeeper) === undefined &&
     tool.promptsWithoutArguments?.(io) !== true;
   if (connects === undefined || isEmpty || line.isHelpOrVersion || has(...(connects.offline ?? []))) {
     checkStrayArgs(line, options, false, io);
@@ -143,11 +144,11 @@ export async function resolveTarget(
     ['bootstrapServer', 'addresses'],
     ['commandConfig', 'properties files'],
   ] as const)
-    if (toolTarget[field] !== undefined && (added?.[field] ?? toolTarget[field]) !== toolTarget[field])
+    if (toolTarget[field] !== undefined && (extensionTarget?.[field] ?? toolTarget[field]) !== toolTarget[field])
       throw new TargetError(`the line has two ${label}`, 'Leave one out.');
   const hasAction = (names: true | readonly string[] = []): boolean => names === true || has(...names);
-  const isDestructive = hasAction(connects.destroys);
-  const explicitTarget = mergedOptions(added, toolTarget);
+  const isDestructive = hasAction(connects.deletesData);
+  const explicitTarget = mergedOptions(extensionTarget, toolTarget);
   const targetOptions = await withZooKeeper(
     explicitTarget,
     line.isInvalid ? undefined : zooKeeper?.value,
@@ -156,14 +157,18 @@ export async function resolveTarget(
     io,
   );
   const isController = targetOptions.bootstrapServer !== explicitTarget.bootstrapServer;
-  const isFromZooKeeper = isController || targetOptions.profile !== added?.profile;
-  const usesOttlaSyntax = run.hasOttlaSyntax || added !== undefined;
-  const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
+  const isFromZooKeeper = isController || targetOptions.profile !== extensionTarget?.profile;
+  const usesOttlaSyntax = run.hasOttlaSyntax || extensionTarget !== undefined;
+  const hasEnvTarget = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
   // `--zookeeper` means the brokers of the controller that it names, or else localhost:9092.
   const hasZookeeper =
-    (added === undefined || isFromZooKeeper) && zooKeeper !== undefined && toolTarget.bootstrapServer === undefined;
+    (extensionTarget === undefined || isFromZooKeeper) &&
+    zooKeeper !== undefined &&
+    toolTarget.bootstrapServer === undefined;
   const injectsAddress =
-    toolTarget.bootstrapServer === undefined && !hasZookeeper && (usesOttlaSyntax || io.terminal.stderr || hasVariable);
+    toolTarget.bootstrapServer === undefined &&
+    !hasZookeeper &&
+    (usesOttlaSyntax || io.terminal.stderr || hasEnvTarget);
   const hasExplicitTarget = (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined;
   checkStrayArgs(
     line,
@@ -180,11 +185,11 @@ export async function resolveTarget(
   if (hasZookeeper && !isFromZooKeeper) await (await import('./zookeeper-option.ts')).checkLocalBroker();
   try {
     const configuredAddress =
-      injectsAddress || added !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
+      injectsAddress || extensionTarget !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
     const bootstrapServer =
       configuredAddress || (injectsAddress || hasExplicitTarget ? targetOptions.bootstrapServer : LOCAL_BROKER);
     const usage = {
-      uses: clientKinds,
+      clientKinds,
       readsSchemas: connects.readsSchemas === true,
       changesData: usesOttlaSyntax && hasAction(connects.writes),
       // At a terminal, the action may still be chosen in a prompt.

@@ -14,7 +14,7 @@ import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/target-options.ts';
 
 /** A local instance (a broker, cluster or compose project) that a `--zookeeper` address may refer to. */
-export interface ZooKeeperOwner {
+export interface ZooKeeperCandidate {
   readonly name: string;
   /** The port of its `zookeeper-server-start`; undefined for a standalone broker. */
   readonly controllerPort: number | undefined;
@@ -43,7 +43,7 @@ function isRemote({ host, port }: ServerAddress): boolean {
   return (host.startsWith('127.') && host !== '127.0.0.1') || !isOnThisMachine(`${host}:${port}`);
 }
 
-function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
+function composeCandidates(project: LocalInstance): ZooKeeperCandidate[] {
   return clustersOf(project).map((cluster) => {
     const running = project.nodes.filter((node) => node.cluster === cluster && isAlive(node));
     return {
@@ -58,9 +58,9 @@ function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
   });
 }
 
-export function localZooKeeperOwners({ env }: CommandContext): ZooKeeperOwner[] {
+export function localZooKeeperCandidates({ env }: CommandContext): ZooKeeperCandidate[] {
   return localInstances(env).flatMap((instance) => {
-    if (instance.kind === 'compose') return composeOwners(instance);
+    if (instance.kind === 'compose') return composeCandidates(instance);
     const nodes = instance.nodes.flatMap((instanceNode) =>
       instanceNode.entry ? { node: instanceNode.entry, isRunning: isAlive(instanceNode) } : [],
     );
@@ -82,13 +82,17 @@ export function localZooKeeperOwners({ env }: CommandContext): ZooKeeperOwner[] 
  * The instances that match a ZooKeeper connect string, the likeliest first. A controller's port matches with any
  * chroot.
  */
-function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot = false): ZooKeeperOwner[] {
-  const { servers, chroot } = parseZooKeeperConnect(connect);
+function matchingCandidates(
+  zkConnect: string,
+  all: readonly ZooKeeperCandidate[],
+  isAnyChroot = false,
+): ZooKeeperCandidate[] {
+  const { servers, chroot } = parseZooKeeperConnect(zkConnect);
   const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));
   const matchesAddress = (address: ServerAddress): boolean =>
     ports.includes(address.port) ||
     servers.some((server) => server.host === address.host && server.port === address.port);
-  const isOwner = ({ controllerPort, keys, isBrokerRunning }: ZooKeeperOwner): boolean => {
+  const isMatch = ({ controllerPort, keys, isBrokerRunning }: ZooKeeperCandidate): boolean => {
     const configured = keys.map(parseZooKeeperConnect);
     if (controllerPort !== undefined)
       return ports.includes(controllerPort) || configured.some((each) => each.servers.some(matchesAddress));
@@ -100,53 +104,57 @@ function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot =
       (each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(identifiesInstance).some(matchesAddress),
     );
   };
-  return all.filter(isOwner).sort((a, b) => rankOf(b) - rankOf(a));
+  return all.filter(isMatch).sort((a, b) => rankOf(b) - rankOf(a));
 }
 
-function rankOf({ isControllerRunning, isBrokerRunning, hasDefaultPort, controllerPort }: ZooKeeperOwner): number {
+function rankOf({ isControllerRunning, isBrokerRunning, hasDefaultPort, controllerPort }: ZooKeeperCandidate): number {
   if (isControllerRunning) return 4;
   if (!isBrokerRunning) return 0;
   return controllerPort !== undefined ? 3 : 1 + Number(hasDefaultPort);
 }
 
 /** Returns the name of the instance that has the address; undefined for the broker on the default port. Throws TargetError. */
-export function chooseZooKeeperOwner(connect: string, all: readonly ZooKeeperOwner[]): string | undefined {
-  const mismatch = ({ name, keys }: ZooKeeperOwner): TargetError =>
+export function resolveZooKeeperInstance(zkConnect: string, all: readonly ZooKeeperCandidate[]): string | undefined {
+  const mismatch = ({ name, keys }: ZooKeeperCandidate): TargetError =>
     new TargetError(
-      `no local cluster has the ZooKeeper address ${connect}; "${name}" has ${keys[0]}`,
+      `no local cluster has the ZooKeeper address ${zkConnect}; "${name}" has ${keys[0]}`,
       `Correct the address, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
-  const [owner, second] = ownersOf(connect, all);
-  if (owner === undefined) {
-    const project = ownersOf(connect, all, true).find(({ compose }) => compose);
+  const [candidate, second] = matchingCandidates(zkConnect, all);
+  if (candidate === undefined) {
+    const project = matchingCandidates(zkConnect, all, true).find(({ compose }) => compose);
     if (project?.hasDefaultPort === false) throw mismatch(project);
     // The ZooKeeper of a project has further addresses inside its network.
     const other = all.find(({ hasDefaultPort, keys, compose }) => hasDefaultPort && keys.length > 0 && !compose);
     if (other !== undefined) throw mismatch(other);
     return undefined;
   }
-  const { name, keys } = owner;
+  const { name, keys } = candidate;
   if (keys.length === 0)
     throw new TargetError(
-      `no broker has joined the cluster "${name}" at ${connect}`,
+      `no broker has joined the cluster "${name}" at ${zkConnect}`,
       `Start one with kafka-server-start, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
-  if (!keys.some((key) => parseZooKeeperConnect(key).chroot === parseZooKeeperConnect(connect).chroot))
-    throw mismatch(owner);
-  if (!owner.isBrokerRunning)
+  if (
+    !keys.some(
+      (connectString) => parseZooKeeperConnect(connectString).chroot === parseZooKeeperConnect(zkConnect).chroot,
+    )
+  )
+    throw mismatch(candidate);
+  if (!candidate.isBrokerRunning)
     throw new TargetError(
-      `--zookeeper ${connect} belongs to "${name}", which has no running broker`,
+      `--zookeeper ${zkConnect} belongs to "${name}", which has no running broker`,
       `For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start this one, run: ottla start ${name}`,
     );
-  if (second !== undefined && rankOf(second) === rankOf(owner))
+  if (second !== undefined && rankOf(second) === rankOf(candidate))
     throw new TargetError(
-      `"${name}" and "${second.name}" are separate clusters with the ZooKeeper address ${connect}`,
+      `"${name}" and "${second.name}" are separate clusters with the ZooKeeper address ${zkConnect}`,
       `Select one with --profile, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
-  if (owner.controllerPort === undefined && owner.hasDefaultPort) return undefined;
-  if (owner.compose?.isFirst === false)
+  if (candidate.controllerPort === undefined && candidate.hasDefaultPort) return undefined;
+  if (candidate.compose?.isFirst === false)
     throw new TargetError(
-      `--zookeeper ${connect} belongs to "${name}", which has several clusters`,
+      `--zookeeper ${zkConnect} belongs to "${name}", which has several clusters`,
       `To select one, ${BOOTSTRAP_SERVER_HINT}.`,
     );
   return name;
@@ -156,37 +164,39 @@ export function chooseZooKeeperOwner(connect: string, all: readonly ZooKeeperOwn
  * Commands copied from tutorials have their author's chroot. It is ignored when no local instance has it, and the one
  * at the address has none.
  */
-export function withoutUnknownChroot(connect: string, all: readonly ZooKeeperOwner[]): string {
-  const { chroot } = parseZooKeeperConnect(connect);
-  const isKnown = all.some(({ keys }) => keys.some((key) => parseZooKeeperConnect(key).chroot === chroot));
-  return !isKnown && chrootsAt(connect, all).includes('') ? connect.replace(/\/.*/s, '') : connect;
+export function withoutUnknownChroot(zkConnect: string, all: readonly ZooKeeperCandidate[]): string {
+  const { chroot } = parseZooKeeperConnect(zkConnect);
+  const isKnown = all.some(({ keys }) =>
+    keys.some((connectString) => parseZooKeeperConnect(connectString).chroot === chroot),
+  );
+  return !isKnown && chrootsAt(zkConnect, all).includes('') ? zkConnect.replace(/\/.*/s, '') : zkConnect;
 }
 
 /** The instance whose `zookeeper-server-start` runs at the address, unless its brokers have another chroot. */
-export function controllerOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner | undefined {
-  const { chroot } = parseZooKeeperConnect(connect);
-  return ownersOf(connect, all).find(
+export function controllerOf(zkConnect: string, all: readonly ZooKeeperCandidate[]): ZooKeeperCandidate | undefined {
+  const { chroot } = parseZooKeeperConnect(zkConnect);
+  return matchingCandidates(zkConnect, all).find(
     ({ isControllerRunning, keys }) =>
-      isControllerRunning && keys.every((key) => parseZooKeeperConnect(key).chroot === chroot),
+      isControllerRunning && keys.every((connectString) => parseZooKeeperConnect(connectString).chroot === chroot),
   );
 }
 
 /** The chroots of the running clusters at an address. */
-export function chrootsAt(connect: string, all: readonly ZooKeeperOwner[]): string[] {
-  return ownersOf(connect, all, true).flatMap((owner) =>
-    rankOf(owner) > 0 ? owner.keys.map((key) => parseZooKeeperConnect(key).chroot) : [],
+export function chrootsAt(zkConnect: string, all: readonly ZooKeeperCandidate[]): string[] {
+  return matchingCandidates(zkConnect, all, true).flatMap((candidate) =>
+    rankOf(candidate) > 0 ? candidate.keys.map((connectString) => parseZooKeeperConnect(connectString).chroot) : [],
   );
 }
 
 /** Throws TargetError for a deletion that is meant for another machine or chroot. */
-export function checkDeletion(connect: string, all: readonly ZooKeeperOwner[]): void {
-  const remote = parseZooKeeperConnect(connect).servers.find(isRemote);
+export function checkDeletion(zkConnect: string, all: readonly ZooKeeperCandidate[]): void {
+  const remote = parseZooKeeperConnect(zkConnect).servers.find(isRemote);
   if (remote !== undefined)
     throw new TargetError(
       `--zookeeper names ${remote.host}, but without ZooKeeper this command would delete data of the local broker`,
       'Nothing was changed. Name a broker of that cluster with --bootstrap-server.',
     );
-  if (withoutUnknownChroot(connect, all) !== connect) chooseZooKeeperOwner(connect, all);
+  if (withoutUnknownChroot(zkConnect, all) !== zkConnect) resolveZooKeeperInstance(zkConnect, all);
 }
 
 /** Throws TargetError when no broker runs on the default port. */

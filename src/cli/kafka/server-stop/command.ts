@@ -17,7 +17,7 @@ import { examplesText } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { text } from '../../framework/tool-options/jopt.ts';
 import { KAFKA_VERSION } from '../../java/kafka-version.ts';
-import { findPastedArg, findStrayArg, strayArgMessage } from '../../runner/stray-args.ts';
+import { findStrayArg, findUnicodeMangledArg, strayArgMessage } from '../../runner/stray-args.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { tokenize } from '../parsers/jopt-tokens.ts';
 
@@ -63,16 +63,20 @@ function parseNodeFilter(argv: readonly string[], io: CommandContext): NodeFilte
     const absentOptions = Object.keys(OPTIONS).filter((name) => optionValue(name) === undefined);
     const isFile = (arg: string): boolean => /[./\\]/.test(arg) || (arg !== '' && existsSync(resolve(io.cwd, arg)));
     const files = positionals.filter(isFile).map((arg) => realDirectory(resolve(io.cwd, arg)));
-    const strays = positionals.filter((arg) => !isFile(arg));
+    const unexpectedArgs = positionals.filter((arg) => !isFile(arg));
     const [role, nodeId] = [optionValue('process-role'), optionValue('node-id')];
-    const strayArgProblem = findStrayArg({ args, unconsumed: nodeId === undefined ? strays : [], absentOptions });
+    const strayArgProblem = findStrayArg({
+      args,
+      unconsumed: nodeId === undefined ? unexpectedArgs : [],
+      absentOptions,
+    });
     // With --node-id, other arguments are ignored, for backward compatibility.
     return strayArgProblem === undefined
       ? { role, nodeId, files: nodeId === undefined ? files : [] }
       : reject(strayArgProblem);
   } catch (error) {
     if (!(error instanceof JoptError)) throw error;
-    return reject(findPastedArg(args) ?? error.message);
+    return reject(findUnicodeMangledArg(args) ?? error.message);
   }
 }
 
@@ -90,14 +94,17 @@ async function stop(node: RunningNode, io: CommandContext): Promise<boolean> {
  * Lists the stopped nodes. Kafka's script stops every node on the machine, which may be more than the user intended.
  */
 function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalInstance[], io: CommandContext): void {
-  const owners = nodes.map(({ pid }) => instances.find((instance) => instance.nodes.some((node) => node.pid === pid)));
+  const nodeInstances = nodes.map(({ pid }) =>
+    instances.find((instance) => instance.nodes.some((node) => node.pid === pid)),
+  );
   for (const [i, { nodeId, pid }] of nodes.entries()) {
-    const owner = owners[i];
+    const owner = nodeInstances[i];
     io.stderr.write(
       `Stopped node ${nodeId} (process ${pid})${owner === undefined ? '' : ` of ${instanceLabel(owner)}`}.\n`,
     );
   }
-  if (new Set(owners).size > 1) io.stderr.write('ottla stop NAME stops only one of them; ottla ps lists the names.\n');
+  if (new Set(nodeInstances).size > 1)
+    io.stderr.write('ottla stop NAME stops only one of them; ottla ps lists the names.\n');
 }
 
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */

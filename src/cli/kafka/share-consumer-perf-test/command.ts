@@ -4,7 +4,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { constructionFailure, illegalArgument } from '../../java/errors.ts';
 import type { Progress } from '../../terminal/progress.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import {
@@ -54,7 +54,7 @@ class SharePerfRun {
   readonly #line: PerfCommandLine;
   readonly #io: CommandContext;
   readonly #limits: PerfTestLimits;
-  readonly #format: (timeMs: number) => string;
+  readonly #formatTime: (timeMs: number) => string;
   readonly #members: Member[] = [];
   #recordCount = 0;
   #isClosed = false;
@@ -63,7 +63,7 @@ class SharePerfRun {
     this.#line = line;
     this.#io = io;
     this.#limits = limitsOf(line);
-    this.#format = dateFormat(line.valueOf('date-format') ?? '');
+    this.#formatTime = dateFormat(line.valueOf('date-format') ?? '');
   }
 
   async run(): Promise<void> {
@@ -100,23 +100,23 @@ class SharePerfRun {
     const { clock, stdout } = this.#io;
     const { recordLimit, timeoutMs, intervalMs } = this.#limits;
     const isDetailed = this.#line.has('show-detailed-stats') && this.#line.output === 'text';
-    let lastMs = clock.nowMs();
-    let reported = { ...ZERO_TOTALS, atMs: lastMs };
-    while (this.#recordCount < recordLimit && clock.nowMs() - lastMs <= timeoutMs && !this.#isClosed) {
+    let lastRecordMs = clock.nowMs();
+    let lastReport = { ...ZERO_TOTALS, atMs: lastRecordMs };
+    while (this.#recordCount < recordLimit && clock.nowMs() - lastRecordMs <= timeoutMs && !this.#isClosed) {
       const count = await member.consumer.poll(POLL_MS, (cursor) => {
         member.bytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
         member.consumer.acknowledge('ACCEPT');
       });
       if (count === 0) continue;
-      lastMs = clock.nowMs();
+      lastRecordMs = clock.nowMs();
       member.records += count;
       this.#recordCount += count;
       progress.advanceTo(Math.min(this.#recordCount, recordLimit));
-      if (!isDetailed || lastMs - reported.atMs < intervalMs) continue;
+      if (!isDetailed || lastRecordMs - lastReport.atMs < intervalMs) continue;
       stdout.write(
-        `${this.#formatStats(member, reported.atMs, lastMs, reported)} for share consumer ${member.number}\n`,
+        `${this.#formatStats(member, lastReport.atMs, lastRecordMs, lastReport)} for share consumer ${member.number}\n`,
       );
-      reported = { records: member.records, bytes: member.bytes, atMs: lastMs };
+      lastReport = { records: member.records, bytes: member.bytes, atMs: lastRecordMs };
     }
   }
 
@@ -127,8 +127,8 @@ class SharePerfRun {
       perSecond(value, elapsedMs),
     );
     return [
-      this.#format(startMs),
-      this.#format(endMs),
+      this.#formatTime(startMs),
+      this.#formatTime(endMs),
       (bytes / BYTES_PER_MB).toFixed(4),
       ...rates,
       records,
@@ -172,7 +172,7 @@ export const tool = joptTool(SPEC, async (line, io) => {
     run = new SharePerfRun(line, io);
     await run.run();
   } catch (error) {
-    throw messageAndTrace(constructionFailure('share consumer', error));
+    throw errorWithStackTrace(constructionFailure('share consumer', error));
   } finally {
     await run?.close(CLOSE_TIMEOUT_MS);
     shutdown.release();

@@ -71,7 +71,7 @@ export async function deleteOffsets(
   await printColumns(io, STATUS_COLUMNS, rows);
 }
 
-interface ShareReset {
+interface ShareResetOptions {
   readonly group: string;
   /** The values of `--topic`; none means all partitions of the group. */
   readonly topics: readonly string[];
@@ -83,15 +83,15 @@ interface ShareReset {
 }
 
 /** Runs `--reset-offsets`. It creates a group that does not exist. */
-export async function resetOffsets(context: GroupsContext, request: ShareReset): Promise<void> {
+export async function resetOffsets(context: GroupsContext, request: ShareResetOptions): Promise<void> {
   const { client, io, timeoutMs } = context;
   const { group, topics, scenario, exportCsv } = request;
   const groupOffsets = (await existsWithoutMembers(context, group))
     ? await listShareGroupOffsets(client, group, { timeoutMs })
     : [];
-  const before = new Map<string, number>();
+  const previousOffsets = new Map<string, number>();
   for (const { topic, partition, startOffset } of groupOffsets) {
-    if (startOffset !== undefined) before.set(partitionName(topic, partition), startOffset);
+    if (startOffset !== undefined) previousOffsets.set(partitionName(topic, partition), startOffset);
   }
   const partitions = topics.length > 0 ? await partitionsOfTopics(context, topics) : groupOffsets;
   await checkPartitions(context, partitions);
@@ -101,11 +101,11 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
     group,
     groupOptions,
     partitions,
-    currentOffsets: async () => before,
+    currentOffsets: async () => previousOffsets,
   });
   const missing = isTerminalOutput(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
   if (request.execute) await setOffsets(context, group, offsets);
-  const plans = offsets.length === 0 ? [] : [{ group, before, offsets }];
+  const plans = offsets.length === 0 ? [] : [{ group, previousOffsets, offsets }];
   await printPlans(context, { groupOptions, exportCsv }, plans);
   if (missing !== undefined) {
     const name = JSON.stringify(group);

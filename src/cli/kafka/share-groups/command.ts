@@ -21,7 +21,7 @@ const SPEC: CommandLineSpec<typeof SHARE_GROUPS_OPTIONS> = {
   options: SHARE_GROUPS_OPTIONS,
   helpMessage: 'This tool helps to list, describe, delete and manage the offsets of share groups.',
   parserErrors: 'uncaught',
-  connects: { writes: ['delete', 'delete-offsets', 'execute'], destroys: ['delete', 'delete-offsets', 'execute'] },
+  connects: { writes: ['delete', 'delete-offsets', 'execute'], deletesData: ['delete', 'delete-offsets', 'execute'] },
   promptedActions: { delete: ['group', 'all-groups'], 'delete-offsets': ['group', 'topic'] },
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all share groups',

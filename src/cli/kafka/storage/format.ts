@@ -56,8 +56,8 @@ function votersOf(parsed: ParsedArguments, config: StorageToolConfig, io: Comman
   let voters: VoterArgument[] | undefined;
   if (initialControllers !== undefined) voters = parseVoters(initialControllers);
   if (isStandalone) voters = standaloneVoter(config, io);
-  const needsChoice = config.isController && !config.hasStaticVoters && !parsed.has('no-initial-controllers');
-  if (needsChoice && voters === undefined) {
+  const requiresInitialVoters = config.isController && !config.hasStaticVoters && !parsed.has('no-initial-controllers');
+  if (requiresInitialVoters && voters === undefined) {
     throw terseError(
       'Because controller.quorum.voters is not set on this controller, you must specify one of the following: ' +
         '--standalone, --initial-controllers, or --no-initial-controllers.',
@@ -191,14 +191,14 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
         'Use --ignore-formatted to ignore this directory and format the others.',
     );
   }
-  const missing = inHashMapOrder(
+  const unformatted = inHashMapOrder(
     directoriesOf(config).filter((directory) => !formatted.includes(directory)),
     (directory) => directory,
   );
   const metadataVersion = plan.levels.get(METADATA_VERSION) ?? 0;
   const versionName = metadataVersionName(metadataVersion);
   if (parsed.output === 'text') {
-    if (missing.length === 0) io.stdout.write('All of the log directories are already formatted.\n');
+    if (unformatted.length === 0) io.stdout.write('All of the log directories are already formatted.\n');
     else {
       const printed = records.map(recordToString).join(', ');
       io.stdout.write(
@@ -207,7 +207,7 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
       );
     }
   }
-  for (const directory of missing) {
+  for (const directory of unformatted) {
     if (parsed.output === 'text') {
       io.stdout.write(
         `Formatting ${directoryKind(plan, directory)} ${directory} with metadata.version ${versionName}.\n`,
@@ -216,7 +216,7 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
     writeDirectory(plan, directory, records, io);
   }
   if (parsed.output === 'json') {
-    printJson(io, { formatted: missing, alreadyFormatted: formatted, features: Object.fromEntries(plan.levels) });
+    printJson(io, { formatted: unformatted, alreadyFormatted: formatted, features: Object.fromEntries(plan.levels) });
   }
   return 0;
 }

@@ -31,7 +31,7 @@ function required(properties: Properties, name: string): string {
   return value.trim();
 }
 
-const WHOLE_FILE = 'the configuration';
+const CONFIG_FILE_ORIGIN_KEY = 'the configuration';
 const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 
 function addressOf(listeners: readonly string[], name: string): { host: string; port: number } | undefined {
@@ -72,8 +72,8 @@ export function readNodeConfig(path: string, io: CommandContext): StorageToolCon
     return nodeConfigOf(properties);
   } catch (error) {
     // Attributes the error to the config file as a whole, because the property at fault may be absent from it.
-    io.target.origins.set(WHOLE_FILE, path);
-    reportInvalidSettings([WHOLE_FILE]);
+    io.target.origins.set(CONFIG_FILE_ORIGIN_KEY, path);
+    reportInvalidSettings([CONFIG_FILE_ORIGIN_KEY]);
     throw error;
   }
 }

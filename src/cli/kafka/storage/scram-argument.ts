@@ -4,7 +4,7 @@ import {
   MIN_ITERATIONS,
   SCRAM_HASHES,
   type ScramHash,
-  signature,
+  scramHmac,
   storedKeyOf,
 } from '../../../common/security/sasl/scram-keys.ts';
 import { terseError } from '../output/failures.ts';
@@ -112,8 +112,8 @@ export function parseScramArgument(argument: string, random: Random): BootstrapS
     name,
     mechanism: mechanism.id,
     salt,
-    storedKey: storedKeyOf(mechanism, signature(mechanism, salted, 'Client Key')),
-    serverKey: signature(mechanism, salted, 'Server Key'),
+    storedKey: storedKeyOf(mechanism, scramHmac(mechanism, salted, 'Client Key')),
+    serverKey: scramHmac(mechanism, salted, 'Server Key'),
     iterations,
   };
 }

@@ -21,8 +21,8 @@ const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
     '{java.io.tmpdir}/kafka-streams/<application.id> by default).\n* When long session timeout has been configured, active members could take longer to get expired on the broker thus blocking the reset job to complete. Use the "--force" option could remove those left-over members immediately. Make sure to stop all stream applications when this option is specified to avoid unexpected disruptions.\n\n*** Important! You will get wrong output if you don\'t clean up the local stores after running the reset tool!\n\n*** Warning! This tool makes irreversible changes to your application. It is strongly recommended that you run this once with "--dry-run" to preview your changes before making them.\n\n',
   parserErrors: 'message and usage',
   runsWithoutArguments: true,
-  connects: { writes: true, destroys: true, deprecatedConfigOption: 'config-file', hasDefaultAddress: true },
-  failure,
+  connects: { writes: true, deletesData: true, deprecatedConfigOption: 'config-file', hasDefaultAddress: true },
+  mapError,
   examples: {
     '--bootstrap-server localhost:9092 --application-id my-app --input-topics t --dry-run':
       'Show what a reset would do',
@@ -66,7 +66,7 @@ async function reset(line: ResetCommandLine, io: CommandContext): Promise<number
   );
 }
 
-function failure(thrown: unknown): CommandError {
+function mapError(thrown: unknown): CommandError {
   // The group tools wrap the ParseException of an invalid datetime; this tool does not.
   const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
   const prefix = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? `ERROR: ${RESET_FAILED}\n` : '';

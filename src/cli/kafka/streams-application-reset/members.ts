@@ -15,7 +15,7 @@ import { describeGroup } from '../streams-groups/describe.ts';
 const DESCRIBE_TIMEOUT_MS = 10_000;
 const STOP_INSTANCES_HINT = 'Make sure to stop all running application instances before running the reset tool.';
 
-function stillActive(message: string, reason = message): JavaException {
+function groupActiveError(message: string, reason = message): JavaException {
   return new JavaException('java.lang.IllegalStateException', message, { cause: new Error(reason) });
 }
 
@@ -34,7 +34,7 @@ export async function requireStopped(
   }
   if (group === undefined || group.members.length === 0) return;
   if (!force) {
-    throw stillActive(
+    throw groupActiveError(
       `Consumer group '${groupId}' is still active and has following members: [${group.members.map(memberText).join(', ')}]. ` +
         `${STOP_INSTANCES_HINT} You can use option '--force' to remove active members from the group.`,
       `the application ${safeLine(groupId)} still has members. Stop its instances; if they have stopped, --force removes them`,
@@ -53,7 +53,7 @@ async function requireNoStreamsMembers(context: GroupsContext, groupId: string):
   const group = await describeGroup(context, groupId);
   if (!(group instanceof KafkaError)) {
     if (group.members.length > 0)
-      throw stillActive(`Streams group '${groupId}' is still active. ${STOP_INSTANCES_HINT}`);
+      throw groupActiveError(`Streams group '${groupId}' is still active. ${STOP_INSTANCES_HINT}`);
   } else if (group.errorName !== 'GROUP_ID_NOT_FOUND' && group.errorName !== 'UNSUPPORTED_VERSION') {
     throw futureException(group);
   }

@@ -7,7 +7,7 @@ import { readToolFile } from '../admin/json-file.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
 import { logOffsets } from '../group-tools/offsets.ts';
-import { currentOffsets, type ResetScenario, timeOf } from '../group-tools/reset.ts';
+import { currentOffsets, parseTimeOption, type ResetScenario } from '../group-tools/reset.ts';
 
 export const PARSE_EXCEPTION = 'java.text.ParseException';
 export const IO_EXCEPTION = 'java.io.IOException';
@@ -67,7 +67,7 @@ async function offsetResolver(
     }
     case 'to-datetime':
     case 'by-duration': {
-      const ms = timeOf(scenario.kind, scenario.text);
+      const ms = parseTimeOption(scenario.kind, scenario.text);
       const found = await logOffsets(
         context,
         partitions,

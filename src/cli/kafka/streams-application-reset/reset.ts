@@ -22,7 +22,7 @@ import { looksInternal } from '../streams-groups/topology.ts';
 import { requireStopped } from './members.ts';
 import { planInputOffsets } from './offsets.ts';
 
-export interface ApplicationReset {
+export interface ApplicationResetOptions {
   readonly applicationId: string;
   readonly inputTopics: readonly string[];
   /** Topics that the application writes and reads. Their offsets go to the end. */
@@ -43,7 +43,7 @@ function printLines({ io, json }: GroupsContext, ...lines: string[]): void {
 }
 
 /** Resets the offsets and deletes the internal topics. Resolves to the exit code, which is 1 when a topic does not exist. */
-export async function resetApplication(context: GroupsContext, request: ApplicationReset): Promise<number> {
+export async function resetApplication(context: GroupsContext, request: ApplicationResetOptions): Promise<number> {
   const { applicationId, inputTopics, intermediateTopics, isDryRun } = request;
   await requireStopped(context, applicationId, request);
   const listings = await withExecutionException(listTopics(context.client));
@@ -66,7 +66,11 @@ export async function resetApplication(context: GroupsContext, request: Applicat
   return missingTopics.length > 0 ? 1 : 0;
 }
 
-function printPreamble(context: GroupsContext, request: ApplicationReset, missingTopics: readonly string[]): void {
+function printPreamble(
+  context: GroupsContext,
+  request: ApplicationResetOptions,
+  missingTopics: readonly string[],
+): void {
   const { inputTopics, intermediateTopics } = request;
   const print = (line: string) => printLines(context, line);
   if (request.isDryRun)
@@ -86,7 +90,7 @@ function printPreamble(context: GroupsContext, request: ApplicationReset, missin
 
 async function resetOffsets(
   context: GroupsContext,
-  request: ApplicationReset,
+  request: ApplicationResetOptions,
   existing: readonly string[],
 ): Promise<PlannedOffset[]> {
   const { applicationId: group, inputTopics, intermediateTopics } = request;
@@ -123,8 +127,8 @@ async function resetOffsets(
   );
   const offsets = [...inputs, ...intermediates].sort(comparePartitions);
   if (isTable) {
-    const before = await currentOffsets(context, group);
-    await printPlans(context, { exportCsv: false, groupOptions: [group] }, [{ group, before, offsets }]);
+    const previousOffsets = await currentOffsets(context, group);
+    await printPlans(context, { exportCsv: false, groupOptions: [group] }, [{ group, previousOffsets, offsets }]);
   }
   if (!request.isDryRun) await setOffsets(context, group, offsets);
   printLines(context, 'Done.');
@@ -133,7 +137,7 @@ async function resetOffsets(
 
 async function deleteTopicsOf(
   context: GroupsContext,
-  { internalTopics, isDryRun }: ApplicationReset,
+  { internalTopics, isDryRun }: ApplicationResetOptions,
   inferred: readonly string[],
 ): Promise<readonly string[]> {
   const { io } = context;

@@ -116,13 +116,13 @@ export async function deleteStreamsGroups(
   }
 }
 
-interface StreamsReset extends ResetOffsetsOptions {
+interface StreamsResetOptions extends ResetOffsetsOptions {
   /** The internal topics to delete after the offsets are set. */
   readonly internalTopics: readonly string[] | 'all';
 }
 
 /** Runs `--reset-offsets`. */
-export async function resetOffsets(context: GroupsContext, request: StreamsReset): Promise<void> {
+export async function resetOffsets(context: GroupsContext, request: StreamsResetOptions): Promise<void> {
   const plans: GroupPlan[] = [];
   for (const group of inHashMapOrder([...new Set(request.groups)], (name) => name))
     plans.push(await resetGroup(context, request, group));
@@ -130,27 +130,27 @@ export async function resetOffsets(context: GroupsContext, request: StreamsReset
   if (request.promptsToExecute) await confirmAndSetOffsets(context, plans);
 }
 
-async function resetGroup(context: GroupsContext, request: StreamsReset, group: string): Promise<GroupPlan> {
+async function resetGroup(context: GroupsContext, request: StreamsResetOptions, group: string): Promise<GroupPlan> {
   const description = await describeGroup(context, group);
   const isUnknown = description instanceof KafkaError;
   if (isUnknown && description.errorName !== 'GROUP_ID_NOT_FOUND') throw runtimeException(futureException(description));
   if (!isUnknown && description.members.length > 0) {
     const requirement = `Assignments can only be reset if the group '${group}' is inactive`;
     printError(context.io, `${requirement}, but the current state is ${description.groupState}.`);
-    return { group, before: new Map(), offsets: [] };
+    return { group, previousOffsets: new Map(), offsets: [] };
   }
-  const before = await currentOffsets(context, group);
-  const partitions = await scopeOf(context, request, group, before);
+  const previousOffsets = await currentOffsets(context, group);
+  const partitions = await partitionsToReset(context, request, group, previousOffsets);
   const scenario = request.scenario ?? request.rejectOrPrompt(NO_SCENARIO, 'scenario');
   // Kafka's tool goes on and deletes the state of an application whose offsets it has not reset.
-  if (partitions === undefined) return { group, before, offsets: [] };
+  if (partitions === undefined) return { group, previousOffsets, offsets: [] };
   const { groupOptions, internalTopics } = request;
   const offsets = await planOffsets(context, {
     scenario,
     group,
     groupOptions,
     partitions,
-    currentOffsets: async () => before,
+    currentOffsets: async () => previousOffsets,
   });
   if (request.execute && offsets.length > 0) await setOffsets(context, group, offsets);
   if (request.execute && !isUnknown) {
@@ -164,11 +164,16 @@ async function resetGroup(context: GroupsContext, request: StreamsReset, group: 
     else if (failure !== undefined)
       printError(context.io, `${failed} due to ${throwableText(failure.error)}`, futureException(failure.error));
   }
-  return { group, before, offsets };
+  return { group, previousOffsets, offsets };
 }
 
 /** The partitions to reset; undefined when the group has no offset for one of them. */
-async function scopeOf(context: GroupsContext, request: StreamsReset, group: string, committed: GroupPlan['before']) {
+async function partitionsToReset(
+  context: GroupsContext,
+  request: StreamsResetOptions,
+  group: string,
+  committed: GroupPlan['previousOffsets'],
+) {
   if (request.allTopics) return inputPartitions(context, group);
   if (request.topics.length === 0 && request.scenario?.kind !== 'from-file') {
     request.rejectOrPrompt('One of the reset scopes should be defined: --all-input-topics, --input-topic.', 'scope');

@@ -31,7 +31,7 @@ const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
   options: STREAMS_GROUPS_OPTIONS,
   helpMessage: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
   parserErrors: 'message',
-  connects: { writes: ['delete', 'delete-offsets', 'execute'], destroys: ['delete', 'delete-offsets', 'execute'] },
+  connects: { writes: ['delete', 'delete-offsets', 'execute'], deletesData: ['delete', 'delete-offsets', 'execute'] },
   promptedActions: {
     delete: ['group', 'all-groups', 'delete-all-internal-topics'],
     'delete-offsets': ['group', 'input-topic', 'all-input-topics'],

@@ -27,9 +27,11 @@ export function topologyText({ subtopologies, globalStores }: TopologyDescriptio
   ].join('');
 }
 
-function nodeText(node: TopologyNode, neighbours: readonly TopologyNode[]): string {
+function nodeText(node: TopologyNode, subtopologyNodes: readonly TopologyNode[]): string {
   const list = (names: readonly string[]) => names.toSorted().join(', ');
-  const predecessors = neighbours.filter(({ successors }) => successors.includes(node.name)).map(({ name }) => name);
+  const predecessors = subtopologyNodes
+    .filter(({ successors }) => successors.includes(node.name))
+    .map(({ name }) => name);
   const outputs = `\n      --> ${list(node.successors) || 'none'}`;
   const inputs = `\n      <-- ${list(predecessors) || 'none'}`;
   if (node.nodeType === SOURCE_NODE) return `Source: ${node.name} (topics: [${list(node.sourceTopics)}])${outputs}`;

@@ -85,7 +85,7 @@ async function create({ line, admin, io }: ActionContext): Promise<void> {
   const replicationFactor = line.integerOf('replication-factor');
   const assignment = line.valueOf('replica-assignment');
   const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
-  const configs = parseTopicConfigs(line.valuesGiven('config'));
+  const configs = parseTopicConfigs(line.explicitValuesOf('config'));
   checkTopicConfigs(configs);
   if (/[._]/.test(name)) io.stdout.write(COLLISION_WARNING);
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32_767)) {
@@ -125,8 +125,8 @@ async function list(context: ActionContext): Promise<void> {
 }
 
 async function alterConfigs({ line, admin, io }: ActionContext, topics: readonly string[]): Promise<void> {
-  const added = parseTopicConfigs(line.valuesGiven('config'));
-  const deleted = new Set(line.valuesGiven('delete-config').map((name) => name.trim()));
+  const added = parseTopicConfigs(line.explicitValuesOf('config'));
+  const deleted = new Set(line.explicitValuesOf('delete-config').map((name) => name.trim()));
   checkTopicConfigs(added);
   checkTopicConfigNames(deleted);
   const ops = [

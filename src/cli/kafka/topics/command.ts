@@ -3,12 +3,12 @@ import { type CommandError, usageError } from '../../framework/error.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { ACTIONS, altersConfigs, TOPICS_OPTIONS, type TopicsCommandLine } from './options.ts';
 import { translateSubcommand } from './subcommands.ts';
 
-const REPORTS = [
+const PARTITION_FILTER_OPTIONS = [
   'under-replicated-partitions',
   'under-min-isr-partitions',
   'at-min-isr-partitions',
@@ -24,7 +24,7 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
   helpMessage: 'This tool helps to create, delete, describe, or change a topic.',
   noArgumentsMessage: 'Create, delete, describe, or change a topic.',
   parserErrors: 'message and trace',
-  connects: { writes: ['create', 'alter', 'delete'], destroys: ['delete'] },
+  connects: { writes: ['create', 'alter', 'delete'], deletesData: ['delete'] },
   supportsJsonOutput: true,
   promptedActions: {
     create: ['topic', 'partitions', 'replication-factor', 'replica-assignment', 'config', 'if-not-exists'],
@@ -41,7 +41,7 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
   },
 };
 
-const DESCRIBE_ONLY_OPTIONS = [...REPORTS, 'topics-with-overrides'] as const;
+const DESCRIBE_ONLY_OPTIONS = [...PARTITION_FILTER_OPTIONS, 'topics-with-overrides'] as const;
 
 /** Checks the options that an action does not accept, in the order of Kafka's error messages. */
 function checkForbidden(line: TopicsCommandLine, io: CommandContext): void {
@@ -61,7 +61,7 @@ function checkForbidden(line: TopicsCommandLine, io: CommandContext): void {
   forbid('partitions', allExcept('create', 'alter'));
   forbid('replication-factor', allExcept('create'));
   forbid('replica-assignment', allExcept('create', 'alter'));
-  for (const report of REPORTS) line.forbidWith(report, 'topics-with-overrides');
+  for (const report of PARTITION_FILTER_OPTIONS) line.forbidWith(report, 'topics-with-overrides');
   for (const report of DESCRIBE_ONLY_OPTIONS) forbid(report, allExcept('describe'));
   forbid('if-exists', allExcept('alter', 'delete', 'describe'));
   forbid('if-not-exists', allExcept('create'));
@@ -79,7 +79,7 @@ function checkArgs(line: TopicsCommandLine, io: CommandContext): TopicsAction {
         'The config will be fully removed in future releases.\n',
     );
   }
-  if (!line.has('bootstrap-server')) throw messageAndTrace(illegalArgument('--bootstrap-server must be specified'));
+  if (!line.has('bootstrap-server')) throw errorWithStackTrace(illegalArgument('--bootstrap-server must be specified'));
   if (line.has('describe') && line.has('if-exists')) {
     if (!line.has('topic') && !line.has('topic-id')) {
       line.reject('--topic or --topic-id is required to describe a topic');
@@ -97,9 +97,9 @@ function checkArgs(line: TopicsCommandLine, io: CommandContext): TopicsAction {
 
 /** Suggests the kafka-configs command for a user who typed `--alter` with configs. */
 function useKafkaConfigsError(line: TopicsCommandLine, io: CommandContext): CommandError {
-  const topic = line.valuesGiven('topic')[0] ?? 'TOPIC';
-  const added = line.valuesGiven('config').map((config) => config.replace(/=([^=[]*,[^=]*)$/, '=[$1]'));
-  const changes = Object.entries({ '--add-config': added, '--delete-config': line.valuesGiven('delete-config') });
+  const topic = line.explicitValuesOf('topic')[0] ?? 'TOPIC';
+  const added = line.explicitValuesOf('config').map((config) => config.replace(/=([^=[]*,[^=]*)$/, '=[$1]'));
+  const changes = Object.entries({ '--add-config': added, '--delete-config': line.explicitValuesOf('delete-config') });
   const args = changes.flatMap(([option, values]) => (values.length > 0 ? [option, values.join(',')] : []));
   const command = suggestOnTarget(io, io.calledAs.replace(/topics?/, 'configs'), [
     '--alter',
@@ -115,8 +115,8 @@ export const tool = joptTool(SPEC, async (parsed, io) => {
   const changesConfigs = parsed.has('config') || (parsed.has('delete-config') && !parsed.has('partitions'));
   if (io.terminal.stderr && parsed.has('alter') && changesConfigs && !altersConfigs(parsed, io))
     throw useKafkaConfigsError(parsed, io);
-  const prompts = canPrompt(io) && parsed.count(...ACTIONS) === 1;
-  const line = prompts ? await (await import('./prompts.ts')).promptForMissingArgs(parsed, io) : parsed;
+  const shouldPrompt = canPrompt(io) && parsed.count(...ACTIONS) === 1;
+  const line = shouldPrompt ? await (await import('./prompts.ts')).promptForMissingArgs(parsed, io) : parsed;
   const action = checkArgs(line, io);
   await (await import('./actions.ts')).runAction(action, line, io);
 });

@@ -80,7 +80,7 @@ function partitionLine(topic: string, { info, reassignment }: DescribedPartition
 }
 
 /** The filter for options such as `--under-replicated-partitions`; undefined when none of them is set. */
-function reportFilter(
+function partitionFilter(
   line: TopicsCommandLine,
   liveBrokers: ReadonlySet<number>,
 ): ((topic: DescribedTopic, partition: DescribedPartition) => boolean) | undefined {
@@ -131,7 +131,7 @@ async function withConfigsAndReassignments(
     resources.length === 0 ? [] : describeConfigs(admin, resources),
     partitions.length === 0 ? [] : reassignmentsOf(admin, partitions),
   ]);
-  const byPartition = new Map(reassignments.map((move) => [nameOfPartition(move), move]));
+  const byPartition = new Map(reassignments.map((reassignment) => [nameOfPartition(reassignment), reassignment]));
   return ordered.map((description, i) => {
     const described = configs[i];
     if (described?.error !== undefined) throw described.error;
@@ -202,7 +202,7 @@ export async function printDescriptions(
     withConfigsAndReassignments(admin, descriptions),
     describeCluster(admin),
   ]);
-  const filter = reportFilter(line, new Set(cluster.nodes.map(({ id }) => id)));
+  const filter = partitionFilter(line, new Set(cluster.nodes.map(({ id }) => id)));
   const onlyOverridden = line.has('topics-with-overrides');
   const selected = topics
     .filter((topic) => !onlyOverridden || filter !== undefined || overrides(topic).length > 0)

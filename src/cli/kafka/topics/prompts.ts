@@ -9,7 +9,7 @@ import { MAX_PROMPTED_PARTITIONS, promptForNewTopic } from '../../terminal/new-t
 import { confirmDeletion, integerValidator, promptName, promptText } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { SHORT_TIMEOUTS } from '../admin/resource-name-lookup.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import type { TopicsCommandLine } from './options.ts';
 
 async function promptForCreateArgs(
@@ -65,6 +65,6 @@ export async function promptForMissingArgs(parsed: TopicsCommandLine, io: Comman
       ),
     );
   } catch (error) {
-    throw messageAndTrace(error);
+    throw errorWithStackTrace(error);
   }
 }

@@ -3,7 +3,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../../java/kafka-version.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { messageAndTrace } from '../output/failures.ts';
+import { errorWithStackTrace } from '../output/failures.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { requestFailure } from './failure.ts';
 import { TRANSACTIONS_PARSER } from './options.ts';
@@ -19,8 +19,8 @@ const SPEC: ArgparseSpec = {
       ? 'abort is for a transaction that hangs in one partition. To abort the transaction of an id, use ' +
         'forceTerminateTransaction --transactionalId ID'
       : undefined,
-  connects: { writes: ['abort', 'forceTerminateTransaction'], destroys: ['abort', 'forceTerminateTransaction'] },
-  failure: messageAndTrace,
+  connects: { writes: ['abort', 'forceTerminateTransaction'], deletesData: ['abort', 'forceTerminateTransaction'] },
+  mapError: errorWithStackTrace,
   version: `${KAFKA_VERSION} (Commit:${KAFKA_COMMIT})`,
   examples: {
     '--bootstrap-server localhost:9092 list': 'List transactional IDs',

@@ -64,13 +64,13 @@ async function partitionsToSearch({ admin, parsed }: SubcommandContext): Promise
   return found;
 }
 
-async function findOverdue(
+async function findOpenPastTimeout(
   context: SubcommandContext,
   partitions: readonly TopicPartition[],
 ): Promise<OpenTransaction[]> {
   const { admin, parsed, io } = context;
   const brokerId = parsed.numberOf('broker-id');
-  const maxMs = (parsed.numberOf('max-transaction-timeout') ?? 0) * MINUTE_MS;
+  const maxTransactionTimeoutMs = (parsed.numberOf('max-transaction-timeout') ?? 0) * MINUTE_MS;
   const open: OpenTransaction[] = [];
   for (const batch of batches(partitions)) {
     const brokerText = brokerId === undefined ? 'Optional.empty' : `Optional[${brokerId}]`;
@@ -81,7 +81,8 @@ async function findOverdue(
     for (const { topic, partition } of batch) {
       for (const producer of valueOrThrow(errorPrefix, results.get(partitionName(topic, partition)) ?? [])) {
         const isOpen = producer.currentTransactionStartOffset !== -1;
-        if (isOpen && io.clock.nowMs() - producer.lastTimestamp > maxMs) open.push({ topic, partition, producer });
+        if (isOpen && io.clock.nowMs() - producer.lastTimestamp > maxTransactionTimeoutMs)
+          open.push({ topic, partition, producer });
       }
     }
   }
@@ -124,7 +125,7 @@ export async function findHanging(
   if (parsed.has('partition') && !parsed.has('topic')) {
     throw terseError('The --partition argument requires --topic to be provided');
   }
-  const open = await findOverdue(context, await partitionsToSearch(context));
+  const open = await findOpenPastTimeout(context, await partitionsToSearch(context));
   const producerIds = [...new Set(open.map(({ producer }) => producer.producerId))];
   const transactions =
     open.length === 0 ? new Map<ExactInt64, TransactionDescription>() : await transactionsOf(context, producerIds);

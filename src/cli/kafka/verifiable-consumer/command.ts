@@ -47,7 +47,7 @@ function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, st
   return properties;
 }
 
-interface Summary {
+interface RecordSetSummary {
   readonly topic: string;
   readonly partition: number;
   count: number;
@@ -96,8 +96,8 @@ class VerifiableRun {
     }
   }
 
-  async #poll(consumer: GroupConsumer): Promise<Summary[] | undefined> {
-    const summaries = new Map<string, Summary>();
+  async #poll(consumer: GroupConsumer): Promise<RecordSetSummary[] | undefined> {
+    const summaries = new Map<string, RecordSetSummary>();
     const records: Record<string, unknown>[] = [];
     const verbose = this.#args.has('verbose');
     const count = await Promise.race([
@@ -130,7 +130,7 @@ class VerifiableRun {
     return [...summaries.values()];
   }
 
-  async #commit(consumer: GroupConsumer, summaries: readonly Summary[]): Promise<void> {
+  async #commit(consumer: GroupConsumer, summaries: readonly RecordSetSummary[]): Promise<void> {
     const offsets = summaries.map(({ topic, partition, maxOffset }) => ({ topic, partition, offset: maxOffset + 1 }));
     try {
       await consumer.commit(offsets);

@@ -62,12 +62,12 @@ class VerifiableRun {
   #acked = 0;
   #startedMs = 0;
   #isStopped = false;
-  readonly #pause: InterruptibleSleep;
+  readonly #sleep: InterruptibleSleep;
 
   constructor(args: ParsedArguments, io: CommandContext) {
     this.#args = args;
     this.#io = io;
-    this.#pause = new InterruptibleSleep(io.clock);
+    this.#sleep = new InterruptibleSleep(io.clock);
     this.#topic = args.valueOf('topic') ?? '';
     this.#maxMessages = args.numberOf('max-messages') ?? -1;
     this.#throughput = args.numberOf('throughput') ?? -1;
@@ -80,7 +80,7 @@ class VerifiableRun {
 
   stop(): void {
     this.#isStopped = true;
-    this.#pause.wake();
+    this.#sleep.wake();
   }
 
   onBatchComplete(result: BatchResult): void {
@@ -127,7 +127,7 @@ class VerifiableRun {
       }
       if (createTimeMs >= 0) createTimeMs += this.#io.clock.nowMs() - this.#startedMs;
       const delayMs = throttle.delayMs(i + 1);
-      if (delayMs > 0 || i % YIELD_INTERVAL_RECORDS === YIELD_INTERVAL_RECORDS - 1) await this.#pause.wait(delayMs);
+      if (delayMs > 0 || i % YIELD_INTERVAL_RECORDS === YIELD_INTERVAL_RECORDS - 1) await this.#sleep.wait(delayMs);
     }
   }
 

@@ -4,7 +4,7 @@ import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { warn } from '../../framework/warnings.ts';
-import { messageAndTrace, printFailure } from '../output/failures.ts';
+import { errorWithStackTrace, printFailure } from '../output/failures.ts';
 
 const SUMMARY = 'Show brokers, topics and the controller as znodes';
 const EXAMPLES = {
@@ -32,7 +32,7 @@ async function runLines(connect: string, io: CommandContext): Promise<number> {
     try {
       if (args.length > 0) await execute(connect, args, io);
     } catch (error) {
-      exitCode = printFailure(io, messageAndTrace(error));
+      exitCode = printFailure(io, errorWithStackTrace(error));
     }
     await io.stdout.drained();
     prompt();
@@ -62,6 +62,6 @@ export const tool: Tool = {
   summary: SUMMARY,
   examples: EXAMPLES,
   takesTarget: true,
-  failure: messageAndTrace,
+  mapError: errorWithStackTrace,
   run,
 };

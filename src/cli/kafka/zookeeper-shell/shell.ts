@@ -14,10 +14,10 @@ import { withAdmin } from '../admin/admin-session.ts';
 import { terseError } from '../output/failures.ts';
 import {
   checkLocalBroker,
-  chooseZooKeeperOwner,
   chrootsAt,
   controllerOf,
-  localZooKeeperOwners,
+  localZooKeeperCandidates,
+  resolveZooKeeperInstance,
 } from '../runner/zookeeper-option.ts';
 import { emptyClusterZnodes, readZnodes, SUPPORTED_PATH, type Znodes } from './znodes.ts';
 
@@ -31,12 +31,12 @@ const hasExplicitTarget = ({ target: { options } }: CommandContext): boolean =>
 const isAtOrBelow = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
 
 async function znodesOfCluster(connect: string, path: string, io: CommandContext): Promise<Znodes> {
-  const owners = hasExplicitTarget(io) ? [] : localZooKeeperOwners(io);
+  const owners = hasExplicitTarget(io) ? [] : localZooKeeperCandidates(io);
   const controller = controllerOf(connect, owners);
   // Start scripts poll /brokers/ids. Only a broker can list the topics of a cluster that has had brokers.
   if (controller?.isBrokerRunning === false && (controller.keys.length === 0 || !/topics|cluster/.test(path)))
     return emptyClusterZnodes();
-  const profile = chooseZooKeeperOwner(connect, owners);
+  const profile = resolveZooKeeperInstance(connect, owners);
   const usesDefaultBroker = profile === undefined && !hasExplicitTarget(io);
   if (usesDefaultBroker) await checkLocalBroker();
   const targetOptions = {
@@ -65,7 +65,7 @@ async function znodesOfCluster(connect: string, path: string, io: CommandContext
 async function subtree(connect: string, path: string, io: CommandContext): Promise<Znodes> {
   const { chroot: addressChroot } = parseZooKeeperConnect(connect);
   const absolute = addressChroot + path;
-  const knownChroots = hasExplicitTarget(io) ? [] : chrootsAt(connect, localZooKeeperOwners(io));
+  const knownChroots = hasExplicitTarget(io) ? [] : chrootsAt(connect, localZooKeeperCandidates(io));
   const chroots = knownChroots.length > 0 ? knownChroots : [addressChroot];
   const all: Znodes = new Map(chroots.map((each) => [each, null]));
   const chroot = chroots.sort().findLast((each) => isAtOrBelow(absolute, each));

@@ -53,7 +53,7 @@ function apply(
   skipped?: ReadonlyMap<string, Acl>,
 ) {
   const showCommand = suggestOnTarget(session.io, 'ottla acls list', []);
-  const labels = { participle: `${change}d`, permission: 'Alter on the cluster', showCommand };
+  const labels = { pastTense: `${change}d`, permission: 'Alter on the cluster', showCommand };
   return applyChange(session, async () => {
     const results = await changeAcls(
       adminContextOf(session),

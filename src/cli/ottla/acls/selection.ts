@@ -64,7 +64,7 @@ export function operationsOn(type: string, { operation = [], producer, consumer 
 export const hasOperations = ({ operation, producer, consumer }: AclOptions): boolean =>
   (operation ?? producer ?? consumer) !== undefined;
 
-function checkComplete(options: AclOptions): void {
+function validateCreateOptions(options: AclOptions): void {
   const { principal, resourcePatternType: pattern, operation, producer, consumer, topic, group } = options;
   const permissions = optionsByPermission(options).filter(
     ({ principals, hosts }) => principals.length > 0 || hosts !== undefined,
@@ -91,7 +91,7 @@ function checkComplete(options: AclOptions): void {
 
 /** The ACLs to create. Each resource gets those of the operations that its type has. Throws CommandError. */
 export function newAcls(options: AclOptions): Acl[] {
-  checkComplete(options);
+  validateCreateOptions(options);
   const acls = resourcesOf(options).flatMap(({ type, name: resourceName, isPrefix }) => {
     const valid: readonly AclOperationName[] = [...OPERATIONS_BY_RESOURCE[type], 'ALL'];
     const operations = operationsOn(type, options).filter((name) => valid.includes(name));

@@ -27,7 +27,7 @@ export function rejectSubcommand(
 /** The strings used to report the outcome of a change. */
 export interface ChangeLabels {
   /** Completes "the user was ...", such as `deleted`. */
-  readonly participle: string;
+  readonly pastTense: string;
   /** The permission that the change needs. */
   readonly permission: string;
   /** The command that shows whether the change is made. */
@@ -39,7 +39,7 @@ export function createItemReport(labels: ChangeLabels, name: string, item: strin
   return itemReport(
     name,
     item,
-    labels.participle,
+    labels.pastTense,
     resultWithPermissionHint(result, labels.permission),
     () => labels.showCommand,
   );

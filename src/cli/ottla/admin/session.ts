@@ -25,14 +25,14 @@ export interface AdminSession<Options = AdminOptions> {
 }
 
 /**
- * Connects and runs `work`. An error's outcome defaults to `refused` (nothing changed), because only `applyChange`
+ * Connects and runs `action`. An error's outcome defaults to `refused` (nothing changed), because only `applyChange`
  * modifies the cluster.
  */
 export async function withSession<Options extends AdminOptions, T>(
   args: readonly string[],
   options: Options,
   io: CommandContext,
-  work: (session: AdminSession<Options>) => Promise<T>,
+  action: (session: AdminSession<Options>) => Promise<T>,
 ): Promise<T> {
   if (options.unsupported !== undefined) throw options.unsupported;
   const names = [...new Set([...args, ...(options.names ?? [])])];
@@ -44,16 +44,16 @@ export async function withSession<Options extends AdminOptions, T>(
       // awaits the result.
       if (!io.writes) void Promise.allSettled([getAuthorizedOperations(admin), isRemote(connection.target, admin, io)]);
       const hasUserTimeout = connection.settings.has('default.api.timeout.ms');
-      return work({ admin, target: connection.target, io, options, names, initialMetadata, hasUserTimeout });
+      return action({ admin, target: connection.target, io, options, names, initialMetadata, hasUserTimeout });
     });
   } catch (thrown) {
     const error = await (await import('../../framework/classify-error.ts')).classifyError(thrown);
     const { outcome = 'refused', hint = '' } = error.details;
     // An error about one of several items does not say whether the others were changed, except for these two.
-    const isExplicit = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
-    const hasOthers = names.filter((arg) => !arg.includes('=')).length > 1;
-    const isUnclear = io.writes && outcome === 'refused' && hasOthers && !isExplicit;
-    throw error.with(isUnclear ? { outcome, hint: `Nothing was changed. ${hint}`.trim() } : { outcome });
+    const messageStatesOutcome = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
+    const hasMultipleItems = names.filter((arg) => !arg.includes('=')).length > 1;
+    const needsOutcomeHint = io.writes && outcome === 'refused' && hasMultipleItems && !messageStatesOutcome;
+    throw error.with(needsOutcomeHint ? { outcome, hint: `Nothing was changed. ${hint}`.trim() } : { outcome });
   }
 }
 

@@ -22,11 +22,11 @@ const MAX_STATUS_NOTES = 5;
 export async function observerFor({ admin, target, io, options }: AdminSession): Promise<GroupObserver> {
   if (options.exact !== true && (await isRemote(target, admin, io))) setMetadataOnly(admin);
   const { clusterId } = admin.metadata;
-  const last = io.target.observation;
+  const last = io.target.groupHistory;
   const diagnosticsSource = localDiagnostics(admin, io);
   const previous = last?.clusterId === clusterId ? last?.observer : undefined;
   const observer = new GroupObserver(diagnosticsSource, commandPrefixFor(target, io), { previous });
-  io.target.observation = { clusterId, observer, missingHistory: diagnosticsSource.unavailableReason };
+  io.target.groupHistory = { clusterId, observer, missingHistory: diagnosticsSource.unavailableReason };
   return observer;
 }
 
@@ -50,15 +50,15 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
   if (omittedCount > 0)
     lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
   if (lines.length > 0) lines.push('Run "ottla doctor" for details and fixes.\n');
-  return lines.join('') + historyNote(io);
+  return lines.join('') + incompleteStatusNote(io);
 }
 
 /**
  * A warning when the last observation is incomplete, because the broker-side group history was unavailable or requests
  * timed out; otherwise empty.
  */
-export function historyNote(io: CommandContext): string {
-  const { missingHistory, observer } = io.target.observation ?? {};
+export function incompleteStatusNote(io: CommandContext): string {
+  const { missingHistory, observer } = io.target.groupHistory ?? {};
   const reason = missingHistory?.();
   const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
   const timeoutNote =

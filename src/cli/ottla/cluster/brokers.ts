@@ -54,7 +54,7 @@ export const removeBroker = defineSubcommand({
         hint,
       });
     }
-    await interruptible(io, undefined, ({ isRequested }) => open().removeBroker(parseNodeId(node), isRequested));
+    await interruptible(io, undefined, ({ isInterrupted }) => open().removeBroker(parseNodeId(node), isInterrupted));
     return eventResult(`node ${parseNodeId(node)} removed`);
   },
 });

@@ -1,14 +1,14 @@
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-const POLL_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 interface Interruption {
   /** Resolves at Ctrl-C. */
-  readonly requested: Promise<undefined>;
-  isRequested(): boolean;
+  readonly interrupted: Promise<undefined>;
+  isInterrupted(): boolean;
   /** Waits between two polls, or until Ctrl-C. */
-  pause(): Promise<void>;
+  sleep(): Promise<void>;
 }
 
 /**
@@ -16,17 +16,17 @@ interface Interruption {
  */
 export function interruptible<T>(
   io: CommandContext,
-  waitsFor: string | undefined,
-  work: (interruption: Interruption) => Promise<T>,
+  waitReason: string | undefined,
+  action: (interruption: Interruption) => Promise<T>,
 ): Promise<T> {
-  let isRequested = false;
+  let isInterrupted = false;
   let release = (): void => {};
-  const requested = new Promise<undefined>((resolve) => {
+  const interrupted = new Promise<undefined>((resolve) => {
     release = io.onInterrupt(() => {
-      isRequested = true;
+      isInterrupted = true;
       resolve(undefined);
-    }, waitsFor);
+    }, waitReason);
   });
-  const pause = (): Promise<void> => withTimeout(io.clock, POLL_MS, requested);
-  return (async () => work({ requested, isRequested: () => isRequested, pause }))().finally(release);
+  const sleep = (): Promise<void> => withTimeout(io.clock, POLL_INTERVAL_MS, interrupted);
+  return (async () => action({ interrupted, isInterrupted: () => isInterrupted, sleep }))().finally(release);
 }

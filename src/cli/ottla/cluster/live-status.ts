@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
 import { Cluster } from '../../../local/cluster/cluster.ts';
-import { type ClusterStatus, clusterStatus, withProcesses } from '../../../local/cluster/status.ts';
+import { type ClusterStatus, clusterStatus, withCurrentProcessStates } from '../../../local/cluster/status.ts';
 import { CommandError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
 import { LiveView } from '../../terminal/live-view.ts';
@@ -36,7 +36,7 @@ class LiveStatus {
     const states = cluster.nodes.map(({ id }) => `${id} ${cluster.process(id).state()}`).join();
     if (this.#lastStatus === undefined || states === this.#renderedStates) return undefined;
     this.#renderedStates = states;
-    return withProcesses(this.#lastStatus, cluster);
+    return withCurrentProcessStates(this.#lastStatus, cluster);
   }
 
   async #update(cluster: Cluster): Promise<void> {
@@ -56,8 +56,8 @@ class LiveStatus {
 export function watchStatus({ io, open }: Pick<ClusterContext, 'io' | 'open'>): Promise<undefined> {
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);
-  return interruptible(io, undefined, async ({ isRequested, pause }): Promise<undefined> => {
-    for (; !isRequested() && !io.stdout.closed; await pause()) {
+  return interruptible(io, undefined, async ({ isInterrupted, sleep }): Promise<undefined> => {
+    for (; !isInterrupted() && !io.stdout.closed; await sleep()) {
       const cluster = open();
       const status = live.poll(cluster);
       if (status === undefined) continue;
@@ -77,15 +77,15 @@ export async function superviseInForeground(started: Cluster, context: ClusterCo
   const hasView = io.terminal.stdout && io.output === 'text';
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested, pause }) => {
-    for (let running = started.runningIds(); !isRequested(); await pause()) {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted, sleep }) => {
+    for (let running = started.runningIds(); !isInterrupted(); await sleep()) {
       const [cluster, before] = [current(), running];
       running = cluster.runningIds();
       for (const { id } of hasView ? [] : cluster.nodes)
         if (before.includes(id) && !running.includes(id)) io.stderr.write(exitNotice(cluster, id));
       const status = hasView ? live.poll(cluster) : undefined;
       if (status) await view.show(async () => `${await liveText(status, cluster, io)}Ctrl-C stops the cluster.\n`);
-      if (running.length === 0 && !isRequested()) throw new CommandError('INSTANCE_ERROR', 'all nodes have stopped');
+      if (running.length === 0 && !isInterrupted()) throw new CommandError('INSTANCE_ERROR', 'all nodes have stopped');
     }
   }).finally(() => view.close());
   printNotes(io, 'stopping ...');

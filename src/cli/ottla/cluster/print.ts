@@ -51,7 +51,7 @@ function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
 }
 
 /** Client configuration snippets for a secured cluster. */
-export function clientsText(cluster: Cluster): string {
+export function clientConfigText(cluster: Cluster): string {
   const clientAccess = clientAccessOf(cluster);
   return clientAccess === undefined
     ? ''

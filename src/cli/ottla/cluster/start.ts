@@ -21,7 +21,15 @@ import { startOptions } from '../../instances/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
 import { interruptible } from './interruption.ts';
 import { superviseInForeground } from './live-status.ts';
-import { clientsText, type EventJson, eventResult, printNotes, type ReadyJson, readyJson, readyText } from './print.ts';
+import {
+  clientConfigText,
+  type EventJson,
+  eventResult,
+  printNotes,
+  type ReadyJson,
+  readyJson,
+  readyText,
+} from './print.ts';
 import { type ClusterContext, defineSubcommand, parseNodeId } from './subcommand.ts';
 
 type Flags = StartFlags & { readonly detach?: true };
@@ -30,7 +38,7 @@ async function printReady(cluster: Cluster, wasRunning: boolean, io: CommandCont
   // Flush earlier notices first. Otherwise later stderr lines would be batched with them and precede the ready line.
   await sleep(io.clock, 0);
   await printResult(io, { json: readyJson(cluster), view: () => readyText(cluster, wasRunning) });
-  if (io.output === 'text') io.stderr.write(clientsText(cluster));
+  if (io.output === 'text') io.stderr.write(clientConfigText(cluster));
 }
 
 async function startAll(context: ClusterContext, flags: Flags): Promise<undefined> {
@@ -38,13 +46,13 @@ async function startAll(context: ClusterContext, flags: Flags): Promise<undefine
   const options = await lifecycle.resolveOptions(flags, () => directory);
   checkBrokerCount(directory, flags.brokers, io.env);
   // Keep Ctrl-C handled between the ready line and foreground supervision. Otherwise it would leave the nodes running.
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested }) => {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted }) => {
     const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
     await printReady(cluster, runningBefore === cluster.nodes.length, io);
     if (io.output === 'text') printStartHints(instance.name, runningBefore === 0, io);
     // Nodes that ran before belong to another command, which stops them.
     if (!flags.detach && runningBefore === 0)
-      await (isRequested() ? cluster.stop() : superviseInForeground(cluster, context));
+      await (isInterrupted() ? cluster.stop() : superviseInForeground(cluster, context));
   });
 }
 

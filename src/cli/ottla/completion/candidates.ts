@@ -27,11 +27,11 @@ interface ParseState {
 
 const NULL_OUTPUT = { write: (): void => {}, needsDrain: false, drained: () => Promise.resolve(), closed: false };
 /** The shell shows a description beside its word, so a long one does not fit. */
-const HELP_LENGTH = 80;
+const MAX_HELP_LENGTH = 80;
 
 function shortHelp(text: string): string {
   const [sentence = ''] = text.replace(/\s+/g, ' ').split(/(?<=[^.]\.) /);
-  return sentence.length <= HELP_LENGTH ? sentence : `${sentence.slice(0, HELP_LENGTH - 3)}...`;
+  return sentence.length <= MAX_HELP_LENGTH ? sentence : `${sentence.slice(0, MAX_HELP_LENGTH - 3)}...`;
 }
 
 /** Parses an incomplete command line with commander. Its last option may lack a value. */
@@ -40,11 +40,11 @@ function parsePartial(command: Command, words: readonly string[]): { operands: s
   return parse(words) ?? parse(words.slice(0, -1)) ?? { operands: [], unknown: [] };
 }
 
-function descend(command: Command, words: readonly string[]): Pick<ParseState, 'command' | 'operands'> {
+function resolveSubcommand(command: Command, words: readonly string[]): Pick<ParseState, 'command' | 'operands'> {
   const { operands, unknown } = parsePartial(command, words);
   const [first = '', ...rest] = operands;
   const subcommand = command.commands.find((it) => it.name() === first || it.aliases().includes(first));
-  return subcommand === undefined ? { command, operands } : descend(subcommand, [...rest, ...unknown]);
+  return subcommand === undefined ? { command, operands } : resolveSubcommand(subcommand, [...rest, ...unknown]);
 }
 
 /** Parsing also fills `io.target`. Returns undefined for an unknown command. */
@@ -66,7 +66,7 @@ async function parseCommandArgs(
     return { tool, command, operands: [], options: [...new Set([...command.options, ...top.options])] };
   }
   const top = await root.addSubcommand(module.command, io);
-  const { command, operands } = descend(top, words);
+  const { command, operands } = resolveSubcommand(top, words);
   const options = [...command.options];
   // Without a subcommand, the options of the Kafka tool with the same name are valid too.
   for (const name of command === top ? Object.keys(module.command.kafkaTools ?? {}) : [])
@@ -99,13 +99,17 @@ async function topLevelCommands(prefix: string, { loaders, load, shortName }: Co
   return [...(await Promise.all(commands)), ...others];
 }
 
-async function allCandidates(before: readonly string[], current: string, io: CommandContext): Promise<Candidate[]> {
-  const state = await parseCommandLine(before, io);
+async function allCandidates(
+  precedingWords: readonly string[],
+  current: string,
+  io: CommandContext,
+): Promise<Candidate[]> {
+  const state = await parseCommandLine(precedingWords, io);
   if (state === undefined) return [];
   const { tool = '', command, operands, options } = state;
   const [, inline, prefix = current] = /^(--[\w.-]+)=(.*)$/.exec(current) ?? [];
-  const context = { tool, before, prefix, io };
-  const lastFlag = inline ?? before.at(-1);
+  const context = { tool, precedingWords, prefix, io };
+  const lastFlag = inline ?? precedingWords.at(-1);
   const pendingOption = options.find(
     ({ long, short, required, optional }) => (required || optional) && [long, short].includes(lastFlag),
   );

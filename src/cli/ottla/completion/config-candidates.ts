@@ -31,12 +31,12 @@ const CONFIGS_OF: Readonly<Record<string, readonly ConfigDefinition[]>> = {
 const ENTITY = / (?:--entity-type[ =]|--)(topic|broker|group|client-metric|client|user|ip)(?:s|-defaults)?[ =]/;
 
 /** In other tools, `--config` names a file. */
-function entityOf({ tool, before }: CompletionContext): string {
+function entityOf({ tool, precedingWords }: CompletionContext): string {
   if (tool === 'kafka-topics') return 'topic';
   // `ottla configs` may get its resource after the configs. Most often it is a topic.
   if (tool === 'configs')
-    return ENTITY.exec(` ${before.join(' ')} `)?.[1] ?? (before.includes('-g') ? 'group' : 'topic');
-  return tool === 'kafka-configs' ? (ENTITY.exec(` ${before.join(' ')} `)?.[1] ?? '') : '';
+    return ENTITY.exec(` ${precedingWords.join(' ')} `)?.[1] ?? (precedingWords.includes('-g') ? 'group' : 'topic');
+  return tool === 'kafka-configs' ? (ENTITY.exec(` ${precedingWords.join(' ')} `)?.[1] ?? '') : '';
 }
 
 /** @param entity undefined to infer the entity type from the command line */
@@ -45,10 +45,10 @@ export function configCandidates(
   entity: string | undefined,
   form: 'name' | 'name=value',
 ): string[] {
-  const { tool, before, prefix } = context;
+  const { tool, precedingWords, prefix } = context;
   // These options take several configs, with commas between them.
   const listPrefix =
-    form === 'name' || tool === 'kafka-configs' || before.at(-1) === '--add-config'
+    form === 'name' || tool === 'kafka-configs' || precedingWords.at(-1) === '--add-config'
       ? prefix.slice(0, prefix.lastIndexOf(',') + 1)
       : '';
   const candidates = (CONFIGS_OF[entity ?? entityOf(context)] ?? []).flatMap(({ name, type, internal }) => {

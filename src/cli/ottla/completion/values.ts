@@ -27,7 +27,7 @@ import { findTarget, settingsOf } from '../../targeting/target.ts';
 export interface CompletionContext {
   readonly tool: string;
   /** The words before the value. */
-  readonly before: readonly string[];
+  readonly precedingWords: readonly string[];
   /** The part of the value typed so far. */
   readonly prefix: string;
   readonly io: CommandContext;
@@ -36,7 +36,7 @@ export interface CompletionContext {
 /** A short timeout, because the user waits for the result of the Tab key. */
 const LOOKUP_TIMEOUT_MS = 500;
 /** Only shell-safe names are suggested: clients choose group IDs, and the shell inserts a completion unquoted. */
-const PLAIN_NAME = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/@+,-]*$/u;
+const SHELL_SAFE_NAME = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/@+,-]*$/u;
 
 type NameLookup = (admin: KafkaClient) => Promise<string[]>;
 
@@ -80,7 +80,7 @@ async function lookUp(names: NameLookup, { io }: CompletionContext): Promise<str
     ]);
     const { clock, random } = io;
     admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger, guard: target.guard });
-    return (await names(admin)).filter((name) => PLAIN_NAME.test(name));
+    return (await names(admin)).filter((name) => SHELL_SAFE_NAME.test(name));
   } catch {
     // An error message would disturb the command line, so there are just no suggestions.
     return [];
@@ -91,17 +91,17 @@ async function lookUp(names: NameLookup, { io }: CompletionContext): Promise<str
   }
 }
 
-async function subjects({ before, io }: CompletionContext): Promise<string[]> {
+async function subjects({ precedingWords, io }: CompletionContext): Promise<string[]> {
   const { subjectsForCompletion } = await import('../schemas/session.ts');
-  const index = before.findLastIndex((word) => /^--schema-registry(?:=|$)/.test(word));
-  const url = index < 0 ? undefined : (/=(.*)/.exec(before[index] ?? '')?.[1] ?? before[index + 1]);
+  const index = precedingWords.findLastIndex((word) => /^--schema-registry(?:=|$)/.test(word));
+  const url = index < 0 ? undefined : (/=(.*)/.exec(precedingWords[index] ?? '')?.[1] ?? precedingWords[index + 1]);
   const names = await subjectsForCompletion(url, io, 2 * LOOKUP_TIMEOUT_MS).catch(() => []);
-  return names.filter((name) => PLAIN_NAME.test(name));
+  return names.filter((name) => SHELL_SAFE_NAME.test(name));
 }
 
 /** The IDs of the nodes in the cluster that `ottla cluster` runs. */
-function clusterNodes({ io, before }: CompletionContext): string[] {
-  const name = before.includes('--name') ? before[before.indexOf('--name') + 1] : undefined;
+function clusterNodes({ io, precedingWords }: CompletionContext): string[] {
+  const name = precedingWords.includes('--name') ? precedingWords[precedingWords.indexOf('--name') + 1] : undefined;
   const directory =
     localInstances(io.env).find((instance) => instance.name === name)?.directory ?? defaultDirectory('cluster', io.env);
   if (directory === undefined) return [];
@@ -110,7 +110,7 @@ function clusterNodes({ io, before }: CompletionContext): string[] {
 }
 
 function entityNames(context: CompletionContext): Promise<string[]> {
-  const type = context.before[context.before.indexOf('--entity-type') + 1] ?? '';
+  const type = context.precedingWords[context.precedingWords.indexOf('--entity-type') + 1] ?? '';
   const entities: Readonly<Record<string, NameLookup | undefined>> = { topics, groups, brokers };
   const names = entities[type.replace(/s?$/, 's')];
   return names === undefined ? Promise.resolve([]) : lookUp(names, context);
@@ -123,30 +123,31 @@ function instanceNames({ tool, io }: CompletionContext): string[] {
     .map(({ name }) => name);
 }
 
-type Values = readonly string[] | ((context: CompletionContext) => readonly string[] | Promise<readonly string[]>);
+type Completer = readonly string[] | ((context: CompletionContext) => readonly string[] | Promise<readonly string[]>);
 
 const configs =
-  (entity: string | undefined, form: 'name' | 'name=value'): Values =>
+  (entity: string | undefined, form: 'name' | 'name=value'): Completer =>
   async (context) =>
     (await import('./config-candidates.ts')).configCandidates(context, entity, form);
-const addresses: Values = ({ io }) => [...new Set([...localClusters(io.env).map(addressesOf), LOCAL_BROKER])];
+const addresses: Completer = ({ io }) => [...new Set([...localClusters(io.env).map(addressesOf), LOCAL_BROKER])];
 
 /** Keys are space-separated names: the value's placeholder for ottla's own commands, the option for Kafka's tools. */
-const VALUES: Readonly<Record<string, Values>> = {
+const COMPLETERS: Readonly<Record<string, Completer>> = {
   // A new topic needs a name that does not exist yet.
   'topic --topic --topics': (context) =>
-    context.tool === 'kafka-topics' && context.before.includes('--create') ? [] : lookUp(topics, context),
+    context.tool === 'kafka-topics' && context.precedingWords.includes('--create') ? [] : lookUp(topics, context),
   'group --group --group-id': (context) => lookUp((admin) => groups(admin, groupKindOf(context.tool)), context),
   'transactional-id --transactional-id --transactionalId': (context) => lookUp(transactionalIds, context),
   'host:port --bootstrap-server': addresses,
-  'profile --profile': ({ tool, before, io }) => {
+  'profile --profile': ({ tool, precedingWords, io }) => {
     if (tool === 'compose') return [];
-    return tool === 'profile' && !before.includes('use') ? profileNames(io.env) : clusterNamesOf(io.env);
+    return tool === 'profile' && !precedingWords.includes('use') ? profileNames(io.env) : clusterNamesOf(io.env);
   },
   'instance broker-name cluster-name': instanceNames,
   node: (context) => (context.tool === 'cluster' ? clusterNodes(context) : lookUp(brokers, context)),
   'broker-or-default': async (context) => [...(await lookUp(brokers, context)), 'default'],
-  user: (context) => (context.tool === 'users' && !context.before.includes('create') ? lookUp(users, context) : []),
+  user: (context) =>
+    context.tool === 'users' && !context.precedingWords.includes('create') ? lookUp(users, context) : [],
   principal: (context) => lookUp(users, context),
   'scram-mechanism': Object.keys(ScramMechanism),
   'acl-operation': Object.keys(AclOperation).flatMap((name) =>
@@ -175,6 +176,6 @@ const VALUES: Readonly<Record<string, Values>> = {
 
 /** The possible values for a placeholder or option name; none when they are unknown. */
 export async function completeValue(name: string, context: CompletionContext): Promise<readonly string[]> {
-  const values = Object.entries(VALUES).find(([names]) => names.split(' ').includes(name))?.[1] ?? [];
+  const values = Object.entries(COMPLETERS).find(([names]) => names.split(' ').includes(name))?.[1] ?? [];
   return typeof values === 'function' ? values(context) : values;
 }

@@ -2,7 +2,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect, notEmpty } from '../../framework/options/values.ts';
 
-const IGNORED = ['--ansi <when>', '--progress <type>', '--parallel <n>', '--compatibility', '--all-resources'];
+const IGNORED_OPTIONS = ['--ansi <when>', '--progress <type>', '--parallel <n>', '--compatibility', '--all-resources'];
 
 /** The subcommands and the short options are those of `docker compose`. */
 export const command = defineCommand({
@@ -15,7 +15,7 @@ export const command = defineCommand({
     option('--profile <name>', 'Also run the services of this compose profile; repeatable', collect),
     option('--env-file <file>', 'File with variables; repeatable (default: .env)', collect),
     option('--data-dir <dir>', 'Data of all projects (default: ottla/compose in your user data directory)', notEmpty),
-    IGNORED.map((flags) => option(flags)),
+    IGNORED_OPTIONS.map((flags) => option(flags)),
   ],
   examples: {
     'ottla compose up -d': 'Run the brokers of the compose file in this directory',

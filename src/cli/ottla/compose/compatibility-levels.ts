@@ -1,5 +1,5 @@
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
-import { type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
+import { type HttpTarget, httpConnectOptionsOf, sendRequest } from '../../../http/client.ts';
 import { nodeAdminClient } from '../../../local/cluster/cluster-client.ts';
 import { launcherAddress } from '../../../local/cluster/layout.ts';
 import { compatibilityLevelOf } from '../../../local/compose/planning/schema-registry.ts';
@@ -63,7 +63,7 @@ async function httpTargetOf({ port, broker }: ServedRegistry): Promise<HttpTarge
   const { cluster } = broker.projectCluster;
   const node = cluster.node(broker.id);
   const client = await nodeAdminClient(cluster, node);
-  const route = await routeOf(client).finally(() => client.close());
+  const route = await httpConnectOptionsOf(client).finally(() => client.close());
   const launcherListener = cluster.spec.security === undefined ? undefined : parseHostPort(launcherAddress(node));
   return { address: launcherListener ?? { host: 'localhost', port }, route, clock: client.environment.clock };
 }

@@ -25,7 +25,8 @@ export const config = defineSubcommand<ComposeConfigOptions, ConfigJson>({
     option('--profiles', 'Print only profiles'),
     option('--format <format>', 'Output format').choices(['yaml', 'json']),
   ],
-  ignored: '--no-interpolate | --no-normalize | --no-path-resolution | --no-consistency | --resolve-image-digests',
+  ignoredOptions:
+    '--no-interpolate | --no-normalize | --no-path-resolution | --no-consistency | --resolve-image-digests',
   examples: { 'ottla compose config --quiet': 'Validate the files' },
   async run(context, _args, { quiet, services, images, profiles, format }) {
     const { io } = context;
@@ -60,7 +61,7 @@ function defineNoOp(name: string, ignored: string) {
     name,
     summary: 'Do nothing, because ottla needs no images',
     arguments: SERVICES_ARGUMENT,
-    ignored: `-q, --quiet | ${ignored}`,
+    ignoredOptions: `-q, --quiet | ${ignored}`,
     examples: { [`ottla compose ${name} && ottla compose up -d`]: 'Run a script that was written for Docker' },
     run: async () => eventResult('nothing to do: ottla needs no images'),
   });

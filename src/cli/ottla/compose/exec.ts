@@ -21,7 +21,8 @@ import type { ShellOptions } from './exec-shell.ts';
 import { toHostAddress } from './project.ts';
 import { defineSubcommand } from './subcommand.ts';
 
-const IGNORED = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user> | -e, --env <env>';
+const IGNORED_OPTIONS =
+  '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user> | -e, --env <env>';
 
 interface ExecOptions extends ShellOptions {
   /**
@@ -43,7 +44,7 @@ export const exec = defineSubcommand<ExecOptions>({
     'The output and the exit code are those of the tool. On a terminal, sh or bash opens a shell on this machine, whose Kafka tools take the addresses of the compose file.',
   arguments: { '<service>': 'Service name', '<command...>': 'The tool with its arguments, or sh' },
   options: execOptions,
-  ignored: `${IGNORED} | --privileged | --index <n>`,
+  ignoredOptions: `${IGNORED_OPTIONS} | --privileged | --index <n>`,
   examples: {
     'ottla compose exec kafka kafka-topics --bootstrap-server kafka:29092 --list': 'List the topics',
     'ottla compose exec kafka sh': 'Open a shell with the tools',
@@ -59,8 +60,8 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
   summary: 'Create the topics of an init service, or run a Kafka tool like exec',
   arguments: { '<service>': 'Service name', '[command...]': 'A tool with its arguments' },
   options: execOptions,
-  ignored:
-    `${IGNORED} | --rm | --no-deps | --build | -P | --name <name> | -v, --volume <volume> | -p, --publish <port> | ` +
+  ignoredOptions:
+    `${IGNORED_OPTIONS} | --rm | --no-deps | --build | -P | --name <name> | -v, --volume <volume> | -p, --publish <port> | ` +
     '--remove-orphans | --quiet-pull | --use-aliases',
   examples: { 'ottla compose run init-kafka': 'Create the topics of a service again' },
   configure: (command) => command.passThroughOptions(),

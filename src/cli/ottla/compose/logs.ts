@@ -14,7 +14,7 @@ export const logs = defineSubcommand<{ readonly follow?: true; readonly tail: st
     option('-n, --tail <n>', 'Number of last lines to print of each log').default('all'),
     option('--no-log-prefix', 'Leave out the service names'),
   ],
-  ignored: '-t, --timestamps | --no-color | --since <time> | --until <time> | --index <n>',
+  ignoredOptions: '-t, --timestamps | --no-color | --since <time> | --until <time> | --index <n>',
   examples: { 'ottla compose logs --follow kafka': 'Follow the log of one service' },
   exitCodes: { 130: 'Ctrl-C has ended --follow' },
   async run(context, services, { follow, tail, logPrefix }) {

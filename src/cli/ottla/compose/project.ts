@@ -97,11 +97,11 @@ export class ComposeProject {
   readonly name: string;
   readonly #file: ComposeFile | undefined;
   /** The directory of the first cluster. Each further cluster adds the name of a service to this path. */
-  readonly #base: string;
+  readonly #baseDir: string;
   readonly #environment: ClusterEnvironment;
 
   /** `file` is the parsed compose file, or only the name of the project when the user gave one and there is no file. */
-  constructor(file: ComposeFile | string, projects: string, environment: ClusterEnvironment) {
+  constructor(file: ComposeFile | string, projectsDir: string, environment: ClusterEnvironment) {
     const named = typeof file === 'string' ? { project: file, isNamedByUser: true } : file;
     this.name = named.project;
     this.#file = typeof file === 'string' ? undefined : file;
@@ -109,22 +109,22 @@ export class ComposeProject {
       .update(this.#file?.directory ?? '')
       .digest('hex')
       .slice(0, 8);
-    const legacyDir = this.#file?.legacyProjectName && join(projects, `${this.#file.legacyProjectName}-${dirHash}`);
-    const currentDir = join(projects, named.isNamedByUser ? this.name : `${this.name}-${dirHash}`);
-    this.#base =
+    const legacyDir = this.#file?.legacyProjectName && join(projectsDir, `${this.#file.legacyProjectName}-${dirHash}`);
+    const currentDir = join(projectsDir, named.isNamedByUser ? this.name : `${this.name}-${dirHash}`);
+    this.#baseDir =
       legacyDir && nodeFileSystem.exists(legacyDir) && !nodeFileSystem.exists(currentDir) ? legacyDir : currentDir;
     this.#environment = environment;
   }
 
   /** The directory of the first cluster. Commands that start clusters also use it as the lock of the project. */
   get directory(): string {
-    return this.#base;
+    return this.#baseDir;
   }
 
   clusters(): ProjectCluster[] {
-    const base = basename(this.#base);
+    const base = basename(this.#baseDir);
     const currentClusters = findClusters(
-      dirname(this.#base),
+      dirname(this.#baseDir),
       this.#environment,
       (name) => name === base || name.startsWith(`${base}.`),
     );
@@ -134,22 +134,22 @@ export class ComposeProject {
   /**
    * Unused clusters that may belong to this project: stored under another project name, or without a project directory.
    */
-  unclaimed(): ProjectCluster[] {
+  unclaimedClusters(): ProjectCluster[] {
     const used = this.clusters().map(({ directory }) => directory);
-    const dirHash = basename(this.#base).slice(-9);
+    const dirHash = basename(this.#baseDir).slice(-9);
     // The project was renamed, or its name is now derived differently.
     const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(dirHash);
     return [
       ...this.#legacyClusters().filter(({ metadata }) => !metadata.project),
-      ...findClusters(dirname(this.#base), this.#environment, isRenamed),
+      ...findClusters(dirname(this.#baseDir), this.#environment, isRenamed),
     ].filter(({ directory }) => !used.includes(directory));
   }
 
   /** The clusters whose directory name has no hash suffix, which is how version 0.1.0 stored every project. */
   #legacyClusters(): ProjectCluster[] {
     const names = [this.name, this.#file && legacyProjectName(this.#file)];
-    const matches = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
-    return findClusters(dirname(this.#base), this.#environment, matches);
+    const matches = (name: string): boolean => names.includes(name) && name !== basename(this.#baseDir);
+    return findClusters(dirname(this.#baseDir), this.#environment, matches);
   }
 
   #owns({ metadata, serviceNames }: ProjectCluster, currentClusters: readonly ProjectCluster[]): boolean {
@@ -188,8 +188,8 @@ export class ComposeProject {
   }
 
   #freeDirectory({ serviceNames }: PlannedCluster): string {
-    if (!new ClusterLayout(this.#base, nodeFileSystem).exists()) return this.#base;
-    return `${this.#base}.${[...serviceNames.values()][0]}`;
+    if (!new ClusterLayout(this.#baseDir, nodeFileSystem).exists()) return this.#baseDir;
+    return `${this.#baseDir}.${[...serviceNames.values()][0]}`;
   }
 }
 

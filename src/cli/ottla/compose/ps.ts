@@ -25,7 +25,7 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
     option('--services', 'Print only service names'),
     option('--format <format>', 'Output format: table or json'),
   ],
-  ignored: '-a, --all | --no-trunc | --orphans | --status <status> | --filter <filter>',
+  ignoredOptions: '-a, --all | --no-trunc | --orphans | --status <status> | --filter <filter>',
   examples: { 'ottla compose ps': 'Show which services are running' },
   async run(context, names, { quiet, services, format }) {
     const { io, project } = context;
@@ -53,7 +53,7 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
 export const ls = defineSubcommand({
   name: 'ls',
   summary: 'List all compose projects on this machine',
-  ignored: '-a, --all',
+  ignoredOptions: '-a, --all',
   examples: { 'ottla compose ls': 'Show their status and bootstrap servers' },
   readsFile: false,
   async run({ io, environment }, _args, { dataDir }: { readonly dataDir?: string }) {

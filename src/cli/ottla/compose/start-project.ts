@@ -75,10 +75,10 @@ export async function up(context: ComposeContext, services: readonly string[], o
   const { io, project } = context;
   // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
   // running.
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested }) => {
-    const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isRequested);
-    const clusters = await withLauncherLock(project.directory, io.clock, isRequested, start);
-    if (isRequested()) {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted }) => {
+    const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isInterrupted);
+    const clusters = await withLauncherLock(project.directory, io.clock, isInterrupted, start);
+    if (isInterrupted()) {
       for (const { cluster } of clusters) await cluster.stop();
       throw new CommandError('CANCELLED', 'interrupted; the brokers are stopped again', { exitCode: 130 });
     }
@@ -93,8 +93,8 @@ async function superviseInForeground({ io }: ComposeContext, clusters: readonly 
   const logs = logsOf(nodes, true);
   for (const log of logs) log.read();
   if (io.terminal.stdout) await printResult(io, { text: 'Ctrl-C stops them; up -d leaves them running' });
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isRequested, pause }) => {
-    for (let running = nodes.filter(isRunning); !isRequested(); await pause()) {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted, sleep }) => {
+    for (let running = nodes.filter(isRunning); !isInterrupted(); await sleep()) {
       const before = running;
       running = nodes.filter(isRunning);
       if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
@@ -105,7 +105,7 @@ async function superviseInForeground({ io }: ComposeContext, clusters: readonly 
   });
   printNotes(io, 'stopping ... (Ctrl-C again kills them)');
   const stopped = Promise.all(clusters.map(({ cluster }) => cluster.stop()));
-  if (await interruptible(io, undefined, ({ requested }) => Promise.race([stopped, requested]))) return;
+  if (await interruptible(io, undefined, ({ interrupted }) => Promise.race([stopped, interrupted]))) return;
   await Promise.allSettled(
     nodes.filter(isRunning).map(({ id, projectCluster }) => projectCluster.cluster.process(id).kill()),
   );
@@ -152,7 +152,7 @@ export async function warnOfChanges(context: ComposeContext, services: readonly 
     ({ plan }) =>
       plan.clusters.some(
         ({ existing, spec }) =>
-          existing !== undefined && !isDeepStrictEqual(settingsOf(existing.spec), settingsOf(spec)),
+          existing !== undefined && !isDeepStrictEqual(configOverridesOf(existing.spec), configOverridesOf(spec)),
       ),
     (error: unknown) => error instanceof ClusterError || Promise.reject(error),
   );
@@ -161,7 +161,7 @@ export async function warnOfChanges(context: ComposeContext, services: readonly 
   if (isChanged) warnAll(io, [`${warning}; up applies the change`]);
 }
 
-const settingsOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
+const configOverridesOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
   overrides,
   ...nodes.map((node) => node.overrides ?? {}),
 ];
@@ -207,7 +207,7 @@ async function startAll(
   if (plan.grants.length + plan.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(clusters));
-  const levelProblems = await setCompatibilityLevels(registries, file);
+  const compatibilityProblems = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
     printNotes(
       io,
@@ -218,7 +218,7 @@ async function startAll(
     );
     warnAll(io, warningsOf(clusters));
   }
-  printNotes(io, ...grants, ...topics.problems, ...levelProblems);
+  printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
   for (const { projectCluster, wasRunning } of started) {
     const containers = composeContainers(projectCluster, file, plan.skippedServices);
     const json = readyJson(projectCluster.cluster, containers?.addresses);
@@ -236,7 +236,7 @@ function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedC
   const adopted = planned.flatMap(({ existing }) =>
     existing && existing.metadata.project === undefined ? [existing] : [],
   );
-  const unclaimed = planned.some(({ existing }) => existing === undefined) ? project.unclaimed() : [];
+  const unclaimed = planned.some(({ existing }) => existing === undefined) ? project.unclaimedClusters() : [];
   return [
     ...adopted.map(({ directory }) => `the project continues with the data in ${directory}`),
     ...unclaimed.map(({ directory, serviceNames }) => {

@@ -8,15 +8,25 @@ import type { ComposeContext, ServiceNode } from './context.ts';
 import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
-type Change = (nodes: readonly ServiceNode[], context: ComposeContext, names: readonly string[]) => Promise<unknown>;
+type StateChange = (
+  nodes: readonly ServiceNode[],
+  context: ComposeContext,
+  names: readonly string[],
+) => Promise<unknown>;
 
-function defineChange(name: string, summary: string, pastTense: string, change: Change, ignored?: string) {
+function defineStateCommand(
+  name: string,
+  summary: string,
+  pastTense: string,
+  change: StateChange,
+  ignoredOptions?: string,
+) {
   return defineSubcommand({
     name,
     summary,
     arguments: SERVICES_ARGUMENT,
     isDisruptive: name !== 'start' && name !== 'unpause',
-    ...(ignored && { ignored }),
+    ...(ignoredOptions && { ignoredOptions }),
     examples: { [`ottla compose ${name} kafka`]: 'Only the service kafka' },
     async run(context, names) {
       const instance = name === 'stop' && names.length === 0 ? instanceOfProject(context) : undefined;
@@ -29,18 +39,18 @@ function defineChange(name: string, summary: string, pastTense: string, change: 
   });
 }
 
-function signal(method: 'kill' | 'pause' | 'resume'): Change {
+function signal(method: 'kill' | 'pause' | 'resume'): StateChange {
   return (nodes) => Promise.all(nodes.map(({ id, projectCluster }) => projectCluster.cluster.process(id)[method]()));
 }
 
-const stopNodes: Change = (nodes, context) => forEachCluster(nodes, context, stopInstance);
+const stopNodes: StateChange = (nodes, context) => forEachCluster(nodes, context, stopInstance);
 
-const startNodes: Change = async (nodes, context, names) => {
+const startNodes: StateChange = async (nodes, context, names) => {
   await forEachCluster(nodes, context, (instance, lifecycle, ids) => startInstance(instance, lifecycle, { ids }));
   await (await import('./start-project.ts')).warnOfChanges(context, names);
 };
 
-const restartNodes: Change = async (nodes, context, names) => {
+const restartNodes: StateChange = async (nodes, context, names) => {
   await forEachCluster(nodes, context, restartInstance);
   await (await import('./start-project.ts')).warnOfChanges(context, names);
   const { rebalanceLeaders } = await import('../../../local/cluster/leaders.ts');
@@ -50,9 +60,15 @@ const restartNodes: Change = async (nodes, context, names) => {
 };
 const TIMEOUT = '-t, --timeout <seconds>';
 
-export const kill = defineChange('kill', 'Crash services (kill -9)', 'killed', signal('kill'));
-export const pause = defineChange('pause', 'Freeze services', 'paused', signal('pause'));
-export const restart = defineChange('restart', 'Restart services', 'restarted', restartNodes, `${TIMEOUT} | --no-deps`);
-export const start = defineChange('start', 'Start stopped services', 'started', startNodes);
-export const stop = defineChange('stop', 'Stop services, and keep their data', 'stopped', stopNodes, TIMEOUT);
-export const unpause = defineChange('unpause', 'Resume paused services', 'unpaused', signal('resume'));
+export const kill = defineStateCommand('kill', 'Crash services (kill -9)', 'killed', signal('kill'));
+export const pause = defineStateCommand('pause', 'Freeze services', 'paused', signal('pause'));
+export const restart = defineStateCommand(
+  'restart',
+  'Restart services',
+  'restarted',
+  restartNodes,
+  `${TIMEOUT} | --no-deps`,
+);
+export const start = defineStateCommand('start', 'Start stopped services', 'started', startNodes);
+export const stop = defineStateCommand('stop', 'Stop services, and keep their data', 'stopped', stopNodes, TIMEOUT);
+export const unpause = defineStateCommand('unpause', 'Resume paused services', 'unpaused', signal('resume'));

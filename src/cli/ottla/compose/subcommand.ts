@@ -12,7 +12,7 @@ import type { ComposeContext, ComposeOptions } from './context.ts';
 
 interface Subcommand<Options, Json> extends Omit<CommandDeclaration, 'run'> {
   /** Docker's options that have no meaning without containers, separated by ` | `. They are accepted and ignored. */
-  readonly ignored?: string;
+  readonly ignoredOptions?: string;
   /** False for a subcommand that reads no compose file. */
   readonly readsFile?: false;
   /** True for a subcommand that stops or removes services. */
@@ -44,7 +44,7 @@ export function defineSubcommand<Options = object, Json = never>(
     ...declaration,
     json: 'lines',
     options(io) {
-      const ignored = declaration.ignored?.split(' | ').map((flags) => option(flags)) ?? [];
+      const ignored = declaration.ignoredOptions?.split(' | ').map((flags) => option(flags)) ?? [];
       const all = [...(declaration.options?.(io) ?? []).flat(), ...ignored];
       // `logs -f` and `rm -f` have Docker's meaning.
       const file = all.some(({ short }) => short === '-f') ? '--file <file>' : '-f, --file <file>';

@@ -4,7 +4,7 @@ import type { ReadyJson } from '../cluster/print.ts';
 import type { UpOptions } from './start-project.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
-const IGNORED = '--build | --no-build | --pull <policy> | --no-recreate | -y, --yes';
+const IGNORED_OPTIONS = '--build | --no-build | --pull <policy> | --no-recreate | -y, --yes';
 
 export const up = defineSubcommand<UpOptions, ReadyJson>({
   name: 'up',
@@ -18,8 +18,8 @@ export const up = defineSubcommand<UpOptions, ReadyJson>({
     option('--no-start'),
     startOptions('compose'),
   ],
-  ignored:
-    `${IGNORED} | --quiet-pull | --quiet-build | -V, --renew-anon-volumes | --no-deps | --always-recreate-deps | ` +
+  ignoredOptions:
+    `${IGNORED_OPTIONS} | --quiet-pull | --quiet-build | -V, --renew-anon-volumes | --no-deps | --always-recreate-deps | ` +
     '--wait-timeout <seconds> | -t, --timeout <seconds> | --scale <service=n> | --abort-on-container-exit | ' +
     '--abort-on-container-failure | --exit-code-from <service> | --attach <service> | --no-attach <service> | ' +
     '--attach-dependencies | --no-color | --no-log-prefix | --timestamps | --menu',
@@ -32,7 +32,7 @@ export const create = defineSubcommand<object, ReadyJson>({
   name: 'create',
   summary: 'Create the brokers without starting them',
   arguments: SERVICES_ARGUMENT,
-  ignored: `${IGNORED} | --force-recreate | --remove-orphans`,
+  ignoredOptions: `${IGNORED_OPTIONS} | --force-recreate | --remove-orphans`,
   examples: { 'ottla compose create': 'Prepare the brokers for a later start' },
   run: async (context, services) => (await import('./start-project.ts')).up(context, services, { start: false }),
 });

@@ -38,7 +38,7 @@ import {
 
 type Session = AdminSession<ConfigsCommandOptions>;
 
-interface Change {
+interface ConfigChangeJson {
   readonly resourceType: ConfigEntity['kind'];
   /** `default` for the cluster-wide default of the brokers. */
   readonly resourceName: string;
@@ -78,11 +78,11 @@ async function apply(
   session: Session,
   resource: ConfigEntity,
   ops: readonly AlterConfigOp[],
-  summary: { text: readonly string[]; configs: Change['configs']; hint?: string | undefined },
+  summary: { text: readonly string[]; configs: ConfigChangeJson['configs']; hint?: string | undefined },
 ) {
   const { io } = session;
   const showCommand = suggestOnTarget(io, 'ottla configs get', [`--${resource.kind}`, resource.name]);
-  const labels = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
+  const labels = { pastTense: 'changed', permission: permissionFor(resource, true), showCommand };
   const applied = await applyChange(session, async () => {
     const result = await changeConfigs(adminContextOf(session), configResourceOf(resource), ops);
     const report = createItemReport(labels, resource.name, resourceText(resource), result);
@@ -90,7 +90,7 @@ async function apply(
   });
   return changeResult(io, applied, ({ outcome, failure, differing }) => {
     const isDone = outcome === 'done';
-    const json: Change = {
+    const json: ConfigChangeJson = {
       resourceType: resource.kind,
       resourceName: resource.name,
       configs: isDone ? { ...summary.configs, ...Object.fromEntries(differing) } : {},

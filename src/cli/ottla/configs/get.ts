@@ -1,4 +1,4 @@
-import { isPattern, wildcard } from '../../../admin/inspect/wildcard.ts';
+import { isPattern, wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { overrideSourceOf } from '../../../admin/operations/change-configs.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { explainConfigValue } from '../../../common/base/text/config-values.ts';
@@ -83,7 +83,7 @@ async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
     (a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1),
   );
   const requested = names.flatMap((name): Config[] => {
-    const isMatch = isPattern(name) ? wildcard(name) : (other: string): boolean => other === name;
+    const isMatch = isPattern(name) ? wildcardMatcher(name) : (other: string): boolean => other === name;
     const found = entries.filter((entry) => isMatch(entry.name));
     if (found.length > 0 || isPattern(name)) return found.map(configOf);
     if (isClusterDefault(resource) && isKnownConfig(name, resource, entries))

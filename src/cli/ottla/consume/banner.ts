@@ -13,11 +13,11 @@ import { outOfRangeWarnings } from './partitions/messages.ts';
 import type { ConsumeSession } from './session.ts';
 
 /** Above this number of records, the banner suggests `--tail`. */
-const MANY_RECORDS = 50;
+const TAIL_HINT_THRESHOLD = 50;
 const MAX_NAMED_TOPICS = 8;
 
 /** Echoes `--since` and `--until` as parsed; empty without them. */
-function timesText({ since, until }: ConsumeCommandOptions): string {
+function timeRangeText({ since, until }: ConsumeCommandOptions): string {
   return [since && `since ${since.displayText}`, until && `before ${until.displayText}`].filter(Boolean).join(' and ');
 }
 
@@ -30,7 +30,7 @@ function startText({ tail, since, offset, group }: ConsumeCommandOptions, record
     return offset.offset < 0
       ? `the last ${pluralize(-offset.offset, 'offset', String)}`
       : `from offset ${offset.offset}`;
-  return recordCount > MANY_RECORDS ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
+  return recordCount > TAIL_HINT_THRESHOLD ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
 }
 
 /** Describes which records will be shown and how the command ends. */
@@ -48,7 +48,7 @@ function bannerText(
   const end = isNewOnly ? '; Ctrl-C ends' : ', then new ones; Ctrl-C ends';
   const aborted = options.uncommitted ? 'and open ones are shown, too' : 'ones are hidden (--uncommitted shows them)';
   const note = hasTransactions ? `The end of each transaction takes an offset; aborted ${aborted}.\n` : '';
-  const selectionText = [startText(options, recordCount), timesText(options)].filter(Boolean).join(', ');
+  const selectionText = [startText(options, recordCount), timeRangeText(options)].filter(Boolean).join(', ');
   const topics = [...new Set(logRanges.map(({ topic }) => topic))];
   const names = topics.length > MAX_NAMED_TOPICS ? pluralize(topics.length, 'topic', String) : topics.join(', ');
   return `${names}: ${size}; ${selectionText}${mayEnd ? '' : end}\n${note}`;
@@ -63,7 +63,7 @@ export async function printBanner(session: ConsumeSession, logRanges: readonly P
   const producers = showsBanner ? await transactionalProducers(client, logRanges) : undefined;
   if (producers !== undefined)
     io.stderr.write(bannerText(logRanges, lookup.pending.size, options, producers.length > 0));
-  else if (timesText(options) !== '') warn(`shows the records ${timesText(options)}`);
+  else if (timeRangeText(options) !== '') warn(`shows the records ${timeRangeText(options)}`);
   await warnOfRanges(session, logRanges, producers);
   if (config.isReadCommitted && options.exit !== true && io.terminal.stderr)
     void watchOpenTransactions(client.auxiliary, () => [...lookup.ranges.values()], io);

@@ -6,7 +6,7 @@ import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
 
 /** The poll timeout, and so the longest delay before the end of a source is noticed. */
-const SHORT_POLL_MS = 100;
+const POLL_TIMEOUT_MS = 100;
 
 export interface ConsumeLoopOptions {
   readonly matches: Filter | undefined;
@@ -29,7 +29,7 @@ export class ConsumeLoop {
   /** Aborts the final offset commit when the grace period after a signal expires. */
   abortCommit: () => void = () => {};
   /** The consumer whose records are printed. */
-  consumer: Pick<Fetcher, 'hasUnread' | 'fail'> | undefined;
+  consumer: Pick<Fetcher, 'hasBufferedRecords' | 'fail'> | undefined;
   failure: Error | undefined;
   /** True while the command follows partitions indefinitely, without a group. */
   isFollowing = false;
@@ -55,7 +55,7 @@ export class ConsumeLoop {
 
   /** Fails once the already fetched records have been printed. */
   failAfterFetched(error: Error): void {
-    (this.consumer?.hasUnread() ? this.consumer : this).fail(error);
+    (this.consumer?.hasBufferedRecords() ? this.consumer : this).fail(error);
   }
 
   get isStopped(): boolean {
@@ -99,7 +99,7 @@ export class ConsumeLoop {
   /** Passes all records of a source to `visit`, until the end of the source. */
   async readToEnd(source: DisplayRecordSource, visit: DisplayRecordVisitor): Promise<void> {
     while (!this.isStopped && !source.isAtEnd()) {
-      await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.output.stop.isStopped && visit(record)));
+      await this.unlessStopped(source.poll(POLL_TIMEOUT_MS, (record) => !this.output.stop.isStopped && visit(record)));
     }
   }
 
@@ -116,7 +116,8 @@ export class ConsumeLoop {
       onFlushed();
       this.#recordProgress();
     };
-    while (!this.isDone && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), confirm);
+    while (!this.isDone && !source.isAtEnd())
+      await this.output.pollAndWrite(() => source.poll(POLL_TIMEOUT_MS, visit), confirm);
   }
 
   /** Returns false when the poll must end. */

@@ -65,8 +65,8 @@ export async function consume(
   const where = cliOptions.where && (await (await import('./where.ts')).parseWhere(cliOptions.where, io));
   const withGroup = withGroupFromProperty(cliOptions, io);
   const changesData = withGroup.group !== undefined;
-  const uses = changesData ? (['consumer', 'group'] as const) : (['consumer'] as const);
-  const connection = await openTargetWithSchemas(cliOptions, io, { uses, changesData });
+  const clientKinds = changesData ? (['consumer', 'group'] as const) : (['consumer'] as const);
+  const connection = await openTargetWithSchemas(cliOptions, io, { clientKinds, changesData });
   if (
     cliOptions.raw === true &&
     (cliOptions.schemaFile ?? cliOptions.keySchemaFile ?? cliOptions.schemaRegistry) !== undefined
@@ -127,12 +127,13 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
   const fetcherOptions: FetcherOptions = {
     environment: { ...environment, pool: new BufferPool() },
     onOffsetReset: (reset) => warn(offsetResetText(reset)),
-    maxUnreadBytes: MAX_UNREAD_BYTES,
+    maxBufferedBytes: MAX_UNREAD_BYTES,
     dropsFencedBrokers: true,
     replicaId: options.replica,
     onServed: (brokerId, partitions) => {
-      const hasChoice = fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
-      if (!io.terminal.stderr || !hasChoice) return;
+      const isSourceRelevant =
+        fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
+      if (!io.terminal.stderr || !isSourceRelevant) return;
       io.stderr.write(fetchSourceText(brokerId, partitions));
       // The line must come before the records.
       void io.stderr.drained();
@@ -148,7 +149,7 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
     watcher = await loop.unlessStopped(watchTopics(context, fetcher.client));
     if (watcher === undefined || loop.isStopped) return;
     fetcher.markMetadataFresh();
-    fetcher.client.metadata.isWatched = true;
+    fetcher.client.metadata.isRefreshedExternally = true;
     const lookup = new RangeLookup(fetcher, watcher.partitions);
     await read({ ...context, fetcher, fetcherOptions, otherClients: [], watcher, lookup, decoder, wrapSource });
   } finally {
@@ -167,7 +168,9 @@ async function read(session: ConsumeSession): Promise<void> {
   const partitions = () => watcher.partitions;
   void watchAvailability(client, { partitions, otherClients, replicaId: options.replica, warn }, io);
   if (isBounded(options)) loop.trackUnfinished(() => [...lookup.ranges.keys(), ...lookup.pending.keys()]);
-  const initialRanges = await loop.unlessStopped(lookup.takeFirst(options.tail ? TAIL_GRACE_MS : UNAVAILABLE_AFTER_MS));
+  const initialRanges = await loop.unlessStopped(
+    lookup.awaitInitialRanges(options.tail ? TAIL_GRACE_MS : UNAVAILABLE_AFTER_MS),
+  );
   if (initialRanges === undefined) return;
   if (initialRanges.length === 0 && lookup.lastTimeoutError !== undefined && isBounded(options))
     throw lookup.lastTimeoutError;
@@ -181,13 +184,13 @@ async function watchTopics(
   { options, topicSelection, loop, warn }: ConsumeContext,
   client: KafkaClient,
 ): Promise<TopicWatcher> {
-  const { partition: numbers, replica, group } = options;
+  const { partition: partitionFilter, replica, group } = options;
   const counts = await partitionCounts(client, await topicSelection.find(client));
-  const watcher = new TopicWatcher(client, topicSelection, [...counts.keys()], numbers);
+  const watcher = new TopicWatcher(client, topicSelection, [...counts.keys()], partitionFilter);
   // It is enough that one of the topics of a pattern has the partition.
   const maxPartitionCount = Math.max(...counts.values());
   for (const [topic, count] of counts) {
-    const missing = numbers.find((number) => number >= count);
+    const missing = partitionFilter.find((number) => number >= count);
     if (missing !== undefined && (topicSelection.names.includes(topic) || count === maxPartitionCount))
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', missingPartitionText(topic, missing, count));
   }
@@ -200,7 +203,7 @@ async function watchTopics(
   const onChange = (change: WatchedTopicChange): void => {
     const { kind, topic } = change;
     const isNamedAndGone = kind === 'deleted' && topicSelection.names.includes(topic);
-    const isRangeGone = (kind === 'deleted' || kind === 'replaced') && watcher.initialLayouts.has(topic);
+    const isRangeGone = (kind === 'deleted' || kind === 'replaced') && watcher.initialTopics.has(topic);
     if (isNamedAndGone || (isRangeGone && group === undefined && !loop.isFollowing))
       loop.failAfterFetched(new CommandError('UNKNOWN_TOPIC_OR_PARTITION', topicChangeText(change)));
     else if (group === undefined && !isBounded(options))

@@ -33,11 +33,11 @@ export class SchemaDecoder {
   pendingRecord: DisplayRecord | undefined;
   readonly #options: DecodingOptions;
   readonly #hasFiles: boolean;
-  readonly #warnings = new Set<string>();
+  readonly #emittedWarningKeys = new Set<string>();
   /** The subject and schema ID pairs already checked for a conflict with other schema contexts. */
-  readonly #compared = new Set<string>();
+  readonly #checkedSchemaIds = new Set<string>();
   readonly #mismatchCounts = { key: 0, value: 0 };
-  #files: typeof import('../../../schema-registry/files.ts') | undefined;
+  #schemaFileModule: typeof import('../../../schema-registry/files.ts') | undefined;
   #decoderPromise: Promise<RecordDecoder> | undefined;
   #decoder: RecordDecoder | undefined;
 
@@ -67,7 +67,7 @@ export class SchemaDecoder {
 
   /** A record whose schema must be looked up ends a poll, so that the records before it are printed first. */
   async #poll(source: DisplayRecordSource, timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
-    if (this.#hasFiles) this.#files ??= await import('../../../schema-registry/files.ts');
+    if (this.#hasFiles) this.#schemaFileModule ??= await import('../../../schema-registry/files.ts');
     if (this.pendingRecord !== undefined) {
       const ready = await this.#decodeAfterLookup(this.pendingRecord);
       this.pendingRecord = undefined;
@@ -113,7 +113,10 @@ export class SchemaDecoder {
     registryKey: SchemaDecodeResult | undefined,
     registryValue: SchemaDecodeResult | undefined,
   ): DisplayRecord {
-    const [key, value] = [this.#partOf(record, 'key', registryKey), this.#partOf(record, 'value', registryValue)];
+    const [key, value] = [
+      this.#decodePart(record, 'key', registryKey),
+      this.#decodePart(record, 'value', registryValue),
+    ];
     if (key === undefined && value === undefined) return record;
     const { topic, partition, offset, timestampMs, timestampType, headers } = record;
     return {
@@ -130,7 +133,7 @@ export class SchemaDecoder {
   }
 
   /** Undefined when a key or value has no schema, or does not match it. */
-  #partOf(
+  #decodePart(
     record: ConsumerRecordView,
     part: KeyOrValue,
     fromRegistry: SchemaDecodeResult | undefined,
@@ -158,7 +161,7 @@ export class SchemaDecoder {
         () => `${location()} has fields that ${message} of ${path} lacks; such fields are not shown`,
       );
     try {
-      const content = this.#files?.decodeWithSchemaFile(file, bytes, onUnknownFields);
+      const content = this.#schemaFileModule?.decodeWithSchemaFile(file, bytes, onUnknownFields);
       if (content?.prefixBytes !== 0)
         this.#warnOnce(
           `prefix ${part}`,
@@ -224,8 +227,8 @@ export class SchemaDecoder {
     const name = schemaHeaderIn(record.headers, part) ?? record[part];
     const kind = `${subject} ${id}`;
     // A GUID (magic byte 1) is unique across all schema contexts.
-    if (name?.[0] !== 0 || this.#compared.has(kind)) return;
-    this.#compared.add(kind);
+    if (name?.[0] !== 0 || this.#checkedSchemaIds.has(kind)) return;
+    this.#checkedSchemaIds.add(kind);
     const conflictingSubject = decoder.source.conflictingSubjectOf?.({ id, guid }, subject);
     if (conflictingSubject === undefined) return;
     const used = `${part}s of ${record.topic} are read with schema ${id} of ${decoded.subject}`;
@@ -239,9 +242,9 @@ export class SchemaDecoder {
   }
 
   #warnOnce(kind: string, text: () => string): void {
-    if (this.#warnings.size > MAX_WARNINGS || this.#warnings.has(kind)) return;
-    this.#warnings.add(kind);
-    const isLast = this.#warnings.size > MAX_WARNINGS;
+    if (this.#emittedWarningKeys.size > MAX_WARNINGS || this.#emittedWarningKeys.has(kind)) return;
+    this.#emittedWarningKeys.add(kind);
+    const isLast = this.#emittedWarningKeys.size > MAX_WARNINGS;
     this.#options.warn(
       isLast ? 'more records have such problems with their schemas, and get no warning' : safeLine(text()),
     );

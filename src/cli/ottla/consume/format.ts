@@ -105,39 +105,39 @@ export class FormatPrinter implements RecordPrinter {
   print(record: DisplayRecord, output: OutputBuffer): void {
     for (const { text, token } of this.#segments) {
       output.write(text);
-      if (token !== undefined) this.#token(token, record, output);
+      if (token !== undefined) this.#writeToken(token, record, output);
     }
   }
 
-  #token(token: Token, record: DisplayRecord, output: OutputBuffer): void {
-    if (token === 's' || token === 'v') this.#bytes(valueSpan(record), output);
-    else if (token === 'k') this.#bytes(keySpan(record), output);
-    else if (token === 'o') output.integer(record.offset);
-    else if (token === 'p') output.integer(record.partition);
-    else if (token === 't') output.text(record.topic);
-    else if (token === 'T') output.integer(record.timestampMs ?? -1);
-    else if (token === 'K') output.integer(keySpan(record).length);
-    else if (token === 'S' || token === 'V') output.integer(valueSpan(record).length);
-    else if (token === 'h') this.#headers(record, output);
+  #writeToken(token: Token, record: DisplayRecord, output: OutputBuffer): void {
+    if (token === 's' || token === 'v') this.#writeBytes(valueSpan(record), output);
+    else if (token === 'k') this.#writeBytes(keySpan(record), output);
+    else if (token === 'o') output.writeInteger(record.offset);
+    else if (token === 'p') output.writeInteger(record.partition);
+    else if (token === 't') output.writeText(record.topic);
+    else if (token === 'T') output.writeInteger(record.timestampMs ?? -1);
+    else if (token === 'K') output.writeInteger(keySpan(record).length);
+    else if (token === 'S' || token === 'V') output.writeInteger(valueSpan(record).length);
+    else if (token === 'h') this.#writeHeaders(record, output);
     else {
       const size = Buffer.allocUnsafe(4);
       size.writeInt32BE(valueSpan(record).length);
-      this.#bytes(spanOf(size), output);
+      this.#writeBytes(spanOf(size), output);
     }
   }
 
-  #headers({ headers }: DisplayRecord, output: OutputBuffer): void {
+  #writeHeaders({ headers }: DisplayRecord, output: OutputBuffer): void {
     for (const [index, { key, keyBytes, value }] of headers.entries()) {
-      if (index > 0) output.text(',');
-      this.#bytes(spanOf(keyBytes ?? Buffer.from(key)), output);
-      output.text(value === null ? '=NULL' : '=');
-      this.#bytes(spanOf(value), output);
+      if (index > 0) output.writeText(',');
+      this.#writeBytes(spanOf(keyBytes ?? Buffer.from(key)), output);
+      output.writeText(value === null ? '=NULL' : '=');
+      this.#writeBytes(spanOf(value), output);
     }
   }
 
-  #bytes({ buffer, start, length }: Span, output: OutputBuffer): void {
+  #writeBytes({ buffer, start, length }: Span, output: OutputBuffer): void {
     if (length <= 0) return;
-    if (this.#isTerminal) output.text(safeBytes(buffer.subarray(start, start + length)));
-    else output.slice(buffer, start, start + length);
+    if (this.#isTerminal) output.writeText(safeBytes(buffer.subarray(start, start + length)));
+    else output.writeSlice(buffer, start, start + length);
   }
 }

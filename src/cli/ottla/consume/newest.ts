@@ -10,7 +10,7 @@ import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
 
 /** Each step reads this many times more offsets than the one before, so that sparse matches need few steps. */
-const GROWTH = 4;
+const STEP_GROWTH_FACTOR = 4;
 
 /** Reads a source to its end, or until the command is stopped. */
 export type ReadToEnd = (source: DisplayRecordSource, visit: DisplayRecordVisitor) => Promise<void>;
@@ -26,12 +26,12 @@ interface Candidate {
   readonly laterCount: number;
 }
 
-interface Tail {
+interface PartitionTail {
   readonly range: TopicRange;
   /** Records from this offset on have been read. */
-  unreadTo: number;
+  scannedFromOffset: number;
   /** No unread record has a later `timeMs` than this. */
-  boundMs: number;
+  maxUnreadTimeMs: number;
   foundCount: number;
   /** The matching records of the present step, in the order of their offsets. */
   found: DisplayRecord[];
@@ -52,21 +52,29 @@ export async function newestRecords(
   readToEnd: ReadToEnd,
 ): Promise<DisplayRecord[]> {
   const tails = ranges.map(
-    (range): Tail => ({ range, unreadTo: range.to, boundMs: Number.POSITIVE_INFINITY, foundCount: 0, found: [] }),
+    (range): PartitionTail => ({
+      range,
+      scannedFromOffset: range.to,
+      maxUnreadTimeMs: Number.POSITIVE_INFINITY,
+      foundCount: 0,
+      found: [],
+    }),
   );
   let newest: Candidate[] = [];
-  for (let length = Math.ceil(count / ranges.length) + 1; count > 0; length *= GROWTH) {
+  for (let length = Math.ceil(count / ranges.length) + 1; count > 0; length *= STEP_GROWTH_FACTOR) {
     // Only a later record can take the place of one that was found.
     const oldestMs = newest.length < count ? Number.NEGATIVE_INFINITY : (newest[0]?.timeMs ?? 0);
-    const active = tails.filter(({ range, unreadTo, boundMs }) => unreadTo > range.from && boundMs > oldestMs);
+    const active = tails.filter(
+      ({ range, scannedFromOffset, maxUnreadTimeMs }) => scannedFromOffset > range.from && maxUnreadTimeMs > oldestMs,
+    );
     if (active.length === 0) break;
     const byName = new Map(active.map((tail) => [partitionName(tail.range.topic, tail.range.partition), tail]));
     const stepRanges = active.map((tail) => {
-      const to = tail.unreadTo;
-      tail.unreadTo = Math.max(tail.range.from, to - length);
-      return { ...tail.range, from: tail.unreadTo, to };
+      const to = tail.scannedFromOffset;
+      tail.scannedFromOffset = Math.max(tail.range.from, to - length);
+      return { ...tail.range, from: tail.scannedFromOffset, to };
     });
-    const tooOld = new Set<Tail>();
+    const tooOld = new Set<PartitionTail>();
     await readToEnd(new RangeSource(fetcher).add(stepRanges), (record) => {
       const tail = byName.get(nameOfPartition(record));
       if (tail === undefined || matches?.(record) === false) return true;
@@ -77,19 +85,19 @@ export async function newestRecords(
       return true;
     });
     newest = [...newest, ...active.flatMap(candidatesOf)].sort(byAge).slice(-count);
-    for (const tail of tooOld) tail.boundMs = oldestMs;
+    for (const tail of tooOld) tail.maxUnreadTimeMs = oldestMs;
   }
   return newest.map(({ record }) => record);
 }
 
 /** Drains the records that the last step found in a partition. */
-function candidatesOf(tail: Tail): Candidate[] {
+function candidatesOf(tail: PartitionTail): Candidate[] {
   return tail.found
     .splice(0)
     .reverse()
     .map((record) => {
-      tail.boundMs = Math.min(tail.boundMs, timeOf(record));
-      return { record, timeMs: tail.boundMs, laterCount: tail.foundCount++ };
+      tail.maxUnreadTimeMs = Math.min(tail.maxUnreadTimeMs, timeOf(record));
+      return { record, timeMs: tail.maxUnreadTimeMs, laterCount: tail.foundCount++ };
     });
 }
 

@@ -18,7 +18,7 @@ export const valuePrinter: RecordPrinter = {
   print(record, output) {
     const { buffer, start, length } = valueSpan(record);
     if (length < 0) output.write(NULL_LINE);
-    else output.sliceAndByte(buffer, start, start + length, LINE_FEED);
+    else output.writeSliceAndByte(buffer, start, start + length, LINE_FEED);
   },
 };
 
@@ -43,14 +43,14 @@ export class JsonRecordPrinter implements RecordPrinter {
     else {
       const stored = { key: encoded.key?.bytes ?? record.key, value: encoded.value?.bytes ?? record.value };
       this.#writer.begin({ ...record, ...stored }, output);
-      output.text(safeText(decodedMembers(record)));
+      output.writeText(safeText(decodedJsonFields(record)));
     }
     this.#writer.end(output);
   }
 }
 
-function decodedMembers({ encoded, headers }: DisplayRecord): string {
-  let members = '';
+function decodedJsonFields({ encoded, headers }: DisplayRecord): string {
+  let fields = '';
   for (const [part, name] of DECODED_FIELDS) {
     const found = encoded?.[part];
     if (found === undefined) continue;
@@ -60,7 +60,7 @@ function decodedMembers({ encoded, headers }: DisplayRecord): string {
     const schema = JSON.stringify({ id, guid, type, message, original });
     // The JSON is not parsed, because JavaScript would round large numbers. Its newlines are only whitespace between
     // values.
-    members += `,"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}`;
+    fields += `,"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}`;
   }
-  return members;
+  return fields;
 }

@@ -25,7 +25,7 @@ export async function readInGroup(session: ConsumeSession): Promise<void> {
   try {
     await withGroupDefaults(session.properties, (properties) => readAsMember(session, properties, setWaiting));
   } catch (error) {
-    const [topic = ''] = watcher.initialLayouts.keys();
+    const [topic = ''] = watcher.initialTopics.keys();
     throw (await wrongGroupTypeError(fetcher.client, error, { group, topic }, io)) ?? error;
   } finally {
     setWaiting(false);
@@ -70,7 +70,7 @@ async function readAsMember(
   } finally {
     // After a clean end, the last commit may wait for a new coordinator.
     await consumer.close(isCleanEnd ? undefined : CLOSE_TIMEOUT_MS);
-    const warning = loop.output.warningAtEnd(consumer.uncommittedCount);
+    const warning = loop.output.redeliveryWarningAtExit(consumer.uncommittedCount);
     if (warning !== undefined) warn(warning);
   }
 }

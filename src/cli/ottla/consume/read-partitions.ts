@@ -60,7 +60,7 @@ export async function readPartitions(session: ConsumeSession, initialRanges: rea
   if (boundedSource !== undefined) loop.trackUnfinished(() => [...boundedSource.unfinished, ...pendingPartitions]);
   const untilNewRanges = session.wrapSource({
     poll: (timeoutMs, visit) => source.poll(timeoutMs, visit),
-    isAtEnd: () => lookup.hasNew || (pendingPartitions.size === 0 && source.isAtEnd()),
+    isAtEnd: () => lookup.hasNewRanges || (pendingPartitions.size === 0 && source.isAtEnd()),
   });
   for (let available = initialRanges; ; ) {
     const ranges = await loop.unlessStopped(
@@ -71,8 +71,8 @@ export async function readPartitions(session: ConsumeSession, initialRanges: rea
     for (const { topic, partition } of ranges) pendingPartitions.delete(partitionName(topic, partition));
     loop.isFollowing = boundedSource === undefined;
     await loop.printAll(untilNewRanges);
-    if (loop.isDone || !lookup.hasNew) return;
-    available = lookup.take();
+    if (loop.isDone || !lookup.hasNewRanges) return;
+    available = lookup.drainNewRanges();
     await loop.unlessStopped(warnOfRanges(session, available));
   }
 }

@@ -124,9 +124,9 @@ class TerminalPrinter implements RecordPrinter {
     const { text, isTruncated } = this.#valueText(value);
     if (isTruncated)
       truncations.push(`a value of ${sizeText(value?.length ?? 0)}${record.encoded?.value ? ' as JSON' : ''}`);
-    output.text(`${parts.join('  ')}${text.includes('\n') ? '\n' : '  '}${text}\n`);
+    output.writeText(`${parts.join('  ')}${text.includes('\n') ? '\n' : '  '}${text}\n`);
     if (truncations.length > 0)
-      output.text(`${chalk.yellow(`Cut: ${truncations.join(', ')}.`)} ${truncationHint?.(record)}\n`);
+      output.writeText(`${chalk.yellow(`Cut: ${truncations.join(', ')}.`)} ${truncationHint?.(record)}\n`);
   }
 
   #headersText(headers: DisplayRecord['headers']): FieldText {

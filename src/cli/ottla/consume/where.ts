@@ -103,7 +103,7 @@ export async function parseWhere(searches: readonly string[], io: CommandContext
     warnIfExcluded: (partitions) => {
       if (
         partitions.length === 0 ||
-        partitions.some((partition) => queries.every(({ covers }) => covers(partition) !== false))
+        partitions.some((partition) => queries.every(({ matchesPartition }) => matchesPartition(partition) !== false))
       )
         return;
       printNote(io, '--where leaves out all partitions that are read; only the topics in the arguments are searched');

@@ -17,7 +17,7 @@ import { hostPortText } from '../../../common/network/tunnels.ts';
 import { isUnknownHost } from '../../connection/broker-status-reporter.ts';
 
 /** Records the outcomes of the doctor's own connections to advertised addresses. */
-export class AdvertisedAddresses {
+export class AdvertisedAddressTracker {
   readonly #events = new Map<string, ConnectionEvent>();
 
   readonly #clusterIds = new Set<string>();
@@ -32,7 +32,7 @@ export class AdvertisedAddresses {
   }
 
   /** The finding when the given address and the advertised ones lead to different clusters. */
-  otherCluster(addresses: string): Finding | undefined {
+  clusterMismatchFinding(addresses: string): Finding | undefined {
     if (this.#clusterIds.size < 2) return undefined;
     return otherClusterFinding(addresses, [...this.#clusterIds], [...this.#events.keys()]);
   }
@@ -62,13 +62,13 @@ export async function misroutedFindings(client: KafkaClient): Promise<Finding[]>
   const sorted = [...brokers.values()].sort((a, b) => a.id - b.id);
   const findings = sorted.map(async (broker) => {
     const node = broker.id;
-    const isOther = client.call({
+    const isMisrouted = client.call({
       ...requestOptions(client),
       name: 'verifyBroker',
       node,
       attempt: (connection, timeoutMs) => isOtherBroker(connection, node, client.metadata, timeoutMs),
     });
-    if (!(await isOther.catch(() => false))) return [];
+    if (!(await isMisrouted.catch(() => false))) return [];
     const sentence = `Broker ${node} cannot be reached: ${wrongBrokerText(broker, client.config.tunnels)}. ${WRONG_BROKER_HINT}.`;
     return findingOf('other-broker', { severity: 'problem', about: { node }, sentence });
   });

@@ -4,7 +4,7 @@ import { causesOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { TlsError } from '../../../common/network/errors.ts';
 
-const SETTINGS_FILE = 'into a file and name it with --command-config';
+const COMMAND_CONFIG_HINT = 'into a file and name it with --command-config';
 
 /**
  * The doctor's rule names for the reasons why no broker responds at an address. `login` means SASL authentication,
@@ -38,9 +38,9 @@ function messagesFor(address: string, protocol: string, codes: string) {
     'needless-login': `${address} does not use authentication, but the settings have SASL. Remove SASL from security.protocol.`,
     'wrong-mechanism': `${address} does not accept this SASL mechanism. Set sasl.mechanism to one that the broker has enabled.`,
     'wrong-password': `${address} has rejected the credentials: the user name, the password or the token in sasl.jaas.config is wrong.`,
-    'tls-port': `${address} speaks TLS. Put security.protocol=SSL (or SASL_SSL) ${SETTINGS_FILE}.`,
+    'tls-port': `${address} speaks TLS. Put security.protocol=SSL (or SASL_SSL) ${COMMAND_CONFIG_HINT}.`,
     'needless-tls': `${address} does not speak TLS, but the settings ask for it. Set security.protocol=${protocol.replace('SSL', 'PLAINTEXT')}.`,
-    'missing-login': `${address} requires authentication. Put security.protocol=SASL_${protocol}, sasl.mechanism and sasl.jaas.config ${SETTINGS_FILE}.`,
+    'missing-login': `${address} requires authentication. Put security.protocol=SASL_${protocol}, sasl.mechanism and sasl.jaas.config ${COMMAND_CONFIG_HINT}.`,
   };
 }
 

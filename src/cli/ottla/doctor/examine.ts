@@ -33,7 +33,7 @@ import type { CommandResult } from '../../framework/render.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import {
-  AdvertisedAddresses,
+  AdvertisedAddressTracker,
   misroutedFindings,
   unreachableAddressFindings,
   withUnreachableAddresses,
@@ -43,7 +43,7 @@ import { diagnosisText } from './print.ts';
 
 /** A local broker responds within milliseconds. A remote one gets Kafka's default connection setup timeout. */
 const LOCAL_TIMEOUT_MS = 5000;
-const TIMEOUT_MS = 10_000;
+const REMOTE_TIMEOUT_MS = 10_000;
 const EXIT_PROBLEMS = 1;
 const EXIT_UNREACHABLE = 2;
 /** Traffic to a cluster that the user has named may be slow or cost money. */
@@ -63,7 +63,7 @@ interface DoctorReport extends Required<Diagnosis> {
 
 function timeoutFor(addresses: string): number {
   const isLocal = addresses.split(',').every((address) => connectsToLoopback(parseHostPort(address)?.host ?? ''));
-  return isLocal ? LOCAL_TIMEOUT_MS : TIMEOUT_MS;
+  return isLocal ? LOCAL_TIMEOUT_MS : REMOTE_TIMEOUT_MS;
 }
 
 export async function runDoctor(
@@ -86,7 +86,7 @@ export async function runDoctor(
   let client: KafkaClient | undefined;
   let hasApiVersions = false;
   const closedByBroker = new Set<string>();
-  const advertised = new AdvertisedAddresses();
+  const advertised = new AdvertisedAddressTracker();
   try {
     // Fail fast: a client would keep retrying.
     if (!(await mayBeListening(addresses, io))) throw new KafkaError('NETWORK_EXCEPTION');
@@ -128,13 +128,13 @@ export async function runDoctor(
       hasActiveController: async () =>
         (await queryBrokers()).diagnoses.some((it) => it?.checked.includes(CONTROLLER_IS_ACTIVE)),
     });
-    const examination = await examineTwice(client, doctor, options.group, io);
+    const examination = await examineWithResample(client, doctor, options.group, io);
     const { context } = examination;
     const findings = withUnreachableAddresses(examination.findings, client).map((finding) =>
       advertised.explain(finding, context.cluster),
     );
     const all = addBrokerDiagnoses({ ...examination, findings }, await queryBrokers());
-    const otherCluster = advertised.otherCluster(addresses);
+    const otherCluster = advertised.clusterMismatchFinding(addresses);
     // Other findings would be about the wrong brokers.
     const wrongAddresses = otherCluster ? [otherCluster] : ((await misrouted) ?? []);
     const unknown =
@@ -204,11 +204,17 @@ function addBrokerDiagnoses(
  * Without broker-side history, as on an external cluster, one sample cannot show whether a group advances. So the
  * doctor takes a second one.
  */
-async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string | undefined, io: CommandContext) {
+async function examineWithResample(
+  client: KafkaClient,
+  doctor: Doctor,
+  groupId: string | undefined,
+  io: CommandContext,
+) {
   const first = await doctor.examine(groupId);
-  const busy = first.context.evidence.filter(needsSecondSample);
-  if (busy.length === 0) return first;
-  const groups = busy.length === 1 ? `group ${busy[0]?.groupId}` : `${busy.length} groups`;
+  const groupsToResample = first.context.evidence.filter(needsSecondSample);
+  if (groupsToResample.length === 0) return first;
+  const groups =
+    groupsToResample.length === 1 ? `group ${groupsToResample[0]?.groupId}` : `${groupsToResample.length} groups`;
   io.showStatus?.(`watching ${groups} for ${Math.ceil(MIN_OBSERVATION_MS / 1000)} seconds`);
   await client.sleep(MIN_OBSERVATION_MS);
   const second = await doctor.examine(groupId);

@@ -2,11 +2,11 @@ import { startCommand } from '../../../common/base/system/processes/user-command
 import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { readStartValues } from '../../instances/start-values.ts';
+import { resolveStartOptions } from '../../instances/start-values.ts';
 import { startTemporaryCluster, type TemporaryCluster } from './temporary-cluster.ts';
 
-const NOT_FOUND = 127;
-const NOT_EXECUTABLE = 126;
+const EXIT_NOT_FOUND = 127;
+const EXIT_NOT_EXECUTABLE = 126;
 
 /** Runs a command to completion with this process's stdio, and forwards signals to it. */
 async function runCommand(
@@ -15,19 +15,22 @@ async function runCommand(
   io: CommandContext,
 ): Promise<number> {
   const command = startCommand(file, args, { cwd: io.cwd, env });
-  const unhook = io.onInterrupt((signal) => command.forward(signal, io.terminal.stdin), 'the command to end');
+  const removeSignalHandler = io.onInterrupt(
+    (signal) => command.forward(signal, io.terminal.stdin),
+    'the command to end',
+  );
   try {
     return await command.exitCode;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ENOENT') {
       const reason = code === 'EACCES' ? 'it is not an executable file' : message;
-      throw new CommandError('FILE_ERROR', `${file} cannot be run: ${reason}`, { exitCode: NOT_EXECUTABLE });
+      throw new CommandError('FILE_ERROR', `${file} cannot be run: ${reason}`, { exitCode: EXIT_NOT_EXECUTABLE });
     }
     const hint = /[\s=|&;]/.test(file) ? 'No shell reads the command, so pass each word as an argument.' : undefined;
-    throw new CommandError('FILE_ERROR', `${file}: command not found`, { hint, exitCode: NOT_FOUND });
+    throw new CommandError('FILE_ERROR', `${file}: command not found`, { hint, exitCode: EXIT_NOT_FOUND });
   } finally {
-    unhook();
+    removeSignalHandler();
   }
 }
 
@@ -37,13 +40,13 @@ async function serveUntilStdinEnds({ variables, containers }: TemporaryCluster, 
   io.stdout.write(
     `${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, containers, pid: process.pid })}\n`,
   );
-  let unhook = (): void => {};
+  let removeSignalHandler = (): void => {};
   await new Promise<unknown>((resolve) => {
-    unhook = io.onInterrupt(resolve);
+    removeSignalHandler = io.onInterrupt(resolve);
     // A file as stdin emits only 'end', and a broken pipe only 'close'.
     io.stdin.once('end', resolve).once('close', resolve).resume();
   });
-  unhook();
+  removeSignalHandler();
   io.stdin.destroy();
   return 0;
 }
@@ -53,14 +56,14 @@ export async function execute(command: readonly string[], options: StartFlags, i
   let interrupted: ShutdownSignal | undefined;
   // Handle signals for the whole lifetime of the brokers: an unhandled one would kill this process and orphan the
   // command.
-  const unhook = io.onInterrupt((signal) => {
+  const removeSignalHandler = io.onInterrupt((signal) => {
     interrupted = signal;
   }, 'the brokers to stop cleanly');
   try {
     const start = io.env['OTTLA_USE']
       ? (await import('./external-cluster.ts')).useExternalCluster
       : startTemporaryCluster;
-    const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
+    const cluster = await start(await resolveStartOptions(options, io), io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);
@@ -72,6 +75,6 @@ export async function execute(command: readonly string[], options: StartFlags, i
     if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
     throw error;
   } finally {
-    unhook();
+    removeSignalHandler();
   }
 }

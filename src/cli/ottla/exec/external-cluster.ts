@@ -24,12 +24,12 @@ export async function useExternalCluster(options: StartOptions, io: CommandConte
   const { brokers, ...withoutBrokers } = options;
   for (const [, option] of unsupportedOnExternalCluster(brokers === 1 ? withoutBrokers : options, 'ignored'))
     warn(`${flagOf(option)} is ignored, because OTTLA_USE names a running Kafka`);
-  let unhook = (): void => {};
+  let removeSignalHandler = (): void => {};
   const names = topics.map(({ name }) => name);
   const run = await startExternalRun(settings, names, warn, (end) => {
-    unhook = io.onInterrupt(end);
+    removeSignalHandler = io.onInterrupt(end);
   }).catch((error: unknown) => {
-    unhook();
+    removeSignalHandler();
     throw error;
   });
   const { target } = run.session;
@@ -70,6 +70,6 @@ export async function useExternalCluster(options: StartOptions, io: CommandConte
     await cleanUp();
     throw error;
   } finally {
-    unhook();
+    removeSignalHandler();
   }
 }

@@ -9,8 +9,8 @@ import { option, optionGroup, storedAs } from '../../framework/options/option.ts
 import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import {
   callTestApi,
-  nonNegative,
-  positive,
+  parseNonNegativeInt,
+  parsePositiveInt,
   requestFilters,
   TEST_API_READ,
   TEST_API_WRITE,
@@ -43,8 +43,8 @@ export const add = defineCommand({
     ]),
     optionGroup('Filters', requestFilters()),
     optionGroup('Frequency', [
-      option('--times <n>', 'Maximum number of hits (default: unlimited)', positive),
-      option('--skip <n>', 'Let this many requests pass first', nonNegative),
+      option('--times <n>', 'Maximum number of hits (default: unlimited)', parsePositiveInt),
+      option('--skip <n>', 'Let this many requests pass first', parseNonNegativeInt),
       option('--chance <p>', 'Probability of a hit, such as 0.25', probability),
       option('--seed <n>', 'Random seed for --chance', integerInRange(0, 0xffffffff)),
     ]),
@@ -77,7 +77,7 @@ export const remove = defineCommand<{ all?: true }, ResultOf<'removeFault' | 're
   arguments: { '[id]': 'Id from ottla fault list' },
   options: () => [option('--all', 'Remove all faults')],
   examples: { 'ottla fault remove 1': 'Remove one fault', 'ottla fault remove --all': 'Remove all faults' },
-  configure: ({ registeredArguments: [id] }) => id?.argParser(positive),
+  configure: ({ registeredArguments: [id] }) => id?.argParser(parsePositiveInt),
   async run([id], { all = false }, io) {
     if ((id === undefined) !== all) throw usageError('expected either the id of a fault or --all');
     const json = await (all ? callTestApi('removeFaults', {}, io) : callTestApi('removeFault', { id: Number(id) }, io));

@@ -7,7 +7,7 @@ import type { CommandDeclaration } from '../../framework/declaration.ts';
 import { durationParser } from '../../framework/options/duration.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { ALLOW_CONTROL_HELP, callTestApi, nonNegative, TEST_API_WRITE } from '../test-api/options.ts';
+import { ALLOW_CONTROL_HELP, callTestApi, parseNonNegativeInt, TEST_API_WRITE } from '../test-api/options.ts';
 
 /** Declares a subcommand whose arguments and options map to the fields of a test API call. */
 function subcommandFor<Name extends CallName>(
@@ -17,7 +17,7 @@ function subcommandFor<Name extends CallName>(
 ): CommandDeclaration<{ afterMs?: number }, ResultOf<Name>> {
   const fields = Object.keys(declaration.arguments ?? {}).map((usage) => usage.slice(1, -1).replace('-id', 'Id'));
   const parserOf = (i: number): ((text: string) => string | number) =>
-    fields[i] === 'partition' || fields[i] === 'node' ? nonNegative : notEmpty;
+    fields[i] === 'partition' || fields[i] === 'node' ? parseNonNegativeInt : notEmpty;
   return {
     ...TEST_API_WRITE,
     ...declaration,

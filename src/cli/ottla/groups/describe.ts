@@ -9,7 +9,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
-import { historyNote, lagText, observerFor, paragraph, widthOf } from '../admin/status.ts';
+import { incompleteStatusNote, lagText, observerFor, paragraph, widthOf } from '../admin/status.ts';
 import { groupUnavailableNotes, requireGroups, selectGroups, withGroups } from './session.ts';
 
 export const describe = defineCommand({
@@ -25,12 +25,12 @@ export const describe = defineCommand({
     withGroups(args, options, io, async (session) => {
       const listings = await requireGroups(session, await selectGroups(session, 'describe'));
       const groups = await groupOverviews(session.admin, listings, session.initialMetadata, await observerFor(session));
-      if (io.output === 'json') io.stderr.write(historyNote(io));
+      if (io.output === 'json') io.stderr.write(incompleteStatusNote(io));
       const view = async () => (await Promise.all(groups.map((group) => groupText(group, io)))).join('\n');
       return {
         json: groups.map(groupOverviewJson),
         view,
-        notes: () => groupUnavailableNotes(groups, io) + historyNote(io),
+        notes: () => groupUnavailableNotes(groups, io) + incompleteStatusNote(io),
       };
     }),
 });

@@ -8,7 +8,15 @@ import { defineCommand } from '../../framework/declaration.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { type Cell, terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
-import { estimatesNote, historyNote, lagText, observerFor, paragraph, statusNotes, widthOf } from '../admin/status.ts';
+import {
+  estimatesNote,
+  incompleteStatusNote,
+  lagText,
+  observerFor,
+  paragraph,
+  statusNotes,
+  widthOf,
+} from '../admin/status.ts';
 import { type GroupsSession, groupUnavailableNotes, rejectedGroups, requireGroups, withGroups } from './session.ts';
 
 export const list = defineCommand({
@@ -52,7 +60,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
   const incompleteNote =
     incompleteReason === undefined ? '' : paragraph(`${incompleteReason}, so groups and numbers may be missing.`, io);
   if (io.output === 'json') {
-    io.stderr.write(incompleteNote + historyNote(io));
+    io.stderr.write(incompleteNote + incompleteStatusNote(io));
     return { json: groups.map(groupOverviewJson) };
   }
   if (groups.length === 0 && incompleteReason === undefined) {

@@ -116,7 +116,7 @@ export const reset = defineCommand({
   run: (args, options: Options, io) => withGroups(args, options, io, resetGroup),
 });
 
-async function namedGroup(session: Session, groupId: string, mayBeNew: boolean, hint?: string): Promise<GroupInfo> {
+async function loadGroup(session: Session, groupId: string, mayBeNew: boolean, hint?: string): Promise<GroupInfo> {
   if (!mayBeNew || session.incompleteReason !== undefined) await requireGroups(session, [groupId], hint);
   return readGroup(adminContextOf(session), groupId, mayBeNew);
 }
@@ -127,7 +127,7 @@ async function positionOf(session: Session): Promise<ResetPosition | Exclude<Res
   const { to, toEarliest, toLatest, shiftBy, toGroup } = options;
   if (to !== undefined) return to;
   if (shiftBy !== undefined) return { kind: 'shift-by', count: shiftBy };
-  if (toGroup !== undefined) return { kind: 'to-group', group: await namedGroup(session, toGroup, false) };
+  if (toGroup !== undefined) return { kind: 'to-group', group: await loadGroup(session, toGroup, false) };
   if (toEarliest || toLatest) return { kind: toEarliest ? 'to-earliest' : 'to-latest' };
   if (!canPrompt(io)) throw usageError('the position is missing', 'Add --to with start, end, a time or an offset.');
   const parse = (text: string) => parsePosition(text, io.clock.nowMs());
@@ -181,7 +181,7 @@ async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
   if (positions.filter((position) => position !== undefined).length > 1)
     throw usageError('more than one position is given', 'Use only one of --to, --shift-by and --to-group.');
   const [name = ''] = await selectGroups(session, 'reset');
-  const group = await namedGroup(session, name, options.create === true && name !== '', 'Add --create to create it.');
+  const group = await loadGroup(session, name, options.create === true && name !== '', 'Add --create to create it.');
   // Fail before prompting for a position. A dry run is allowed while the group is active.
   const activeError = options.dryRun ? undefined : activeGroupError(group);
   if (activeError !== undefined) throw activeError;

@@ -27,13 +27,13 @@ export function withGroups<Options extends AdminOptions, T>(
   args: readonly string[],
   options: Options,
   io: CommandContext,
-  work: (session: GroupsSession<Options>) => Promise<T>,
+  action: (session: GroupsSession<Options>) => Promise<T>,
 ): Promise<T> {
   return withSession(args, options, io, async (session) => {
     if (io.writes && options.dryRun !== true) requireWritable(session, 'change groups');
     const { listings, incompleteReason } = await visibleGroups(session.admin, session.initialMetadata);
     const unlisted = incompleteReason === undefined ? await unlistedGroups(session, listings) : [];
-    return work({ ...session, listings: [...listings, ...unlisted], incompleteReason });
+    return action({ ...session, listings: [...listings, ...unlisted], incompleteReason });
   });
 }
 

@@ -28,7 +28,7 @@ export interface ProduceJson {
 }
 
 /** The highest number of partitions that are listed; more are only counted. */
-const MAX_LISTED = 5;
+const MAX_LISTED_PARTITIONS = 5;
 
 /** Counts delivered and failed records, and summarizes them. */
 export class DeliveryStats {
@@ -38,14 +38,14 @@ export class DeliveryStats {
   /** The failed records that were sent but not acknowledged, and so may have been written. */
   inDoubt = 0;
   /** The error of the first failed record. */
-  #error: Error | undefined;
-  #reason: Promise<CommandError> | undefined;
+  #firstError: Error | undefined;
+  #firstFailure: Promise<CommandError> | undefined;
 
   recordBatch({ topic, partition, recordCount, baseOffset, error, isPossiblyPersisted }: BatchResult): void {
     if (error !== undefined) {
       this.failed += recordCount;
       if (isPossiblyPersisted) this.inDoubt += recordCount;
-      this.#error ??= error;
+      this.#firstError ??= error;
       return;
     }
     this.delivered += recordCount;
@@ -71,13 +71,13 @@ export class DeliveryStats {
   /** Counts a record that the producer rejected. */
   recordRejected(error: KafkaError, location: string): void {
     this.failed++;
-    this.#error ??= new KafkaError(error.errorName, `${location}: ${error.message}`);
+    this.#firstError ??= new KafkaError(error.errorName, `${location}: ${error.message}`);
   }
 
   /** The cause of the first failure. */
-  reason(): Promise<CommandError> {
-    this.#reason ??= toCommandError(this.#error ?? '');
-    return this.#reason;
+  firstFailure(): Promise<CommandError> {
+    this.#firstFailure ??= toCommandError(this.#firstError ?? '');
+    return this.#firstFailure;
   }
 
   #sortedPartitions(): PartitionStats[] {
@@ -103,7 +103,8 @@ export class DeliveryStats {
     const count = sorted.reduce((sum, stats) => sum + stats.count, 0);
     if (count === 0) return '';
     if (count === 1) return sorted.map(formatPartition).join('');
-    const details = sorted.length > MAX_LISTED ? `${sorted.length} partitions` : sorted.map(formatPartition).join('; ');
+    const details =
+      sorted.length > MAX_LISTED_PARTITIONS ? `${sorted.length} partitions` : sorted.map(formatPartition).join('; ');
     return `${count} records: ${details}`;
   }
 }

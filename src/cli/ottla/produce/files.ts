@@ -141,7 +141,7 @@ function textOf({ options: { encoding }, location, maxEntryBytes }: RecordSender
   const settings = {
     name: location,
     encoding,
-    entries: 'lines',
+    inputFormat: 'lines',
     maxBytes: maxEntryBytes,
     onNotUtf8: undefined,
   } as const;

@@ -1,7 +1,7 @@
 import { RecordFormatError } from '../../../client/record-json.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { InteractiveLines } from '../../records/interactive-lines.ts';
+import { InteractiveLineReader } from '../../records/interactive-lines.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 import type { RecordSender } from './record-sender.ts';
 
@@ -21,7 +21,7 @@ export async function sendInteractive(sender: RecordSender): Promise<void> {
   }
   // A warning that is still buffered would appear behind the prompt.
   await io.stderr.drained();
-  const input = new InteractiveLines(io, '> ');
+  const input = new InteractiveLineReader(io, '> ');
   sender.interactiveInput = input;
   for await (const lines of input.read()) {
     const { failed: failedBefore, inDoubt: inDoubtBefore } = deliveries;
@@ -38,12 +38,12 @@ export async function sendInteractive(sender: RecordSender): Promise<void> {
       }
     }
     await sender.producer.flush();
-    await sender.schemaHint;
+    await sender.schemaHintLookup;
     const text = deliveries.takeSummary();
     if (text !== '') input.print(chalk.dim(text));
     if (deliveries.failed > failedBefore && !io.stdin.destroyed) {
       const status = deliveries.inDoubt > inDoubtBefore ? 'perhaps not delivered' : 'not delivered';
-      input.print(chalk.yellow(`${status}: ${(await deliveries.reason()).message}`));
+      input.print(chalk.yellow(`${status}: ${(await deliveries.firstFailure()).message}`));
     }
   }
 }

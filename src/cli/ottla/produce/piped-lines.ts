@@ -16,7 +16,7 @@ export async function sendLines(sender: RecordSender, stream: AsyncIterable<unkn
   const { topic, partitionCounts } = sender;
   if (topic !== undefined && !partitionCounts.has(topic)) await sender.connect(topic);
   try {
-    await new PipedLines(sender).send(stream);
+    await new PipedLineSender(sender).send(stream);
   } catch (error) {
     throw inputError(sender, error);
   }
@@ -39,7 +39,7 @@ export function inputError({ location, fileName }: RecordSender, error: unknown)
  * On the fast path, a line is copied from the input directly into the producer's batch. A line that may need a warning,
  * an error, a schema or a new topic is parsed into a record and goes through {@link RecordSender.send}.
  */
-class PipedLines {
+class PipedLineSender {
   readonly #sender: RecordSender;
   readonly #splitter: KeyValueSplitter;
   readonly #key: Buffer | null;
@@ -52,8 +52,8 @@ class PipedLines {
   #queued: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
   /** The timestamp for copied lines. The clock is read once for each chunk, because that takes as long as copying a line. */
   #nowMs = 0;
-  #hasText = false;
-  #emptyCount = 0;
+  #hasSeenNonBlankLine = false;
+  #emptyRecordCount = 0;
 
   constructor(sender: RecordSender) {
     const { options } = sender;
@@ -65,9 +65,9 @@ class PipedLines {
 
   async send(stream: AsyncIterable<unknown>): Promise<void> {
     const input = new RecordInput(await this.#settings(), this.#onEntry);
-    for await (const chunk of this.#sender.batchSizer.paced(stream)) await this.#sendAll(() => input.push(chunk));
+    for await (const chunk of this.#sender.batchSizer.sliceInput(stream)) await this.#sendAll(() => input.push(chunk));
     await this.#sendAll(() => input.end());
-    const count = this.#emptyCount;
+    const count = this.#emptyRecordCount;
     const text = count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`;
     if (count > 0) this.#sender.warn(text);
   }
@@ -84,14 +84,14 @@ class PipedLines {
       warn(
         `line ${lineNumber} has a NUL byte, and is sent as it is; if it is UTF-16, save the input as UTF-8; if it is binary, use --encoding binary`,
       );
-    const entries = input === 'json' ? 'records' : hasValues ? await schemas.entriesOf(topic ?? '') : 'lines';
+    const inputFormat = input === 'json' ? 'records' : hasValues ? await schemas.inputFormatOf(topic ?? '') : 'lines';
     const isText = input === 'text' && schema === undefined && (keySeparator === undefined || isUtf8(keySeparator));
     return {
       name: fileName ?? 'the input',
       encoding,
-      entries,
+      inputFormat,
       mayHaveNul: keySeparator?.includes(0),
-      onNul: entries === 'lines' && !keySeparator?.includes(0) ? onNul : undefined,
+      onNul: inputFormat === 'lines' && !keySeparator?.includes(0) ? onNul : undefined,
       maxBytes: maxLineBytes(maxEntryBytes),
       onNotUtf8: isText ? onNotUtf8 : undefined,
       tryFastPath:
@@ -124,13 +124,13 @@ class PipedLines {
   #sendEntry(entry: Buffer, lineNumber: number): Promise<void> | undefined {
     const sender = this.#sender;
     sender.lineNumber = lineNumber;
-    if (!this.#hasText && entry.toString().trim() !== '') {
-      this.#hasText = true;
+    if (!this.#hasSeenNonBlankLine && entry.toString().trim() !== '') {
+      this.#hasSeenNonBlankLine = true;
       sender.warnOfMultilineJson(entry);
     }
     const record = sender.read(entry);
     if (record === undefined) return undefined;
-    if (entry.length === 0 && record.value !== null) this.#emptyCount++;
+    if (entry.length === 0 && record.value !== null) this.#emptyRecordCount++;
     const wait = sender.send(record);
     // Later lines must not get an earlier timestamp.
     this.#nowMs = sender.io.clock.nowMs();
@@ -139,14 +139,14 @@ class PipedLines {
 
   /** False during backpressure, and until the one-time checks have run on the first record. */
   get #canUseFastPath(): boolean {
-    return this.#backpressure === undefined && this.#hasText && this.#sender.schemaHint !== undefined;
+    return this.#backpressure === undefined && this.#hasSeenNonBlankLine && this.#sender.schemaHintLookup !== undefined;
   }
 
   readonly #textFastPath = (source: Buffer, start: number, end: number, lineNumber: number): boolean => {
     const { topic } = this.#sender;
     if (!this.#canUseFastPath || topic === undefined || start === end || !this.#splitter.split(source, start, end))
       return false;
-    this.#copy(topic, this.#partition ?? -1, this.#nowMs, source, this.#splitter, this.#headers, lineNumber);
+    this.#appendToBatch(topic, this.#partition ?? -1, this.#nowMs, source, this.#splitter, this.#headers, lineNumber);
     return true;
   };
 
@@ -161,7 +161,7 @@ class PipedLines {
       const count = sender.partitionCounts.get(topic);
       if (count === undefined || partition >= count || isImplausibleTimestamp(timestampMs)) return false;
       const headers = this.#headers.length === 0 ? line.headers : [...line.headers, ...this.#headers];
-      this.#copy(topic, partition, timestampMs, line.bytes, line, headers, lineNumber);
+      this.#appendToBatch(topic, partition, timestampMs, line.bytes, line, headers, lineNumber);
       return true;
     };
   }
@@ -176,7 +176,7 @@ class PipedLines {
     };
   }
 
-  #copy(
+  #appendToBatch(
     topic: string,
     partition: number,
     timestampMs: number,

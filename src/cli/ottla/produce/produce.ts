@@ -83,7 +83,7 @@ async function prepare(topicArg: string | undefined, options: ProduceOptions, io
   checkOptions(topicArg, options);
   for (const warning of warningsFor(options)) printNote(io, safeLine(warning));
   const files = findFiles(options.file, io);
-  const connection = await openTargetWithSchemas(options, io, { uses: ['producer'] });
+  const connection = await openTargetWithSchemas(options, io, { clientKinds: ['producer'] });
   throwIfReadOnly(connection.settings, 'send records');
   return {
     files,
@@ -118,7 +118,7 @@ export async function produce(
   });
   let isClosing = false;
   const stop = new StopSignal();
-  const unhook = io.onInterrupt((signal) => {
+  const removeSignalHandler = io.onInterrupt((signal) => {
     signalExitCode = SIGNAL_EXIT_CODES[signal];
     sender?.stop();
     io.stdin.destroy();
@@ -152,7 +152,7 @@ export async function produce(
     isClosing = true;
     await producer?.close(signalExitCode === undefined ? Number.POSITIVE_INFINITY : CLOSE_TIMEOUT_MS);
     schemas.close();
-    unhook();
+    removeSignalHandler();
     progress.stop();
   }
   const summary = io.terminal.stderr ? deliveries.takeSummary() : '';
@@ -186,7 +186,7 @@ async function deliveryError(
   const total = failed + delivered;
   const { code, message } =
     waitReason === undefined
-      ? await deliveries.reason()
+      ? await deliveries.firstFailure()
       : new CommandError('CANCELLED', `the broker did not confirm them in time${waitReason}`);
   const countText = (count: number): string =>
     `${count} of ${pluralize(total, 'record', String)} ${plural(total, 'was', 'were')}`;

@@ -18,7 +18,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { deferHint } from '../../framework/warnings.ts';
 import { BatchSizer } from '../../records/batch-sizer.ts';
-import type { InteractiveLines } from '../../records/interactive-lines.ts';
+import type { InteractiveLineReader } from '../../records/interactive-lines.ts';
 import { printNote } from '../../records/messages.ts';
 import { createdTopicText, missingPartitionText, partitionCounts, topicCommand } from '../../records/topic-client.ts';
 import type { SchemaOptions } from '../../serde/options.ts';
@@ -51,9 +51,9 @@ const SCHEMA_HINT_TIMEOUT_MS = 1000;
  * The JSON output of `ottla consume` is much larger than the record: it can hold it twice in base64, and once decoded.
  */
 const JSON_EXPANSION_FACTOR = 16;
-const MAX_NAMED_FIELDS = 20;
+const MAX_UNKNOWN_FIELD_WARNINGS = 20;
 const MAX_WARNING_KINDS = 100;
-const DOCUMENT_WARNING =
+const MULTILINE_JSON_WARNING =
   'it begins JSON of several lines, and each line becomes a record; --file PATH sends a file as one record, and --file - all of the input';
 
 function hadSchema({ keyEncodingInfo, valueEncodingInfo }: RecordFromJson): boolean {
@@ -83,12 +83,12 @@ export class RecordSender {
   readonly #cluster: ClusterAccess;
   readonly #stop = new AbortController();
   hasCreatedTopic = false;
-  #count = 0;
-  #isUncommitted = false;
+  #recordCount = 0;
+  #hasOpenTransaction = false;
   /** Set in interactive mode. */
-  interactiveInput: InteractiveLines | undefined;
+  interactiveInput: InteractiveLineReader | undefined;
   /** The search for a schema of the topic, to suggest `--schema`; undefined until a record has needed it. */
-  schemaHint: Promise<void> | undefined;
+  schemaHintLookup: Promise<void> | undefined;
 
   constructor(
     producer: Producer,
@@ -116,7 +116,7 @@ export class RecordSender {
       hasOnePartition ? 1 : (this.partitionCounts.get(name) ?? 1);
     this.batchSizer = new BatchSizer(producer, { loadPermissions, targetPartitionCount });
     this.read = lineReader(options, (name) => {
-      if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_NAMED_FIELDS) return;
+      if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_UNKNOWN_FIELD_WARNINGS) return;
       this.#unknownFields.add(name);
       this.warn(`${this.location}: the field ${JSON.stringify(name.slice(0, 100))} is not known and is not sent`);
     });
@@ -150,7 +150,7 @@ export class RecordSender {
   warnOfMultilineJson(line: Buffer): void {
     const { input, schema } = this.options;
     if (input === 'text' && schema === undefined && isUnfinishedJson(stripBom(line).toString()))
-      this.warnOnce('document', DOCUMENT_WARNING);
+      this.warnOnce('document', MULTILINE_JSON_WARNING);
   }
 
   get stopSignal(): AbortSignal {
@@ -173,20 +173,20 @@ export class RecordSender {
       throw error instanceof KafkaError ? withIdempotenceCause(error, this.producer.config) : error;
     });
     transactions?.begin();
-    this.#isUncommitted = transactions !== undefined;
+    this.#hasOpenTransaction = transactions !== undefined;
     await send(this);
-    await Promise.all([this.schemaHint, ...this.#subjectLookups.values()]);
-    if (this.#count === 0 && this.options.tombstone && this.options.key !== undefined)
+    await Promise.all([this.schemaHintLookup, ...this.#subjectLookups.values()]);
+    if (this.#recordCount === 0 && this.options.tombstone && this.options.key !== undefined)
       this.warn('the input has no line, so no tombstone was sent; an empty line is one');
     if (this.stopSignal.aborted || this.deliveries.failed > 0) return;
     await transactions?.commit();
-    this.#isUncommitted = false;
+    this.#hasOpenTransaction = false;
   }
 
   /** Aborts an open transaction, so that consumers need not wait for its timeout. Never rejects. */
   async abortUncommitted(): Promise<void> {
     const { transactions } = this.producer;
-    if (!this.#isUncommitted || transactions === undefined) return;
+    if (!this.#hasOpenTransaction || transactions === undefined) return;
     printNote(this.io, 'the transaction was not committed, so its records do not count');
     await withTimeout(this.producer.client.environment.clock, CLOSE_TIMEOUT_MS, transactions.abort()).catch(() => {});
   }
@@ -227,7 +227,7 @@ export class RecordSender {
    * line would cost more than sending the line.
    */
   send(record: RecordFromJson): Promise<void> | undefined {
-    this.#count++;
+    this.#recordCount++;
     if (record.timestampMs !== undefined && isImplausibleTimestamp(record.timestampMs)) {
       const unitWarning = timestampUnitWarning(record.timestampMs);
       if (unitWarning !== undefined) this.warnOnce('unit', unitWarning);
@@ -251,11 +251,11 @@ export class RecordSender {
 
   /** Warns once that a topic has a schema, because consumers would fail to deserialize plain records. */
   suggestSchema(topic: string): Promise<void> {
-    this.schemaHint ??= this.#warnIfSubject(
+    this.schemaHintLookup ??= this.#warnIfSubject(
       `${topic}-value`,
       `${topic} has a schema; --schema encodes the lines with it`,
     );
-    return this.schemaHint;
+    return this.schemaHintLookup;
   }
 
   /** Warns once that a schema file bypasses the topic's subject. A copied record keeps its schema id. */
@@ -279,7 +279,8 @@ export class RecordSender {
   #sendTo(topic: string, partitionCount: number, record: RecordFromJson): Promise<void> | undefined {
     const { key, value, headers, timestampMs } = record;
     const partition = this.#partitionOf(record.partition, topic, partitionCount);
-    if (this.schemaHint === undefined && value !== null && !this.#hasSchema(record)) void this.suggestSchema(topic);
+    if (this.schemaHintLookup === undefined && value !== null && !this.#hasSchema(record))
+      void this.suggestSchema(topic);
     const { schemaFile, keySchemaFile, schemaRegistry } = this.options;
     // With --schema-registry, a warning about --schema-file has already been printed.
     if (schemaFile !== undefined && schemaRegistry === undefined) this.#checkSchemaFile(topic, 'value', record);

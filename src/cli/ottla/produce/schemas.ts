@@ -33,7 +33,7 @@ export class TopicSchemas {
   readonly #logger: Logger;
   readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
-  #registry: Promise<typeof import('../../../schema-registry/index.ts')> | undefined;
+  #registryModule: Promise<typeof import('../../../schema-registry/index.ts')> | undefined;
   #access: Promise<RegistryAccess> | undefined;
   #topicMetadata: SchemasTopicOptions['metadata'];
   #decoder: Promise<RecordDecoder> | undefined;
@@ -50,7 +50,7 @@ export class TopicSchemas {
     const { TopicEncoder: Encoder } = await import('../../../schema-registry/index.ts');
     // The access check also finds the leader of `_schemas`. If it fails, the decoder looks up the leader itself.
     await this.#access?.catch(() => {});
-    const decoder = await this.#open();
+    const decoder = await this.#openDecoder();
     this.#encoders.set(topic, await Encoder.create(decoder, topic, this.#options));
     for (const subject of [this.#options.schema ?? `${topic}-value`, `${topic}-key`]) {
       if (this.#options.hasOnlyFiles || !decoder.source.isFallback(subject)) continue;
@@ -63,7 +63,7 @@ export class TopicSchemas {
    * How to split the input into values for a prepared topic. A JSON array is a list of values, unless the schema
    * accepts arrays.
    */
-  async entriesOf(topic: string): Promise<InputSettings['entries']> {
+  async inputFormatOf(topic: string): Promise<InputSettings['inputFormat']> {
     const shapes = (await this.#encoders.get(topic)?.valueShapes()) ?? new Set();
     if (shapes.has('array')) return 'value';
     return shapes.has('object') || !(shapes.has('string') || shapes.has('bytes')) ? 'items' : 'lines';
@@ -91,7 +91,7 @@ export class TopicSchemas {
   /** Takes only two requests on a cluster without schemas, which is the common case. */
   async hasSubject(subject: string, cluster: ClusterAccess): Promise<boolean> {
     if ((await this.#accessOf(cluster)) !== 'readable') return false;
-    return (await (await this.#open(false)).idsOf(subject)).length > 0;
+    return (await (await this.#openDecoder(false)).idsOf(subject)).length > 0;
   }
 
   /**
@@ -104,10 +104,10 @@ export class TopicSchemas {
     warn: WarningHandler,
   ): Promise<void> {
     const access = await this.#accessOf(cluster);
-    this.#registry ??= import('../../../schema-registry/index.ts');
+    this.#registryModule ??= import('../../../schema-registry/index.ts');
     try {
-      const decoder = access === 'readable' ? await this.#open() : access;
-      await (await this.#registry).warnAboutRawCopy(decoder, topic, record, warn);
+      const decoder = access === 'readable' ? await this.#openDecoder() : access;
+      await (await this.#registryModule).warnAboutRawCopy(decoder, topic, record, warn);
     } catch (error) {
       if (!(error instanceof SchemaSourceError)) throw error;
       // Do not wait for the failing registry again for every record.
@@ -135,11 +135,11 @@ export class TopicSchemas {
   }
 
   /** @param showsWarnings false for the optional lookup behind the `--schema` hint */
-  #open(isNeeded = true): Promise<RecordDecoder> {
+  #openDecoder(showsWarnings = true): Promise<RecordDecoder> {
     const { clock, random } = this.#io;
     const { settings: properties, schemas, target } = this.#target;
     const environment = { clock, random, logger: this.#logger, guard: target.guard };
-    const warn = (text: string): void => void (isNeeded && printNote(this.#io, text));
+    const warn = (text: string): void => void (showsWarnings && printNote(this.#io, text));
     this.#decoder ??= openDecoder(
       schemas.registry,
       { properties, environment, metadata: this.#topicMetadata },

@@ -15,7 +15,7 @@ import {
   bootstrapServersIn,
   findSuspectedBootstrapProperty,
 } from '../../../common/security/client-settings/addresses.ts';
-import { kafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../../common/security/client-settings/layers.ts';
 import { isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
@@ -100,12 +100,12 @@ function flattenLayers(layers: readonly SettingsLayer[], cwd: string): Propertie
   let translated: Properties;
   const properties = new Map(layers.flatMap((layer) => [...layer.properties]));
   try {
-    translated = kafkaSettings(layers, cwd);
+    translated = toKafkaSettings(layers, cwd);
   } catch (error) {
     throw new TargetError(messageOf(error));
   }
   try {
-    if (isDeepStrictEqual(kafkaSettings([{ origin: '', properties, isShared: true }], cwd), translated))
+    if (isDeepStrictEqual(toKafkaSettings([{ origin: '', properties, isShared: true }], cwd), translated))
       return properties;
   } catch {
     // Two aliases conflict within the merged layer.

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { CONNECT_TO_SETTING, tunnelsIn, tunnelText } from '../../../common/network/tunnels.ts';
 import { bootstrapServersIn } from '../../../common/security/client-settings/addresses.ts';
-import { kafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
 import { profileDirectory, profilePath, savedProfile } from '../../../instances/profile-directory.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -41,7 +41,7 @@ export function profileSummary(name: string, { env, cwd }: CommandContext): Prof
   const file = profilePath(profileDirectory(env) ?? '', name);
   try {
     const { properties, isReadOnly, schemaRegistryUrl } = readProfileFile(name, env);
-    const settings = kafkaSettings([{ origin: file, properties, isShared: true }], cwd);
+    const settings = toKafkaSettings([{ origin: file, properties, isShared: true }], cwd);
     const securityProtocol = settings.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
     return {
       name,

@@ -7,7 +7,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
-import { damagedRecordsText } from '../../../instances/instance-names.ts';
+import { corruptRecordWarnings } from '../../../instances/instance-names.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
@@ -106,7 +106,7 @@ export function list(io: CommandContext): CommandResult<Row[]> {
   // A list must also work when the file of `profile use` cannot be read.
   const selected = attempt(() => selectedProfile(io.env));
   const json = instances.map((instance) => rowOf(instance, selected));
-  for (const text of damagedRecordsText(io.env)) warn(io, text);
+  for (const text of corruptRecordWarnings(io.env)) warn(io, text);
   if (json.length === 0) return { json, text: 'No local instances. Start a broker with: ottla start' };
   const head = COLUMNS.map(({ title }) => title);
   return {

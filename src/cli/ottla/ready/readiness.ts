@@ -34,7 +34,7 @@ export interface ReadyOptions {
 type Problem = readonly [code: ErrorCode, reason: string];
 
 const NO_BROKER: Problem = ['BROKER_UNREACHABLE', 'no broker is running'];
-const POLL_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The response timeout for a local node. A broker that accepts connections but does not respond is not ready. */
 const LOCAL_RESPONSE_TIMEOUT_MS = 2000;
 /**
@@ -89,7 +89,7 @@ async function topicProblem(
 }
 
 /** Throws when authentication fails or the address is a controller's, because a retry would not help. */
-async function problemOf(
+async function checkReadiness(
   addresses: string,
   settings: Properties,
   topics: readonly string[],
@@ -158,11 +158,17 @@ export async function waitUntilReady(
     const { bootstrapServers } = target;
     return {
       bootstrapServers,
-      problem: await problemOf(bootstrapServers, settings, topic, wait > 0 ? remainingMs : RESPONSE_TIMEOUT_MS, io),
+      problem: await checkReadiness(
+        bootstrapServers,
+        settings,
+        topic,
+        wait > 0 ? remainingMs : RESPONSE_TIMEOUT_MS,
+        io,
+      ),
     };
   };
   let last: Awaited<ReturnType<typeof check>> | undefined;
-  await pollUntil({ clock: io.clock, timeoutMs: wait, pauseMs: POLL_MS }, async (remainingMs) => {
+  await pollUntil({ clock: io.clock, timeoutMs: wait, pauseMs: POLL_INTERVAL_MS }, async (remainingMs) => {
     last = remainingMs > 0 && (await isTargetNotRunning(io)) ? undefined : await check(remainingMs);
     return last !== undefined && last.problem === undefined;
   });

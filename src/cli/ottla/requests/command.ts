@@ -1,7 +1,13 @@
 import type { RecordedRequest } from '../../../services/test-api/faults/types.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { ALLOW_CONTROL_HELP, callTestApi, positive, requestFilters, TEST_API_READ } from '../test-api/options.ts';
+import {
+  ALLOW_CONTROL_HELP,
+  callTestApi,
+  parsePositiveInt,
+  requestFilters,
+  TEST_API_READ,
+} from '../test-api/options.ts';
 
 function formatRequest(request: RecordedRequest): string {
   const { timestamp, node, api, version, clientId, user, groups, topics, partitions, faults } = request;
@@ -27,7 +33,7 @@ export const command = defineCommand({
   name: 'requests',
   summary: 'List the requests of clients since the last clear',
   description: ALLOW_CONTROL_HELP,
-  options: () => [requestFilters(), option('-n, --last <n>', 'Only the newest n requests', positive)],
+  options: () => [requestFilters(), option('-n, --last <n>', 'Only the newest n requests', parsePositiveInt)],
   examples: {
     'ottla requests --api OffsetCommit --group billing': 'List the offset commits of a group',
     'ottla requests --client-id billing --last 20': 'List the latest requests of a client',

@@ -1,5 +1,5 @@
 import { formatList } from '../../../admin/inspect/format.ts';
-import { isPattern, wildcard } from '../../../admin/inspect/wildcard.ts';
+import { isPattern, wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { RegistryError } from '../../../schema-registry/errors.ts';
 import { tryParseJson } from '../../../schema-registry/formats/json-text.ts';
@@ -54,11 +54,11 @@ async function latestOfNamed(client: SubjectsClient, names: readonly string[]) {
 
 async function latestOfMatching(client: SubjectsClient, patterns: readonly string[]) {
   if (patterns.length === 0) return [];
-  const matchers = patterns.flatMap((pattern) => [pattern, client.fullName(pattern)]).map(wildcard);
+  const matchers = patterns.flatMap((pattern) => [pattern, client.fullName(pattern)]).map(wildcardMatcher);
   const latestOf = (subjects: readonly string[]) =>
     client.latestOf(subjects.filter((subject) => matchers.some((matches) => matches(subject))));
   const first = await client.firstSubjectsPage();
-  const [latest, rest] = await Promise.all([latestOf(first), client.subjectsAfter(first)]);
+  const [latest, rest] = await Promise.all([latestOf(first), client.remainingSubjects(first)]);
   return [...latest, ...(await latestOf(rest))];
 }
 

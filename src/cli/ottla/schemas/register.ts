@@ -40,7 +40,7 @@ interface Registration extends OutcomeFields {
   readonly created: boolean | null;
 }
 
-interface Check {
+interface CompatibilityResult {
   readonly subject: string;
   readonly file: string;
   readonly compatible: boolean;
@@ -209,7 +209,7 @@ export const check = defineCommand({
   examples: { 'ottla schemas check orders-value order.avsc': 'Fail if the registry would reject the schema' },
   json: 'document',
   exitCodes: { 1: 'The schema is incompatible or invalid, or the check has failed.' },
-  async run(args, options: SchemaFileCliOptions, io): Promise<CommandResult<Check[]>> {
+  async run(args, options: SchemaFileCliOptions, io): Promise<CommandResult<CompatibilityResult[]>> {
     const ordered = await readSchemaFiles(args, options, io);
     const planned = await withRegistry(options, io, 'check', async (client) => {
       const all: CheckedSchema[] = [];

@@ -62,13 +62,13 @@ export async function registryFailure(error: unknown, isChange = false): Promise
 export async function changeFailure(
   thrown: unknown,
   item: string,
-  participle: string,
+  pastTense: string,
   fixHint?: string,
 ): Promise<{ error: CommandError; fields: OutcomeFields }> {
   const { code, message, details } = await registryFailure(thrown, true);
   const { outcome = 'refused' } = details;
   const summary =
-    outcome === 'refused' ? `${item} was not ${participle}` : `it is unknown whether ${item} was ${participle}`;
+    outcome === 'refused' ? `${item} was not ${pastTense}` : `it is unknown whether ${item} was ${pastTense}`;
   const hint = outcome === 'unknown' ? 'Look with ottla schemas list before you repeat it.' : fixHint;
   const error = new CommandError(code, safeLine(`${summary}: ${message}`), { hint });
   return { error, fields: { outcome, error: fixHint === undefined ? error.message : messageWithHint(error), code } };
@@ -82,21 +82,21 @@ export async function changeFailure(
 export async function withRegistry<T>(
   { schemaRegistry: url }: RegistryUrlOptions,
   io: CommandContext,
-  use: RegistryUsage,
-  work: (client: SubjectsClient) => Promise<T>,
+  usage: RegistryUsage,
+  action: (client: SubjectsClient) => Promise<T>,
 ): Promise<T> {
   let registry: OpenRegistry | undefined;
   try {
     if (url !== undefined) parseRegistryUrls(url, '--schema-registry');
     const purpose = url === undefined ? {} : { printsAddress: true, isDestructive: false };
     const connection = await openTarget(io, { ...purpose, readsSchemas: true });
-    if (use === 'change') checkWritable(connection, url, io);
+    if (usage === 'change') checkWritable(connection, url, io);
     const access = registryOf(url, connection.target, io);
     registry =
       access === undefined
-        ? await openBrokerRegistry(connection, use, io, REGISTRY_URL_HINT)
+        ? await openBrokerRegistry(connection, usage, io, REGISTRY_URL_HINT)
         : openHttpRegistry(access, io);
-    return await work(registry.subjects);
+    return await action(registry.subjects);
   } catch (error) {
     throw await registryFailure(error);
   } finally {

@@ -18,7 +18,7 @@ import { printNote, toCommandError } from '../../records/messages.ts';
 import { executeCall, requestOf } from '../test-api/send-call.ts';
 
 /** The limit of a request's body. */
-const MAX_BYTES = 16 * 1024 * 1024;
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const CHUNK_BYTES = 1024 * 1024;
 const MEASURE_CHUNK_CHARS = 65_536;
 const CHUNK_REQUEST = { method: 'PUT', timeoutMs: 60_000 };
@@ -39,7 +39,8 @@ function jsonBytesOf(text: string): number {
 }
 
 function checkSize({ recordFiles: _, text, ...source }: SeedSource): void {
-  if (Buffer.byteLength(JSON.stringify({ source: { ...source, text: '' } })) + jsonBytesOf(text) <= MAX_BYTES) return;
+  if (Buffer.byteLength(JSON.stringify({ source: { ...source, text: '' } })) + jsonBytesOf(text) <= MAX_BODY_BYTES)
+    return;
   const problem = `${source.name} with its schemas and pipes is larger than the 16 MiB of a call`;
   throw fileError('INVALID_INPUT', `${problem}; ${RECORDS_FILE_HINT}`);
 }

@@ -12,8 +12,8 @@ import { type CommandContext, ioWith, type ToolOutput } from '../../framework/co
 import { messageLine } from '../../instances/lifecycle-context.ts';
 
 /** The log's size is checked after this many bytes, and on the first write after this interval. */
-const CHECK_BYTES = 64 * 1024;
-const CHECK_MS = 1000;
+const ROTATION_CHECK_BYTES = 64 * 1024;
+const ROTATION_CHECK_INTERVAL_MS = 1000;
 
 export function timePrefix(io: CommandContext): string {
   return `[${logDate(io.clock.nowMs())}]`;
@@ -35,8 +35,8 @@ export class BrokerLog {
   #hasServerLogFailed = false;
   /** Output buffered until it is known whether there is a log file. */
   #startupBuffer: (string | Uint8Array)[] | undefined = [];
-  #uncheckedBytes = 0;
-  #checkedAtMs = 0;
+  #bytesSinceRotationCheck = 0;
+  #lastRotationCheckMs = 0;
   /** Prints a message on stderr. */
   readonly report: (message: string, subject?: WarningSubject) => void;
   /** True when the output goes only to a log file. Such a log also records topic and group changes. */
@@ -108,12 +108,15 @@ export class BrokerLog {
 
   #appendToOwnLog(data: string | Uint8Array): void {
     if (this.path === undefined) return;
-    this.#uncheckedBytes += data.length;
+    this.#bytesSinceRotationCheck += data.length;
     const nowMs = this.io.clock.monotonicMs();
-    if (this.#uncheckedBytes > CHECK_BYTES || nowMs > this.#checkedAtMs + CHECK_MS) {
+    if (
+      this.#bytesSinceRotationCheck > ROTATION_CHECK_BYTES ||
+      nowMs > this.#lastRotationCheckMs + ROTATION_CHECK_INTERVAL_MS
+    ) {
       rotateLogIfFull(this.path);
-      this.#uncheckedBytes = 0;
-      this.#checkedAtMs = nowMs;
+      this.#bytesSinceRotationCheck = 0;
+      this.#lastRotationCheckMs = nowMs;
     }
     // With a full disk, the user still sees the output.
     attempt(() => this.#logFd !== undefined && writeSync(this.#logFd, Buffer.from(data)));

@@ -35,7 +35,7 @@ import { announce, startupInfoOf } from './announcement.ts';
 import { type BrokerLog, timePrefix } from './broker-log.ts';
 
 /** The running-node entry is rewritten at this interval, because one that is a few days old counts as stale. */
-const RENEWAL_MS = 60 * 60 * 1000;
+const RENEWAL_INTERVAL_MS = 60 * 60 * 1000;
 
 type Broker = StartedNode['broker'];
 
@@ -73,13 +73,13 @@ export class LocalNodeRegistration {
     return records.find((record) => record.directory === directory)?.name;
   }
 
-  #entryOf(broker: Broker, overrides: Partial<RunningNode>, hasAccess = false): RunningNode {
+  #entryOf(broker: Broker, overrides: Partial<RunningNode>, hasOwnClientConfig = false): RunningNode {
     const { node, clusterId, bootstrapServers: bound } = broker;
     const dataDirs = [...new Set([...node.logDirs, node.metadataLogDir].map((path) => resolve(path)))];
     const [dataDir = ''] = dataDirs;
     const { configFile } = this.#options;
     // The nodes of a cluster share the file in the cluster's directory.
-    const directory = hasAccess ? dataDir : clusterDirectoryOf(dataDir);
+    const directory = hasOwnClientConfig ? dataDir : clusterDirectoryOf(dataDir);
     const listeners = node.listeners.filter(({ type }) => type === 'broker');
     const addresses = listeners.map(broker.addressOf);
     return entryOfThisProcess({
@@ -121,7 +121,7 @@ export class LocalNodeRegistration {
   #publish(entry: RunningNode): void {
     const { env, clock } = this.#log.io;
     const renew = (): (() => void) => {
-      this.#renewal = clock.schedule(RENEWAL_MS, renew, true);
+      this.#renewal = clock.schedule(RENEWAL_INTERVAL_MS, renew, true);
       return registerNode(env, entry);
     };
     this.close();

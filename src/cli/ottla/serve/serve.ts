@@ -84,14 +84,14 @@ function detachFromCaller({ broker: { node } }: StartedNode, { logFile }: ServeO
 /** Calls `stop` on a signal, and when the parent or stdin ends if the options say so. Returns a function that removes the hooks. */
 function onStopRequest(stop: () => void, options: ServeOptions, io: CommandContext): () => void {
   if (options.exitWithParent === true) stopWithParent(io.clock);
-  const unhook = io.onInterrupt(stop, 'the broker to stop cleanly');
-  const endStopRequests = acceptStopRequests(io.clock);
+  const removeHooks = io.onInterrupt(stop, 'the broker to stop cleanly');
+  const stopAcceptingStopRequests = acceptStopRequests(io.clock);
   // A file as stdin emits only 'end', and a broken pipe only 'close'.
   const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
   const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(STDIN_WATCH_DELAY_MS, watchStdin) : undefined;
   return () => {
-    unhook();
-    endStopRequests();
+    removeHooks();
+    stopAcceptingStopRequests();
     stdinTimer?.cancel();
     // The open stdin would keep the process alive.
     if (stdinTimer !== undefined) io.stdin.destroy();
@@ -107,13 +107,13 @@ async function runBroker(
 ): Promise<string | undefined> {
   const { io } = log;
   const startedMs = io.clock.nowMs();
-  const { values, complete } = await readInputs(options, createLifecycleContext(io));
-  const registration = new LocalNodeRegistration(complete, log);
+  const { values, complete: resolvedOptions } = await readInputs(options, createLifecycleContext(io));
+  const registration = new LocalNodeRegistration(resolvedOptions, log);
   const { seed } = values;
   const baseOptions = nodeOptions(values, logger, io, log.isFileOnly);
   if (seed !== undefined && baseOptions.properties.get('process.roles')?.includes('broker') === false)
     throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
-  if (options.dryRun) return void (await checkInCluster(baseOptions, complete, io));
+  if (options.dryRun) return void (await checkInCluster(baseOptions, resolvedOptions, io));
   let fatal: string | undefined;
   let finish = (): void => {};
   const finished = new Promise<void>((resolve) => {
@@ -133,7 +133,7 @@ async function runBroker(
     // A broker that is still starting may wait for a quorum forever.
     void openNode?.close();
   };
-  const unhook = onStopRequest(stop, options, io);
+  const removeHooks = onStopRequest(stop, options, io);
   const needsSeeding = ({ node }: StartedNode['broker']): boolean =>
     seed !== undefined || hasPendingMarker(node.logDirs[0]);
   const prepare: NodeOptions['prepare'] = async (view, target) => {
@@ -166,7 +166,7 @@ async function runBroker(
     const name = () => registration.instanceName(baseOptions.http?.clusterDirectory);
     const http = baseOptions.http && { ...baseOptions.http, name };
     const startOptions = { ...baseOptions, http, onFatal, onOpened, prepare, ...announceOption };
-    const node = await startInCluster(startOptions, { options: complete, logger, io }, (discovery) =>
+    const node = await startInCluster(startOptions, { options: resolvedOptions, logger, io }, (discovery) =>
       registration.setDiscovery(discovery),
     );
     // The launcher shows the warnings up to the ready event, so that comes last.
@@ -182,7 +182,7 @@ async function runBroker(
   } finally {
     endSeeding();
     registration.close();
-    unhook();
+    removeHooks();
     partitionWatcher?.stop();
   }
   return fatal;

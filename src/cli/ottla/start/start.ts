@@ -10,7 +10,7 @@ import {
   isAlive,
   withNamedNodes,
 } from '../../../instances/instance.ts';
-import { damagedRecordsText, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
+import { corruptRecordWarnings, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
 import { INSTANCE_NAME } from '../../../instances/instance-records.ts';
 import { startInstance } from '../../../instances/lifecycle/start.ts';
 import { hasLostData } from '../../../instances/lifecycle/stop.ts';
@@ -49,7 +49,7 @@ async function startOne(
 ): Promise<CommandResult<StartedEvent>> {
   const { kind, name, nodes, isMissing } = instance;
   const flag = firstUnsupportedFlag(undefined, flags);
-  if (flag !== undefined && isManagedCluster(instance)) return startWithOptions(name, flags, io);
+  if (flag !== undefined && isManagedCluster(instance)) return startManagedCluster(name, flags, io);
   if (flag !== undefined && kind !== 'broker') {
     const hint =
       kind === 'compose'
@@ -63,7 +63,7 @@ async function startOne(
 }
 
 /** Starts a cluster, and creates it if needed. */
-async function startWithOptions(
+async function startManagedCluster(
   name: string | undefined,
   flags: ServeOptions,
   io: CommandContext,
@@ -89,8 +89,8 @@ async function startWithOptions(
 
 /** The hint for a name that no instance has. */
 function creationHint(name: string, { env }: CommandContext): string | undefined {
-  const [damaged] = damagedRecordsText(env);
-  if (damaged !== undefined) return damaged;
+  const [corruptRecordWarning] = corruptRecordWarnings(env);
+  if (corruptRecordWarning !== undefined) return corruptRecordWarning;
   if (name === DEFAULT_CLUSTER) return 'To create it, run: ottla cluster up -d';
   if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
   if (/\.properties$/.test(name))
@@ -110,7 +110,7 @@ export async function start(
   const clusterFlag = firstUnsupportedFlag('serve', flags);
   if (clusterFlag !== undefined && names.length > 1)
     throw usageError(`${clusterFlag} is for one cluster`, 'Give one name, or none.');
-  if (clusterFlag !== undefined) return startWithOptions(names[0], flags, io);
+  if (clusterFlag !== undefined) return startManagedCluster(names[0], flags, io);
   const directory = names.length === 0 && flags.dataDir ? realDirectory(resolve(io.cwd, flags.dataDir)) : undefined;
   const inDirectory = withNamedNodes(all).findLast(
     (instance) => instance.directory === directory && !instance.isMissing,

@@ -12,7 +12,7 @@ import {
   type HttpResponse,
   type HttpTarget,
   HttpTimeout,
-  routeOf,
+  httpConnectOptionsOf,
   sendRequest,
 } from '../../../http/client.ts';
 import { TEST_API_PATH } from '../../../http/route.ts';
@@ -32,7 +32,7 @@ import { TargetError } from '../../targeting/target-options.ts';
 const TIMEOUT_MS = 120_000;
 /** A reseed checks and writes up to a gigabyte of records for each seed. */
 const RESEED_TIMEOUT_MS = 3_600_000;
-const PROBE_MS = 5000;
+const PROBE_TIMEOUT_MS = 5000;
 
 /** The broker that gets the requests of a call. */
 interface Endpoint {
@@ -58,7 +58,7 @@ async function findEndpoint(changesData: boolean, io: CommandContext): Promise<E
   if (externalServers && url !== undefined && !isHttps)
     properties.set('security.protocol', properties.get('security.protocol')?.replace(/SSL$/i, 'PLAINTEXT') ?? '');
   const client = await KafkaClient.create('admin', properties, { guard: target.guard });
-  const route = await routeOf(client).finally(() => client.close());
+  const route = await httpConnectOptionsOf(client).finally(() => client.close());
   const targets = addresses
     .split(',')
     .flatMap((text) => parseHostPort(text.trim()) ?? [])
@@ -67,7 +67,7 @@ async function findEndpoint(changesData: boolean, io: CommandContext): Promise<E
   const probe = async (target: HttpTarget): Promise<HttpTarget> => {
     route.checkOwner?.(target.address);
     if (targets.length > 1)
-      await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: probeAbort.signal });
+      await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_TIMEOUT_MS, signal: probeAbort.signal });
     return target;
   };
   const first = await Promise.any(targets.map(probe))
@@ -86,8 +86,8 @@ export function requestOf({ method, path }: TestApiCall, input: Readonly<Record<
     fields.delete(name);
     return encodeURIComponent(String(value));
   });
-  const workMs = input['reseed'] === true ? RESEED_TIMEOUT_MS : TIMEOUT_MS;
-  const timeoutMs = Math.min(workMs + Number(input['timeoutMs'] ?? 0), 0x7fffffff);
+  const baseTimeoutMs = input['reseed'] === true ? RESEED_TIMEOUT_MS : TIMEOUT_MS;
+  const timeoutMs = Math.min(baseTimeoutMs + Number(input['timeoutMs'] ?? 0), 0x7fffffff);
   const request = { method, path: TEST_API_PATH + filled, timeoutMs };
   if (method === 'POST') return { ...request, body: Buffer.from(JSON.stringify(Object.fromEntries(fields))) };
   const query = new URLSearchParams(Array.from(fields, ([name, value]): [string, string] => [name, String(value)]));

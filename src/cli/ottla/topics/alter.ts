@@ -22,10 +22,10 @@ import { topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import * as configs from './configs.ts';
 import { selectTopics } from './names.ts';
-import { type LayoutOptions, layoutOptions, parsePartitionCount } from './options.ts';
+import { parsePartitionCount, type TopicSpecOptions, topicSpecOptions } from './options.ts';
 import { withTopics } from './session.ts';
 
-interface Options extends LayoutOptions {
+interface Options extends TopicSpecOptions {
   /** The number of partitions to add. */
   readonly num?: number;
   readonly deleteConfig?: readonly string[];
@@ -51,7 +51,7 @@ export const alter = defineCommand({
   summary: 'Change partitions, replication factor or configs',
   arguments: { '[topic...]': 'Topics to change' },
   options: () => [
-    layoutOptions('New total number of partitions', 'New replication factor'),
+    topicSpecOptions('New total number of partitions', 'New replication factor'),
     withAliases(
       option('--delete-config <topic-config-name>', 'Reset a config to its default', collectConfigNames),
       '--delete',

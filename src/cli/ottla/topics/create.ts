@@ -6,7 +6,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
-import { newNameProblem, promptForNewTopic } from '../../terminal/new-topic.ts';
+import { promptForNewTopic, validateNewTopicName } from '../../terminal/new-topic.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
 import {
@@ -21,10 +21,10 @@ import {
 import { topicOptions, unsupportedOption } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { configHint, configsText, normalizeConfigs, type RawConfigs, splitConfigs, warnOfConfigs } from './configs.ts';
-import { type LayoutOptions, layoutOptions } from './options.ts';
+import { type TopicSpecOptions, topicSpecOptions } from './options.ts';
 import { withTopics } from './session.ts';
 
-interface Options extends LayoutOptions {
+interface Options extends TopicSpecOptions {
   readonly ifNotExists?: true;
 }
 
@@ -44,7 +44,7 @@ export const create = defineCommand({
   summary: 'Create topics',
   arguments: { '[name...]': 'Names of the new topics' },
   options: () => [
-    layoutOptions("Number of partitions (default: the broker's)", "Replication factor (default: the broker's)"),
+    topicSpecOptions("Number of partitions (default: the broker's)", "Replication factor (default: the broker's)"),
     option('--if-not-exists', 'Succeed if a topic already exists'),
     unsupportedOption('--compact', 'For a compacted topic, add: -c cleanup.policy=compact'),
     unsupportedOption('-k, --kv', 'To set a config, add: -c NAME=VALUE'),
@@ -64,7 +64,7 @@ async function createTopics(session: AdminSession<Options>) {
   const { names, rawConfigs } = splitConfigs(session.names, options.config);
   if (names.length === 0 && !canPrompt(io)) throw usageError('the topic is missing', `Name it: ${io.name} create NAME`);
   for (const name of names) {
-    const hint = newNameProblem(name, []);
+    const hint = validateNewTopicName(name, []);
     if (hint) throw new CommandError('INVALID_TOPIC_EXCEPTION', `invalid topic name ${nameText(name)}`, { hint });
   }
   const prompted =

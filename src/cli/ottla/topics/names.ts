@@ -2,7 +2,7 @@
 
 import { nameText } from '../../../admin/inspect/format.ts';
 import type { TopicInfo } from '../../../admin/inspect/topics.ts';
-import { isPattern, wildcard } from '../../../admin/inspect/wildcard.ts';
+import { isPattern, wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { withUnlistedTopics } from '../../../admin/operations/cluster-checks.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
@@ -18,7 +18,7 @@ import { type AdminSession, subcommandHint } from '../admin/session.ts';
 export function expandPatterns({ io, initialMetadata, names, options }: AdminSession): string[] {
   const expanded = names.flatMap((arg) => {
     if (!isPattern(arg)) return arg;
-    const isMatch = wildcard(arg);
+    const isMatch = wildcardMatcher(arg);
     const withInternal = options.internal === true || arg.startsWith('_');
     const matches = [...initialMetadata.topics.values()].filter(
       ({ name, isInternal }) => (withInternal || !isInternal) && isMatch(name),

@@ -3,7 +3,7 @@ import { option, withAliases } from '../../framework/options/option.ts';
 import { collectPairs, integerInRange } from '../../framework/options/values.ts';
 import { type AdminOptions, unsupportedOption } from '../admin/options.ts';
 
-export interface LayoutOptions extends AdminOptions {
+export interface TopicSpecOptions extends AdminOptions {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly config?: Readonly<Record<string, string>>;
@@ -11,7 +11,7 @@ export interface LayoutOptions extends AdminOptions {
 
 export const parsePartitionCount = integerInRange(1, 0x7fffffff);
 
-export function layoutOptions(partitionsHelp: string, replicasHelp: string): Option[] {
+export function topicSpecOptions(partitionsHelp: string, replicasHelp: string): Option[] {
   const config = option('-c, --config <topic-config>', 'Set a config, as NAME=VALUE; repeatable', collectPairs);
   return [
     option('-p, --partitions <n>', partitionsHelp, parsePartitionCount),

@@ -31,7 +31,7 @@ export function withTopics<Options extends AdminOptions, T>(
   args: readonly string[],
   options: Options,
   io: CommandContext,
-  work: (session: AdminSession<Options>) => Promise<T>,
+  action: (session: AdminSession<Options>) => Promise<T>,
 ): Promise<T | undefined> {
   return withSession(args, options, io, async (session) => {
     const { subcommand: arg = '' } = options;
@@ -45,6 +45,6 @@ export function withTopics<Options extends AdminOptions, T>(
       requireWritable(session, 'change topics');
       rejectPatterns(session);
     }
-    return work(session);
+    return action(session);
   });
 }

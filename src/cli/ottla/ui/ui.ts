@@ -34,7 +34,7 @@ const FALLBACK_PORT_COUNT = 20;
 /** Serves the web UI for any Kafka cluster until interrupted. */
 export async function serveUi(options: UiOptions, io: CommandContext): Promise<undefined> {
   const connection = await openTargetWithSchemas(options, io, {
-    uses: ['admin', 'producer', 'consumer'],
+    clientKinds: ['admin', 'producer', 'consumer'],
     mayChangeData: true,
   });
   const { target, settings: properties } = connection;
@@ -95,8 +95,8 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
     warn(`this broker has its own web UI, which shows more: ${scheme}://${localNode.bootstrapServers}`);
   }
   await new Promise<void>((resolve) => {
-    const unhook = io.onInterrupt(() => {
-      unhook();
+    const removeSignalHandler = io.onInterrupt(() => {
+      removeSignalHandler();
       resolve();
     });
   });

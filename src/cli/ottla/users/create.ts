@@ -60,7 +60,7 @@ function userOf([arg = '', ...rest]: readonly string[], { unsupported }: Options
   return user;
 }
 
-function warnOfListeners(
+function warnIfMechanismsDisabled(
   enabled: readonly string[],
   mechanisms: readonly ScramMechanismName[],
   io: CommandContext,
@@ -139,7 +139,7 @@ async function createUser(session: AdminSession<Options>, user: string) {
     await applyPassword(session, user, targetMechanisms, users.get(user)),
     ({ mechanisms, ...report }) => {
       const isDone = report.outcome === 'done';
-      if (isDone && enabled !== undefined) warnOfListeners(enabled, mechanisms, io);
+      if (isDone && enabled !== undefined) warnIfMechanismsDisabled(enabled, mechanisms, io);
       const text = isDone ? `Created user ${nameText(user)} with ${formatList(mechanisms)}.` : undefined;
       return { json: { user, mechanisms, created: nullIfOutcomeUnknown(report, isDone) }, text };
     },

@@ -66,8 +66,8 @@ export async function missingUsersError(
   return new CommandError('RESOURCE_NOT_FOUND', message, { hint });
 }
 
-export function userChangeLabels(participle: string, io: CommandContext): ChangeLabels {
-  return { participle, permission: 'Alter on the cluster', showCommand: suggestOnTarget(io, 'ottla users list', []) };
+export function userChangeLabels(pastTense: string, io: CommandContext): ChangeLabels {
+  return { pastTense, permission: 'Alter on the cluster', showCommand: suggestOnTarget(io, 'ottla users list', []) };
 }
 
 /** The SASL mechanisms of a broker's listeners; empty without a SASL listener, and undefined when its configs cannot be read. */

@@ -2,7 +2,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { durationParser } from '../../framework/options/duration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { nonNegative, TEST_API_READ, URL_VARIABLE_HELP } from '../test-api/options.ts';
+import { parseNonNegativeInt, TEST_API_READ, URL_VARIABLE_HELP } from '../test-api/options.ts';
 import type { WaitCommandOptions, WaitJson } from './wait.ts';
 
 export const command = defineCommand<WaitCommandOptions, WaitJson>({
@@ -12,15 +12,18 @@ export const command = defineCommand<WaitCommandOptions, WaitJson>({
   description: URL_VARIABLE_HELP,
   options: (io) => [
     option('-t, --topic <topic>', 'Wait for records in this topic; it may not exist yet', notEmpty).conflicts('group'),
-    option('-n, --count <n>', 'Minimum number of committed records (default: 1)', nonNegative).conflicts('group'),
+    option('-n, --count <n>', 'Minimum number of committed records (default: 1)', parseNonNegativeInt).conflicts(
+      'group',
+    ),
     option('-g, --group <group>', 'Wait for this consumer, share or streams group', notEmpty).conflicts('fault'),
-    option('--members <n>', 'Exact number of members (default: one or more; any with --lag)', nonNegative).conflicts([
-      'topic',
-      'fault',
-    ]),
-    option('--lag <n>', 'Maximum lag of the group', nonNegative).conflicts(['topic', 'fault']),
-    option('--fault <id>', 'Wait for hits of this fault', nonNegative).conflicts(['topic', 'count']),
-    option('--hits <n>', 'Minimum number of hits (default: 1)', nonNegative).conflicts(['topic', 'group']),
+    option(
+      '--members <n>',
+      'Exact number of members (default: one or more; any with --lag)',
+      parseNonNegativeInt,
+    ).conflicts(['topic', 'fault']),
+    option('--lag <n>', 'Maximum lag of the group', parseNonNegativeInt).conflicts(['topic', 'fault']),
+    option('--fault <id>', 'Wait for hits of this fault', parseNonNegativeInt).conflicts(['topic', 'count']),
+    option('--hits <n>', 'Minimum number of hits (default: 1)', parseNonNegativeInt).conflicts(['topic', 'group']),
     option('--timeout <duration>', 'Fail after this time', durationParser(io)).default(30_000, '30s'),
   ],
   examples: {

@@ -40,7 +40,7 @@ async function collectFindings(
  */
 export async function withLocalSession<T>(
   io: CommandContext,
-  work: (session: TestApiSession) => Promise<T>,
+  action: (session: TestApiSession) => Promise<T>,
 ): Promise<T> {
   const { target, settings } = await openTarget(io, { takesUrl: true });
   const { url } = target;
@@ -62,7 +62,7 @@ export async function withLocalSession<T>(
         : ((await sendCall('doctor', {}, io)).findings as Finding[]),
   });
   try {
-    return await work(session);
+    return await action(session);
   } catch (error) {
     throw error instanceof KafkaError ? new CommandError(error.errorName as ErrorCode, error.message) : error;
   } finally {

@@ -30,13 +30,13 @@ import {
 
 type Settings = ReadonlyMap<string, Setting>;
 
-const TABLES: Readonly<Record<ClientUse, ConfigDefinitions>> = {
+const DEFINITIONS_BY_CLIENT: Readonly<Record<ClientUse, ConfigDefinitions>> = {
   admin: commonDefinitions,
   producer: { ...commonDefinitions, ...producerDefinitions },
   consumer: { ...commonDefinitions, ...fetcherDefinitions },
   group: { ...commonDefinitions, ...fetcherDefinitions, ...groupDefinitions },
 };
-const DEFINITIONS = new Map(Object.values(TABLES).flatMap((table) => Object.entries(table)));
+const DEFINITIONS = new Map(Object.values(DEFINITIONS_BY_CLIENT).flatMap((table) => Object.entries(table)));
 /** Only Kafka's console consumers read these. */
 const CONSOLE_CONSUMER_SETTINGS = ['exclude.internal.topics', 'max.poll.records', 'share.acquire.mode'];
 
@@ -47,11 +47,11 @@ export const EFFECTIVE_NAMES: readonly string[] = [
 ];
 
 function isUsedBy(use: ClientUse, name: string): boolean {
-  return Object.hasOwn(TABLES[use], name) && !TABLES[use][name]?.isIgnored;
+  return Object.hasOwn(DEFINITIONS_BY_CLIENT[use], name) && !DEFINITIONS_BY_CLIENT[use][name]?.isIgnored;
 }
 
 /** Explains which kind of client uses a setting that this command ignores. */
-function otherUse(name: string): string {
+function intendedUseText(name: string): string {
   if (isUsedBy('producer', name)) return 'it is for writing records';
   if (isUsedBy('consumer', name)) return 'it is for reading records';
   return isUsedBy('group', name) ? 'it is for reading in a group' : "it is for Kafka's console consumers";
@@ -98,7 +98,7 @@ function nearestName(name: string): string | undefined {
 }
 
 /** The other client that has a setting. */
-function ownerOf(name: string): string | undefined {
+function clientWithSetting(name: string): string | undefined {
   if (DEFINITIONS.has(name) || KAFKA_ONLY_SETTINGS.has(name)) return 'Kafka';
   if (LIBRDKAFKA_ONLY_SETTINGS.has(name)) return 'librdkafka';
   if (RPK_SETTING_PATTERN.test(name)) return 'rpk';
@@ -120,7 +120,7 @@ function isSafeToPrint({ originalName, value, layer }: Setting, isNearName: bool
 function warningOnUnknown(setting: Setting): string {
   // With a colon for the equals sign, a part of the value is in the name.
   const prefix = `${describeSetting({ ...setting, originalName: setting.originalName.replace(/([:\s]).+/s, '$1…') })} has no effect`;
-  const owner = ownerOf(setting.name);
+  const owner = clientWithSetting(setting.name);
   if (owner !== undefined) return `${prefix}: ottla does not implement this setting of ${owner}`;
   const nearest = nearestName(setting.name);
   if (!isSafeToPrint(setting, nearest !== undefined))
@@ -150,7 +150,7 @@ function warningFor(setting: Setting, settings: Settings, uses: readonly ClientU
   if (name.startsWith('ottla.') || isNoOpValue(setting)) return undefined;
   if (!EFFECTIVE_NAMES.includes(name)) return warningOnUnknown(setting);
   if (!layer.isShared && ![...uses, 'admin' as const].some((use) => isUsedBy(use, name)))
-    return `${prefix} on this command: ${otherUse(name)}`;
+    return `${prefix} on this command: ${intendedUseText(name)}`;
   const prerequisite = unmetPrerequisiteOf(setting, settings);
   if (prerequisite === undefined) return undefined;
   // No warning when the command line deliberately disables a part of a file.

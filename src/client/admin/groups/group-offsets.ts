@@ -30,7 +30,7 @@ interface CommittedOffset extends TopicPartition {
 type GroupOffsets = Map<string, CommittedOffset>;
 
 // Version 10 uses topic ids instead of names. Kafka's Admin client uses names, too.
-const LAST_VERSION_WITH_NAMES = 9;
+const LAST_VERSION_WITH_TOPIC_NAMES = 9;
 const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
 
 /**
@@ -61,13 +61,14 @@ async function fetchOffsets(
   { timeoutMs, requireStable = false }: { readonly timeoutMs: number; readonly requireStable?: boolean },
 ): Promise<{ groupId: string; errorCode: number; topics: readonly FetchedTopic[] }[]> {
   const groups = groupIds.map((groupId) => ({ groupId, topics: topicsToFetch(partitions.get(groupId)) }));
-  const bounds = { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES };
-  if (connection.versions.choose(offsetFetchRequest, bounds) >= FIRST_VERSION_WITH_SEVERAL_GROUPS)
-    return (await connection.send(offsetFetchRequest, offsetFetchResponse, { groups, requireStable }, bounds)).groups;
+  const sendOptions = { timeoutMs, maxVersion: LAST_VERSION_WITH_TOPIC_NAMES };
+  if (connection.versions.choose(offsetFetchRequest, sendOptions) >= FIRST_VERSION_WITH_SEVERAL_GROUPS)
+    return (await connection.send(offsetFetchRequest, offsetFetchResponse, { groups, requireStable }, sendOptions))
+      .groups;
   return Promise.all(
     groups.map(async (group) => {
       const body = { ...group, requireStable };
-      const { errorCode, topics } = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
+      const { errorCode, topics } = await connection.send(offsetFetchRequest, offsetFetchResponse, body, sendOptions);
       return { groupId: group.groupId, errorCode, topics };
     }),
   );
@@ -159,9 +160,14 @@ export function alterConsumerGroupOffsets(
     groupId,
     options,
     async (connection, timeoutMs) => {
-      const bounds = { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES };
+      const sendOptions = { timeoutMs, maxVersion: LAST_VERSION_WITH_TOPIC_NAMES };
       options.onSend?.(offsets.map(nameOfPartition));
-      const response = await connection.send(offsetCommitRequest, offsetCommitResponse, { groupId, topics }, bounds);
+      const response = await connection.send(
+        offsetCommitRequest,
+        offsetCommitResponse,
+        { groupId, topics },
+        sendOptions,
+      );
       return partitionResults(response.topics);
     },
   );

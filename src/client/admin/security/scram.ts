@@ -68,7 +68,7 @@ export interface ScramDeletion {
 const SALT_BYTES = 24;
 
 // Only the salted password is sent, never the password itself.
-async function salted(client: KafkaClient, upsertion: ScramUpsertion | StoredUpsertion) {
+async function toWireUpsertion(client: KafkaClient, upsertion: ScramUpsertion | StoredUpsertion) {
   const { user, mechanism, iterations } = upsertion;
   if ('storedKeys' in upsertion)
     return {
@@ -91,7 +91,7 @@ export async function alterUserScramCredentials(
   deletions: readonly ScramDeletion[],
   options: ChangeOptions & { readonly servedByControllers?: boolean } = {},
 ): Promise<Results<string, undefined>> {
-  const upserted = await Promise.all(upsertions.map((upsertion) => salted(client, upsertion)));
+  const upserted = await Promise.all(upsertions.map((upsertion) => toWireUpsertion(client, upsertion)));
   const users = new Set([...upsertions, ...deletions].map((change) => change.user));
   const response = await sendToController(client, {
     name: 'alterUserScramCredentials',

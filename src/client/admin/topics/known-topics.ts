@@ -38,12 +38,12 @@ export async function waitUntilTopicsKnown(
   const topics = [...new Set(names)];
   const waitForBroker = async (node: number): Promise<void> => {
     let unready: UnreadyTopic | undefined;
-    const isKnown = await pollUntil(client.polling(timeoutMs, POLL_MS), async () => {
+    const isKnown = await pollUntil(client.pollOptions(timeoutMs, POLL_MS), async () => {
       unready = await client.call({
         name: 'waitUntilTopicsKnown',
         node,
         timeoutMs,
-        attempt: (connection, attemptMs) => findUnreadyTopic(connection, node, topics, attemptMs),
+        attempt: (connection, attemptTimeoutMs) => findUnreadyTopic(connection, node, topics, attemptTimeoutMs),
       });
       if (unready !== undefined && !isRetriable(unready.error)) throw unready.error;
       return unready === undefined;
@@ -71,7 +71,8 @@ export async function findUnservedTopic(
     name: 'waitUntilTopicsKnown',
     node,
     timeoutMs,
-    attempt: (connection, attemptMs) => findUnreadyTopic(connection, node, [...topics.keys()], attemptMs, topics),
+    attempt: (connection, attemptTimeoutMs) =>
+      findUnreadyTopic(connection, node, [...topics.keys()], attemptTimeoutMs, topics),
   });
   return unready !== undefined && isRetriable(unready.error) ? unready.error : undefined;
 }

@@ -80,11 +80,11 @@ export function createTopics(
   topics: readonly NewTopic[],
   options: TopicChangeOptions & ValidateOptions = {},
 ): Promise<Results<string, CreatedTopic>> {
-  return withQuotaRetries(client, options, async (isPending, callMs) => {
+  return withQuotaRetries(client, options, async (isPending, callTimeoutMs) => {
     const pending = topics.filter(({ name }) => isPending(name));
     const response = await sendToController(client, {
       name: 'createTopics',
-      timeoutMs: callMs,
+      timeoutMs: callTimeoutMs,
       request: createTopicsRequest,
       response: createTopicsResponse,
       body: (timeoutMs) => {
@@ -93,7 +93,7 @@ export function createTopics(
       },
       errorCodes: (reply) => reply.topics.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<CreatedTopic>(pending.map((topic) => topic.name));
+    const results = missingTopicResults<CreatedTopic>(pending.map((topic) => topic.name));
     for (const { name, errorCode, errorMessage, topicId, numPartitions, replicationFactor } of response.topics) {
       results.set(name, errorOf(errorCode, errorMessage) ?? { topicId, numPartitions, replicationFactor });
     }
@@ -113,7 +113,7 @@ function creatableTopic(topic: NewTopic) {
 }
 
 // The results for topics that are missing in the response.
-function missingTopics<T>(names: readonly string[]): Results<string, T> {
+function missingTopicResults<T>(names: readonly string[]): Results<string, T> {
   const text = 'The server response did not contain a result for the topic.';
   return new Map(names.map((name) => [name, namedError('UNKNOWN_SERVER_ERROR', text)]));
 }
@@ -128,11 +128,11 @@ export function deleteTopics(
   const named = (name: string) =>
     topicIds?.has(name) ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name };
   const nameOfId = new Map(Array.from(topicIds ?? [], ([name, topicId]) => [topicId, name]));
-  return withQuotaRetries(client, options, async (isPending, callMs) => {
+  return withQuotaRetries(client, options, async (isPending, callTimeoutMs) => {
     const pending = topics.filter(isPending);
     const response = await sendToController(client, {
       name: 'deleteTopics',
-      timeoutMs: callMs,
+      timeoutMs: callTimeoutMs,
       ...(nameOfId.size > 0 && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
       request: deleteTopicsRequest,
       response: deleteTopicsResponse,
@@ -144,7 +144,7 @@ export function deleteTopics(
       },
       errorCodes: (reply) => reply.responses.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<undefined>(pending);
+    const results = missingTopicResults<undefined>(pending);
     for (const { name, topicId, errorCode, errorMessage } of response.responses) {
       results.set(nameOfId.get(topicId) ?? name ?? '', errorOf(errorCode, errorMessage));
     }
@@ -158,11 +158,11 @@ export function createPartitions(
   topics: ReadonlyMap<string, NewPartitions>,
   options: TopicChangeOptions & ValidateOptions = {},
 ): Promise<Results<string, undefined>> {
-  return withQuotaRetries(client, options, async (isPending, callMs) => {
+  return withQuotaRetries(client, options, async (isPending, callTimeoutMs) => {
     const pending = [...topics].filter(([name]) => isPending(name));
     const response = await sendToController(client, {
       name: 'createPartitions',
-      timeoutMs: callMs,
+      timeoutMs: callTimeoutMs,
       request: createPartitionsRequest,
       response: createPartitionsResponse,
       body: (timeoutMs) => {
@@ -176,7 +176,7 @@ export function createPartitions(
       },
       errorCodes: (reply) => reply.results.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<undefined>(pending.map(([name]) => name));
+    const results = missingTopicResults<undefined>(pending.map(([name]) => name));
     for (const { name, errorCode, errorMessage } of response.results) {
       results.set(name, errorOf(errorCode, errorMessage));
     }

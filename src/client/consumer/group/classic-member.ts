@@ -24,7 +24,7 @@ const FIRST_VERSION_WITH_MEMBER_LIST = 3;
 
 const PROTOCOL_TYPE = 'consumer';
 /** Extra time for the response to a join after the rebalance timeout. */
-const JOIN_SLACK_MS = 5000;
+const JOIN_TIMEOUT_MARGIN_MS = 5000;
 const NO_GENERATION = -1;
 /** Interval between requests for a topic that does not exist yet. */
 const MISSING_TOPIC_REFRESH_MS = 500;
@@ -111,14 +111,14 @@ export class ClassicMember implements Membership {
   async #run(): Promise<void> {
     for (let failures = 0; !this.#isLeaving; ) {
       try {
-        await this.#refresh();
+        await this.#refreshMetadata();
         await this.#join();
         failures = 0;
         await this.#sendHeartbeats();
       } catch (error) {
         if (this.#isLeaving || this.#client.isClosed) return;
         if (!this.#recover(error)) {
-          this.#listener.failed(error);
+          this.#listener.onFailure(error);
           return;
         }
         await this.#sleeper.wait(this.#client.retryBackoffMs(failures++));
@@ -151,14 +151,14 @@ export class ClassicMember implements Membership {
     if (this.#owned.length === 0) return;
     const lost = this.#owned;
     this.#owned = [];
-    this.#listener.lost(lost);
+    this.#listener.onLost(lost);
   }
 
-  async #refresh(): Promise<boolean> {
+  async #refreshMetadata(): Promise<boolean> {
     this.#refreshedAtMs = this.#client.environment.clock.monotonicMs();
     const isChanged = await this.#subscription.refresh();
     // This request may have created a topic, which then exists a moment later. Joining without it would cost a rebalance.
-    for (let tries = 0; this.#generationId < 0 && this.#subscription.isIncomplete && tries < 3; tries++) {
+    for (let tries = 0; this.#generationId < 0 && this.#subscription.hasMissingTopics && tries < 3; tries++) {
       await this.#sleeper.wait(this.#client.retryBackoffMs(tries));
       if (this.#isLeaving) break;
       await this.#subscription.refresh();
@@ -169,7 +169,7 @@ export class ClassicMember implements Membership {
   async #join(): Promise<void> {
     if (this.#isLeaving) return;
     if (this.#owned.length > 0) {
-      await this.#listener.revoking(this.#owned);
+      await this.#listener.onRevoking(this.#owned);
       this.#owned = [];
       if (this.#isLeaving) return;
     }
@@ -185,7 +185,7 @@ export class ClassicMember implements Membership {
     } finally {
       this.#isJoining = false;
     }
-    await this.#listener.assigned(this.#owned, this.#owned);
+    await this.#listener.onAssigned(this.#owned, this.#owned);
   }
 
   async #sendJoin(): Promise<JoinGroupResponse> {
@@ -204,7 +204,7 @@ export class ClassicMember implements Membership {
           protocolType: PROTOCOL_TYPE,
           protocols: this.#assignors.map(({ name }) => ({ name, metadata })),
         },
-        { timeoutMs: Math.max(this.#client.config.requestTimeoutMs, rebalanceTimeoutMs + JOIN_SLACK_MS) },
+        { timeoutMs: Math.max(this.#client.config.requestTimeoutMs, rebalanceTimeoutMs + JOIN_TIMEOUT_MARGIN_MS) },
       );
       if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
         this.#memberId = response.memberId;
@@ -237,7 +237,7 @@ export class ClassicMember implements Membership {
 
   get #mustRejoin(): boolean {
     const isDraining = ({ topic }: TopicPartition) =>
-      this.#subscription.isMissing(topic) && this.#listener.hasUnread?.(topic);
+      this.#subscription.isMissing(topic) && this.#listener.hasBufferedRecords?.(topic);
     return this.#isRebalancing || (this.#hasNewMetadata && !this.#owned.some(isDraining));
   }
 
@@ -247,13 +247,13 @@ export class ClassicMember implements Membership {
     const { heartbeatIntervalMs, metadataMaxAgeMs } = this.#settings;
     let nextHeartbeatMs = clock.monotonicMs() + heartbeatIntervalMs;
     while (!this.#isLeaving && !this.#mustRejoin) {
-      const refreshMs = this.#subscription.isIncomplete ? MISSING_TOPIC_REFRESH_MS : metadataMaxAgeMs;
+      const refreshMs = this.#subscription.hasMissingTopics ? MISSING_TOPIC_REFRESH_MS : metadataMaxAgeMs;
       const nextMs = Math.min(nextHeartbeatMs, this.#refreshedAtMs + refreshMs);
       await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
       if (this.#isLeaving) return;
       const nowMs = clock.monotonicMs();
       if (nowMs >= this.#refreshedAtMs + refreshMs) {
-        const refreshing = this.#refresh().then((isChanged) => {
+        const refreshing = this.#refreshMetadata().then((isChanged) => {
           this.#hasNewMetadata ||= isChanged;
         });
         // The request may go to a hung broker, and must not delay heartbeats until the session expires.

@@ -59,9 +59,9 @@ export class ConsumerMember implements Membership {
   #epoch = JOIN_EPOCH;
   #owned: readonly TopicPartition[] = [];
   /** The last assignment from the broker, until this member owns all of it. */
-  #target: TargetAssignment | undefined;
+  #targetAssignment: TargetAssignment | undefined;
   #sentTopics = '';
-  #intervalMs = 0;
+  #heartbeatIntervalMs = 0;
   #isLeaving = false;
   #refreshedAtMs = 0;
   #running: Promise<void> = Promise.resolve();
@@ -115,14 +115,14 @@ export class ConsumerMember implements Membership {
   async #run(): Promise<void> {
     for (let failures = 0; !this.#isLeaving; ) {
       try {
-        if (this.#epoch === JOIN_EPOCH) await this.#refresh();
+        if (this.#epoch === JOIN_EPOCH) await this.#refreshMetadata();
         await this.#heartbeat();
         failures = 0;
         await this.#wait();
       } catch (error) {
         if (this.#isLeaving || this.#client.isClosed) return;
         if (!this.#recover(error)) {
-          this.#listener.failed(unsupported(error, this.#protocol));
+          this.#listener.onFailure(withUnsupportedMessage(error, this.#protocol));
           return;
         }
         await this.#sleeper.wait(this.#client.retryBackoffMs(failures++));
@@ -137,8 +137,8 @@ export class ConsumerMember implements Membership {
       const lost = this.#owned;
       this.#epoch = JOIN_EPOCH;
       this.#owned = [];
-      this.#target = undefined;
-      if (lost.length > 0) this.#listener.lost(lost);
+      this.#targetAssignment = undefined;
+      if (lost.length > 0) this.#listener.onLost(lost);
       return true;
     }
     if (!(error instanceof KafkaError)) return false;
@@ -147,7 +147,7 @@ export class ConsumerMember implements Membership {
     return isMoved || isRetriable(error);
   }
 
-  async #refresh(): Promise<void> {
+  async #refreshMetadata(): Promise<void> {
     this.#refreshedAtMs = this.#client.environment.clock.monotonicMs();
     await this.#subscription.refresh();
   }
@@ -155,13 +155,15 @@ export class ConsumerMember implements Membership {
   // Waits until the next heartbeat. Topics that do not exist yet are looked up in the meantime.
   async #wait(): Promise<void> {
     const { clock } = this.#client.environment;
-    const endMs = clock.monotonicMs() + this.#intervalMs;
+    const endMs = clock.monotonicMs() + this.#heartbeatIntervalMs;
     const isDue = () => this.#isLeaving || clock.monotonicMs() >= endMs || this.#isSubscriptionChanged();
     while (!isDue()) {
-      const refreshMs = this.#subscription.isIncomplete ? MISSING_TOPIC_REFRESH_MS : this.#settings.metadataMaxAgeMs;
+      const refreshMs = this.#subscription.hasMissingTopics
+        ? MISSING_TOPIC_REFRESH_MS
+        : this.#settings.metadataMaxAgeMs;
       const nextMs = Math.min(endMs, this.#refreshedAtMs + refreshMs);
       await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
-      if (!this.#isLeaving && clock.monotonicMs() >= this.#refreshedAtMs + refreshMs) await this.#refresh();
+      if (!this.#isLeaving && clock.monotonicMs() >= this.#refreshedAtMs + refreshMs) await this.#refreshMetadata();
     }
   }
 
@@ -178,9 +180,9 @@ export class ConsumerMember implements Membership {
     const isJoining = this.#epoch === JOIN_EPOCH;
     const mustSendTopics = isJoining || topics.join() !== this.#sentTopics;
     await this.#send(mustSendTopics ? topics : null, isJoining);
-    while (this.#target !== undefined && !this.#isLeaving) {
-      const isSettled = await this.#reconcile(this.#target);
-      if (!isSettled) return;
+    while (this.#targetAssignment !== undefined && !this.#isLeaving) {
+      const isReconciled = await this.#reconcile(this.#targetAssignment);
+      if (!isReconciled) return;
       // Acknowledge the assignment at once, so that other members can get the revoked partitions.
       await this.#send(null, true);
     }
@@ -204,8 +206,8 @@ export class ConsumerMember implements Membership {
       throw this.#coordinator.errorFor(response.errorCode, response.errorMessage);
     if (topics !== null) this.#sentTopics = topics.join();
     this.#epoch = response.memberEpoch;
-    this.#intervalMs = response.heartbeatIntervalMs;
-    this.#target = response.assignment?.topicPartitions ?? this.#target;
+    this.#heartbeatIntervalMs = response.heartbeatIntervalMs;
+    this.#targetAssignment = response.assignment?.topicPartitions ?? this.#targetAssignment;
   }
 
   #ownedByTopicId(): TargetAssignment {
@@ -223,20 +225,20 @@ export class ConsumerMember implements Membership {
     const assigned = await this.#withTopicNames(target);
     if (assigned === undefined) return false;
     const revoked = subtractPartitions(this.#owned, assigned);
-    const unread = revoked.filter(({ topic }) => this.#listener.hasUnread?.(topic));
-    if (unread.length > 0) await this.#refresh();
+    const unread = revoked.filter(({ topic }) => this.#listener.hasBufferedRecords?.(topic));
+    if (unread.length > 0) await this.#refreshMetadata();
     if (unread.some(({ topic }) => this.#subscription.isMissing(topic))) return false;
-    this.#target = undefined;
-    if (revoked.length > 0) await this.#listener.revoking(revoked);
+    this.#targetAssignment = undefined;
+    if (revoked.length > 0) await this.#listener.onRevoking(revoked);
     const added = subtractPartitions(assigned, this.#owned);
     this.#owned = assigned;
-    await this.#listener.assigned(assigned, added);
+    await this.#listener.onAssigned(assigned, added);
     return true;
   }
 
   async #withTopicNames(target: TargetAssignment): Promise<TopicPartition[] | undefined> {
     const isKnown = () => target.every(({ topicId }) => this.#client.metadata.topicName(topicId) !== undefined);
-    if (!isKnown()) await this.#refresh();
+    if (!isKnown()) await this.#refreshMetadata();
     if (!isKnown()) return undefined;
     return target.flatMap(({ topicId, partitions }) => {
       const topic = this.#client.metadata.topicName(topicId) ?? '';
@@ -245,7 +247,7 @@ export class ConsumerMember implements Membership {
   }
 }
 
-function unsupported(error: unknown, { unsupportedText }: HeartbeatProtocol): unknown {
+function withUnsupportedMessage(error: unknown, { unsupportedText }: HeartbeatProtocol): unknown {
   const isUnsupported = error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION';
   return isUnsupported ? namedError('UNSUPPORTED_VERSION', unsupportedText) : error;
 }

@@ -15,7 +15,7 @@ import { FIRST_VERSION_WITH_FEATURES } from '../../connections/api-versions-cach
 import { withDeniedGroup } from '../../diagnostics/authorization-errors.ts';
 import {
   CoordinatorType,
-  coordinatedSubject,
+  coordinatorWaitSubject,
   FIRST_VERSION_WITH_KEY_TYPE,
   FIRST_VERSION_WITH_SEVERAL_KEYS,
 } from '../../lookups.ts';
@@ -25,7 +25,7 @@ import type { OperationWait } from '../../waits.ts';
 const COORDINATOR_ID_BASE = 0x7fffffff;
 const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
 /** The markers of the previous transaction are written within milliseconds (KAFKA-5477). */
-const BUSY_BACKOFF_MS = 20;
+const CONCURRENT_TRANSACTIONS_BACKOFF_MS = 20;
 
 /**
  * Connects to the coordinator of a group or a transactional id. It uses a separate connection, because a broker handles
@@ -96,7 +96,7 @@ export class Coordinator {
   }
 
   #trackWait<T>(work: (wait: OperationWait) => Promise<T>): Promise<T> {
-    return this.#client.waits.track(coordinatedSubject(this.#keyType, this.key), work);
+    return this.#client.waits.track(coordinatorWaitSubject(this.#keyType, this.key), work);
   }
 
   async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: OperationWait): Promise<void> {
@@ -110,7 +110,7 @@ export class Coordinator {
         const isMoved = error instanceof KafkaError && COORDINATOR_MOVED.has(error.errorName);
         if (isMoved) this.markUnknown();
         const isBusy = error instanceof KafkaError && error.errorName === 'CONCURRENT_TRANSACTIONS';
-        const backoffMs = isBusy ? BUSY_BACKOFF_MS : this.#client.retryBackoffMs(tries);
+        const backoffMs = isBusy ? CONCURRENT_TRANSACTIONS_BACKOFF_MS : this.#client.retryBackoffMs(tries);
         if (!isMoved && !isRetriable(error)) throw error;
         wait.recordError(error);
         if (this.#client.isClosed || clock.nowMs() + backoffMs >= deadlineMs) throw error;

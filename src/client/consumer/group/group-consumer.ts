@@ -189,7 +189,7 @@ export class GroupConsumer {
   async poll(timeoutMs: number, visit: RecordVisitor, maxRecords?: number): Promise<number> {
     if (this.#failure === undefined && this.#owned.length === 0) await this.#stateChange.wait(timeoutMs);
     if (this.#failure !== undefined) {
-      if (!this.hasUnread()) throw this.#failure.error;
+      if (!this.hasBufferedRecords()) throw this.#failure.error;
       this.#fetcher.fail(this.#failure.error);
     }
     if (this.#owned.length === 0) return 0;
@@ -199,8 +199,8 @@ export class GroupConsumer {
     return count;
   }
 
-  hasUnread(): boolean {
-    return this.#fetcher.hasUnread();
+  hasBufferedRecords(): boolean {
+    return this.#fetcher.hasBufferedRecords();
   }
 
   /** Makes every poll reject once the fetched records are delivered. */
@@ -231,9 +231,9 @@ export class GroupConsumer {
     return this.#fetcher.position(topic, partition);
   }
 
-  /** See {@link Fetcher.seekToUnread}. */
-  seekToUnread(): void {
-    this.#fetcher.seekToUnread();
+  /** See {@link Fetcher.discardBufferedRecords}. */
+  discardBufferedRecords(): void {
+    this.#fetcher.discardBufferedRecords();
   }
 
   /** Commits the current positions or the given offsets. Rejects with KafkaError. */
@@ -274,8 +274,8 @@ export class GroupConsumer {
 
   #membershipListener(): MembershipListener {
     return {
-      assigned: (partitions, added) => this.#assigned(partitions, added),
-      revoking: async (revoked) => {
+      onAssigned: (partitions, added) => this.#onAssigned(partitions, added),
+      onRevoking: async (revoked) => {
         if (this.#isClosed) return;
         this.#isAssigned = false;
         // Nothing is delivered until the commit is done, so that it covers every record.
@@ -286,9 +286,9 @@ export class GroupConsumer {
         this.#fetcher.resume(this.#owned);
         this.#release(revoked);
       },
-      lost: (partitions) => this.#release(partitions),
-      hasUnread: (topic) => this.#fetcher.hasUnread(topic),
-      failed: (error) => {
+      onLost: (partitions) => this.#release(partitions),
+      hasBufferedRecords: (topic) => this.#fetcher.hasBufferedRecords(topic),
+      onFailure: (error) => {
         // Another process with this group.instance.id reads the partitions now.
         if (error instanceof KafkaError && error.errorName === 'FENCED_INSTANCE_ID') this.#fetcher.pause(this.#owned);
         this.fail(error);
@@ -315,7 +315,7 @@ export class GroupConsumer {
     this.#listener.partitionsRevoked?.(partitions);
   }
 
-  async #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
+  async #onAssigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
     const committed = await this.#offsets.committed(added, this.#membership.generation);
     if (this.#isClosed) return;
     this.#owned = partitions;

@@ -7,15 +7,15 @@ export const CLOSE_TIMEOUT_MS = 30_000;
 /** Events of a membership, for the consumer that uses it. */
 export interface MembershipListener {
   /** The member now owns exactly `partitions`; `added` are the new ones. Resolves when reading can start. */
-  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void>;
+  onAssigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void>;
   /** The partitions are about to be revoked. This is the last chance to commit their offsets. */
-  revoking(partitions: readonly TopicPartition[]): Promise<void>;
+  onRevoking(partitions: readonly TopicPartition[]): Promise<void>;
   /** The group took partitions away. Others may already read them, so their offsets cannot be committed. */
-  lost(partitions: readonly TopicPartition[]): void;
+  onLost(partitions: readonly TopicPartition[]): void;
   /** True while fetched records of a topic are undelivered. If it is deleted, no other member can read them, so a revocation waits. */
-  hasUnread?(topic: string): boolean;
+  hasBufferedRecords?(topic: string): boolean;
   /** The membership ended permanently. */
-  failed(error: unknown): void;
+  onFailure(error: unknown): void;
 }
 
 /** Membership in a consumer group. Both protocols maintain it in the background. */

@@ -24,7 +24,7 @@ export type ConsumerOffset = TopicPartition & {
 };
 
 // Version 10 uses topic ids instead of names, which has no advantage here.
-const NAMES_ONLY = { maxVersion: 9 };
+const TOPIC_NAME_VERSIONS = { maxVersion: 9 };
 const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
 const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
 const FIRST_VERSION_WITH_MEMBER_EPOCH = 9;
@@ -70,7 +70,7 @@ export class GroupOffsets {
           groupInstanceId: generation.groupInstanceId,
           topics,
         },
-        NAMES_ONLY,
+        TOPIC_NAME_VERSIONS,
       );
       for (const topic of response.topics) {
         for (const { errorCode } of topic.partitions) {
@@ -130,7 +130,7 @@ export class GroupOffsets {
   async #fetchVersion(): Promise<number> {
     const node = await this.#coordinator.find();
     const connection = await this.#client.network.connect(node);
-    return connection.versions.choose(offsetFetchRequest, NAMES_ONLY);
+    return connection.versions.choose(offsetFetchRequest, TOPIC_NAME_VERSIONS);
   }
 }
 

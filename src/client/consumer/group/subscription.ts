@@ -32,7 +32,7 @@ export class TopicSubscription {
   }
 
   /** True when a subscribed topic does not exist yet. */
-  get isIncomplete(): boolean {
+  get hasMissingTopics(): boolean {
     return this.#topics.some((topic) => this.isMissing(topic));
   }
 

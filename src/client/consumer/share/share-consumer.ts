@@ -80,7 +80,7 @@ export class ShareConsumer {
   readonly #wakeup: InterruptibleSleep;
   #assigned: readonly TopicPartition[] = [];
   /** The fetch whose current record is being delivered and is not acknowledged yet. */
-  #visited: ShareCompletedFetch | undefined;
+  #currentFetch: ShareCompletedFetch | undefined;
   #isRefreshing = false;
   #failure: { readonly error: unknown } | undefined;
   #closing: Promise<void> | undefined;
@@ -120,8 +120,8 @@ export class ShareConsumer {
       client,
       config,
       memberId: this.#member.generation.memberId,
-      acknowledged: (result) => options.onAcknowledged?.(result),
-      failed: (error) => (isTransient(error) ? void this.#refreshMetadata() : this.#fail(error)),
+      onAcknowledged: (result) => options.onAcknowledged?.(result),
+      onFailure: (error) => (isTransient(error) ? void this.#refreshMetadata() : this.#fail(error)),
       wake: () => this.#wakeup.wake(),
     };
     this.#member.start();
@@ -149,9 +149,9 @@ export class ShareConsumer {
 
   /** Acknowledges the record that is being visited. After RENEW a later poll delivers it again, with a fresh lock. */
   acknowledge(type: AcknowledgeType): void {
-    if (this.#visited === undefined) throw new RangeError('a record is acknowledged once, while it is visited');
-    this.#visited.acknowledge(type);
-    this.#visited = undefined;
+    if (this.#currentFetch === undefined) throw new RangeError('a record is acknowledged once, while it is visited');
+    this.#currentFetch.acknowledge(type);
+    this.#currentFetch = undefined;
   }
 
   /** Discards the acknowledgements that were not sent yet. */
@@ -186,14 +186,14 @@ export class ShareConsumer {
       this.#assigned = subtractPartitions(this.#assigned, partitions);
     };
     return {
-      assigned: async (partitions) => {
+      onAssigned: async (partitions) => {
         this.#assigned = partitions;
         onAssigned?.(partitions);
         this.#wakeup.wake();
       },
-      revoking: async (partitions) => remove(partitions),
-      lost: remove,
-      failed: (error) => this.#fail(error),
+      onRevoking: async (partitions) => remove(partitions),
+      onLost: remove,
+      onFailure: (error) => this.#fail(error),
     };
   }
 
@@ -215,7 +215,7 @@ export class ShareConsumer {
       const session = getOrInsert(this.#sessions, leader.id, () => new ShareSessionHandler(this.#sessionOwner, leader));
       getOrInsert(bySession, session, () => []).push({ topic, topicId, partition });
     }
-    for (const session of this.#sessions.values()) session.advance(bySession.get(session) ?? []);
+    for (const session of this.#sessions.values()) session.maybeSendRequest(bySession.get(session) ?? []);
   }
 
   #deliver(visit: DeliveryVisitor, maxRecords: number): number {
@@ -224,9 +224,9 @@ export class ShareConsumer {
       const { topic, partition } = records.partition;
       while (count < maxRecords && this.#next(records)) {
         count++;
-        this.#visited = records;
+        this.#currentFetch = records;
         const result = visit(records.cursor, topic, partition, records.deliveryCount);
-        this.#visited = undefined;
+        this.#currentFetch = undefined;
         if (result === false) return count;
       }
     }

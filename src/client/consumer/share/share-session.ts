@@ -37,9 +37,9 @@ export interface SessionOwner {
   readonly client: KafkaClient;
   readonly config: ShareConfig;
   readonly memberId: string;
-  acknowledged(result: AcknowledgeCommitResult): void;
+  onAcknowledged(result: AcknowledgeCommitResult): void;
   /** A request or one of its partitions has failed. */
-  failed(error: KafkaError): void;
+  onFailure(error: KafkaError): void;
   /** The session is ready for its next request. */
   wake(): void;
 }
@@ -81,8 +81,8 @@ export class ShareSessionHandler {
   /** The partitions that the broker has in the session. */
   #partitions = new Map<string, AssignedSharePartition>();
   /** The acknowledgements of the running request. */
-  readonly #sent = new Map<ShareCompletedFetch, AcknowledgedRange[]>();
-  #running: Promise<void> | undefined;
+  readonly #inFlightAcks = new Map<ShareCompletedFetch, AcknowledgedRange[]>();
+  #inFlightRequest: Promise<void> | undefined;
   #isBackingOff = false;
 
   constructor(owner: SessionOwner, node: Node) {
@@ -94,8 +94,8 @@ export class ShareSessionHandler {
    * Sends the next request, if one is needed. Nothing is fetched ahead: locks would run out, and other members could do the work.
    * @param partitions the assigned partitions that this broker leads
    */
-  advance(partitions: readonly AssignedSharePartition[]): void {
-    if (this.#running !== undefined || this.#isBackingOff) return;
+  maybeSendRequest(partitions: readonly AssignedSharePartition[]): void {
+    if (this.#inFlightRequest !== undefined || this.#isBackingOff) return;
     const assigned = new Map(partitions.map((partition) => [keyOf(partition), partition]));
     // A fetch cannot renew locks, and it would read from each partition that it acknowledges.
     const mayFetch = this.acquired.every(
@@ -112,17 +112,17 @@ export class ShareSessionHandler {
 
   /** Resolves when all acknowledgements so far have their results. */
   async commit(): Promise<void> {
-    while (this.#hasUnsent || this.#sent.size > 0) {
-      if (this.#running === undefined) this.#start((connection) => this.#acknowledge(connection, this.#epoch));
-      await this.#running;
+    while (this.#hasUnsent || this.#inFlightAcks.size > 0) {
+      if (this.#inFlightRequest === undefined) this.#start((connection) => this.#acknowledge(connection, this.#epoch));
+      await this.#inFlightRequest;
     }
   }
 
   /** Sends the last acknowledgements. The broker releases all other records. */
   async close(): Promise<void> {
-    while (this.#running !== undefined) await this.#running;
+    while (this.#inFlightRequest !== undefined) await this.#inFlightRequest;
     if (this.#epoch !== OPEN_EPOCH) this.#start((connection) => this.#acknowledge(connection, CLOSE_EPOCH));
-    await this.#running;
+    await this.#inFlightRequest;
   }
 
   get #hasUnsent(): boolean {
@@ -132,7 +132,7 @@ export class ShareSessionHandler {
   #start(exchange: (connection: Connection) => Promise<void>): void {
     const { client } = this.#owner;
     this.#takeAcknowledgements();
-    this.#running = client.network
+    this.#inFlightRequest = client.network
       .connect(client.metadata.brokers.get(this.#node.id) ?? this.#node)
       .then(exchange)
       .catch((thrown: unknown) => {
@@ -141,14 +141,14 @@ export class ShareSessionHandler {
         this.#backOff(error);
       })
       .then(() => {
-        this.#running = undefined;
+        this.#inFlightRequest = undefined;
         this.#owner.wake();
       });
   }
 
   #takeAcknowledgements(): void {
     for (const records of this.acquired) {
-      if (records.acknowledgements.length > 0) this.#sent.set(records, records.acknowledgements.splice(0));
+      if (records.acknowledgements.length > 0) this.#inFlightAcks.set(records, records.acknowledgements.splice(0));
     }
     this.acquired = this.acquired.filter(({ isDone }) => !isDone);
   }
@@ -157,7 +157,7 @@ export class ShareSessionHandler {
   #body(shareSessionEpoch: number, added: readonly AssignedSharePartition[]) {
     const partitions = new Map(added.map((partition) => [keyOf(partition), partition]));
     const batches = new Map<string, AcknowledgedRange[]>();
-    for (const [{ partition }, acknowledgements] of this.#sent) {
+    for (const [{ partition }, acknowledgements] of this.#inFlightAcks) {
       const key = keyOf(partition);
       partitions.set(key, partition);
       batches.set(key, acknowledgements.concat(batches.get(key) ?? []));
@@ -185,7 +185,7 @@ export class ShareSessionHandler {
     const response = await connection.send(shareFetchRequest, shareFetchResponse, body, { timeoutMs });
     this.#advanceEpoch(response);
     this.#partitions = assigned;
-    this.#reportSent((partition) => {
+    this.#completeInFlightAcks((partition) => {
       const data = responseOf(response.responses, partition);
       return errorOf(data?.acknowledgeErrorCode ?? ErrorCode.INVALID_RECORD_STATE, data?.acknowledgeErrorMessage);
     });
@@ -203,12 +203,12 @@ export class ShareSessionHandler {
   }
 
   async #acknowledge(connection: Connection, epoch: number): Promise<void> {
-    const isRenewAck = [...this.#sent.values()].some((acknowledgements) => acknowledgements.some(isRenewal));
+    const isRenewAck = [...this.#inFlightAcks.values()].some((acknowledgements) => acknowledgements.some(isRenewal));
     const body = { ...this.#body(epoch, []), isRenewAck };
     const timeoutMs = this.#owner.client.config.requestTimeoutMs;
     const response = await connection.send(shareAcknowledgeRequest, shareAcknowledgeResponse, body, { timeoutMs });
     this.#advanceEpoch(response);
-    this.#reportSent((partition) => {
+    this.#completeInFlightAcks((partition) => {
       const data = responseOf(response.responses, partition);
       return errorOf(data?.errorCode ?? ErrorCode.INVALID_RECORD_STATE, data?.errorMessage);
     });
@@ -222,22 +222,22 @@ export class ShareSessionHandler {
     this.#epoch = (this.#epoch % MAX_EPOCH) + 1;
   }
 
-  #reportSent(errorFor: (partition: AssignedSharePartition) => KafkaError | undefined): void {
-    for (const [records, acknowledgements] of this.#sent) {
-      this.#sent.delete(records);
+  #completeInFlightAcks(errorFor: (partition: AssignedSharePartition) => KafkaError | undefined): void {
+    for (const [records, acknowledgements] of this.#inFlightAcks) {
+      this.#inFlightAcks.delete(records);
       const { topic, partition } = records.partition;
       const error = errorFor(records.partition);
       const renewed = acknowledgements.filter(isRenewal);
       if (error === undefined && renewed.length > 0) this.acquired.push(records.subset(renewed));
-      this.#owner.acknowledged({ topic, partition, acknowledgements, error });
+      this.#owner.onAcknowledged({ topic, partition, acknowledgements, error });
     }
   }
 
   /** Resets the session. In-flight and unsent acknowledgements fail with `error`. */
   #reset(error: KafkaError): void {
-    this.#reportSent(() => error);
+    this.#completeInFlightAcks(() => error);
     this.#takeAcknowledgements();
-    this.#reportSent(() => error);
+    this.#completeInFlightAcks(() => error);
     this.acquired = [];
     this.#partitions = new Map();
     this.#epoch = OPEN_EPOCH;
@@ -245,7 +245,7 @@ export class ShareSessionHandler {
 
   #backOff(error: KafkaError): void {
     const { client } = this.#owner;
-    this.#owner.failed(error);
+    this.#owner.onFailure(error);
     if (this.#isBackingOff) return;
     this.#isBackingOff = true;
     client.schedule(Math.max(client.config.retryBackoffMs, client.network.backoffMs(this.#node)), () => {

@@ -34,7 +34,7 @@ function withoutIpv4(address: string): string {
 }
 
 /** Formats an address of 4 or 16 bytes like Java does; undefined for any other length. */
-export function addressText(bytes: Buffer): string | undefined {
+export function formatIpAddress(bytes: Buffer): string | undefined {
   if (bytes.length === IPV4_BYTES) return [...bytes].join('.');
   if (bytes.length !== IPV6_BYTES) return undefined;
   return Array.from({ length: IPV6_GROUPS }, (_, i) => bytes.readUInt16BE(2 * i).toString(16)).join(':');
@@ -75,7 +75,8 @@ function readIpv6Range(text: string): AddressRange | string {
   if (!isIPv6(address)) return `Could not parse [${address}]`;
   const bytes = addressBytes(address);
   // Java turns such an address into one of IPv4.
-  if (addressText(bytes)?.startsWith('0:0:0:0:0:ffff:')) return `Could not parse [${address}] - not an IPv6 address`;
+  if (formatIpAddress(bytes)?.startsWith('0:0:0:0:0:ffff:'))
+    return `Could not parse [${address}] - not an IPv6 address`;
   return { bytes, bits: Number(bits) };
 }
 

@@ -28,12 +28,12 @@ function javaDecimal(value: number, magnitudeText: string): string {
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
   if (magnitudeText === 'Infinity') return `${sign}Infinity`;
   const [mantissa = '', exponentText = '0'] = magnitudeText.split('e');
-  const [whole = '', fraction = ''] = mantissa.split('.');
-  const digits = `${whole}${fraction}`.replace(/^0+/, '');
+  const [integerPart = '', fraction = ''] = mantissa.split('.');
+  const digits = `${integerPart}${fraction}`.replace(/^0+/, '');
   if (digits === '') return `${sign}0.0`;
-  const leadingZeros = `${whole}${fraction}`.length - digits.length;
+  const leadingZeros = `${integerPart}${fraction}`.length - digits.length;
   // The value is 0.digits * 10^pointAt.
-  const pointAt = whole.length + Number(exponentText) - leadingZeros;
+  const pointAt = integerPart.length + Number(exponentText) - leadingZeros;
   const significant = digits.replace(/(?<!0)0+$/, '');
   if (pointAt > 7 || pointAt < -2) {
     return `${sign}${significant[0]}.${significant.slice(1) || '0'}E${pointAt - 1}`;

@@ -1,7 +1,7 @@
 import { createContext, Script } from 'node:vm';
 
 /** The minimum cost of an interrupted match, so that the loop also ends in a CPU-starved process. */
-const INTERRUPTION_MS = 100;
+const MIN_TIMEOUT_COST_MS = 100;
 
 let sandbox: { readonly script: Script; readonly context: Record<string, unknown> } | undefined;
 
@@ -20,15 +20,18 @@ export class RegexBudget {
   test(regex: RegExp, text: string): boolean | undefined {
     while (this.#remainingMs > 0) {
       const before = process.cpuUsage();
-      const result = testWithin(regex, text, this.#remainingMs);
-      this.#remainingMs -= Math.max(process.cpuUsage(before).user / 1000, result === undefined ? INTERRUPTION_MS : 0);
+      const result = testWithTimeout(regex, text, this.#remainingMs);
+      this.#remainingMs -= Math.max(
+        process.cpuUsage(before).user / 1000,
+        result === undefined ? MIN_TIMEOUT_COST_MS : 0,
+      );
       if (result !== undefined) return result;
     }
     return undefined;
   }
 }
 
-function testWithin(regex: RegExp, text: string, limitMs: number): boolean | undefined {
+function testWithTimeout(regex: RegExp, text: string, limitMs: number): boolean | undefined {
   sandbox ??= { script: new Script('regex.test(text)'), context: createContext({}) };
   const { script, context } = sandbox;
   Object.assign(context, { regex, text });

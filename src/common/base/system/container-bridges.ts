@@ -53,7 +53,7 @@ function readRoutes(): Route[] {
   })).sort((one, other) => other.mask - one.mask || one.metric - other.metric);
 }
 
-function isToContainers({ device, hasGateway }: Route): boolean {
+function isContainerRoute({ device, hasGateway }: Route): boolean {
   return BRIDGE_NAME.test(device) && !hasGateway;
 }
 
@@ -61,13 +61,13 @@ function bridgeNameOf(address: string, routes: readonly Route[]): string | undef
   if (!isIPv4(address)) return undefined;
   const number = addressBytes(address).readUInt32BE();
   const route = routes.find(({ network, mask }) => (number & mask) >>> 0 === network);
-  return route !== undefined && isToContainers(route) ? route.device : undefined;
+  return route !== undefined && isContainerRoute(route) ? route.device : undefined;
 }
 
 /** The bridges that exist at this moment. */
 export function containerBridges(): Bridge[] {
   const routes = readRoutes();
-  if (!routes.some(isToContainers)) return [];
+  if (!routes.some(isContainerRoute)) return [];
   const localLines = kernelTable('fib_trie').matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/32 host LOCAL/g);
   return [...new Set(Array.from(localLines, ([, address = '']) => address))].flatMap((address) => {
     const name = bridgeNameOf(address, routes);

@@ -9,13 +9,13 @@ import { attempt, messageOf } from '../errors.ts';
 import { KafkaError } from '../kafka-error.ts';
 
 /** The packages that a broker may first need long after its start. */
-const LATE_DEPENDENCIES = ['@bokuweb/zstd-wasm', '@node-rs/xxhash', 'crc-32', 'lz4-napi', 're2js', 'snappy'];
+const LAZY_DEPENDENCIES = ['@bokuweb/zstd-wasm', '@node-rs/xxhash', 'crc-32', 'lz4-napi', 're2js', 'snappy'];
 
 const locations = new Map<string, string>();
 
 /** Resolves the packages while they are installed. Node caches a missing package.json, and would never find that package again. */
 export function locateDependencies(): void {
-  for (const name of LATE_DEPENDENCIES) attempt(() => locations.set(name, dependencyPath(name)));
+  for (const name of LAZY_DEPENDENCIES) attempt(() => locations.set(name, dependencyPath(name)));
 }
 
 /** The main file of a package. */

@@ -21,12 +21,12 @@ export function loadNative<Exports>(name: string): Exports | undefined {
 }
 
 /** Returns a function that gives a native package, loaded at the first call, or else its replacement in JavaScript. */
-export function nativeOr<Exports>(name: string, portable: Exports): () => Exports {
+export function nativeOr<Exports>(name: string, fallback: Exports): () => Exports {
   let loaded: Exports | undefined;
   return () => {
     // A package that is being reinstalled is tried again later.
-    if (loaded === undefined && !isDependencyRemoved(name)) loaded = loadNative<Exports>(name) ?? portable;
-    return loaded ?? portable;
+    if (loaded === undefined && !isDependencyRemoved(name)) loaded = loadNative<Exports>(name) ?? fallback;
+    return loaded ?? fallback;
   };
 }
 

@@ -18,17 +18,17 @@ export function userShell(
   return !isPowerShell && env['PROMPT'] ? 'cmd' : 'powershell';
 }
 
-const hasControls = (text: string): boolean => safeLine(text) !== text;
+const hasControlChars = (text: string): boolean => safeLine(text) !== text;
 
 /** `$'one\ntwo'`. It holds no raw quote, so a shell without this form still sees one word. */
 function dollarQuoted(text: string): string {
   const escaped = (character: string): string => Buffer.from(character).toString('latin1').replace(/./gs, byteEscape);
-  return `$'${[...text].map((character) => (hasControls(character) || /['\\!]/.test(character) ? escaped(character) : character)).join('')}'`;
+  return `$'${[...text].map((character) => (hasControlChars(character) || /['\\!]/.test(character) ? escaped(character) : character)).join('')}'`;
 }
 
 function quoted(text: string, shell: Shell): string {
   if (shell === 'sh') {
-    if (hasControls(text)) return dollarQuoted(text);
+    if (hasControlChars(text)) return dollarQuoted(text);
     // Inside quotes, fish reads a backslash before a quote or a backslash as an escape.
     return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, "'\\$&'")}'`;
   }
@@ -45,7 +45,7 @@ function quoted(text: string, shell: Shell): string {
  */
 export function canBeShellWord(text: string, shell: Shell = userShell()): boolean {
   if (shell === 'sh') return !text.includes('\0');
-  if (hasControls(text) || /%.*%|\\"|\\$/.test(text)) return false;
+  if (hasControlChars(text) || /%.*%|\\"|\\$/.test(text)) return false;
   return shell === 'cmd' || !/[&|<>^]/.test(text) || (text.includes(' ') && !text.includes('"'));
 }
 

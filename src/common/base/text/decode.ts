@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { isPipeOrDevice } from '../system/files/bounded-read.ts';
 import { systemErrorOf } from '../system/files/disk-error.ts';
 import { type FileSystem, nodeFileSystem } from '../system/files/file-system.ts';
-import { firstNarrowLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Text } from './utf16.ts';
+import { firstSingleByteLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Text } from './utf16.ts';
 
 const MIB = 1024 * 1024;
 /** The default size limit of a file. */
@@ -55,7 +55,7 @@ export interface DecodedText {
   readonly hadBom: boolean;
 }
 
-interface Detected {
+interface DetectedEncoding {
   readonly encoding: Exclude<TextEncoding, 'Latin-1'>;
   readonly bomBytes: number;
 }
@@ -86,7 +86,7 @@ function looksWide(sample: Buffer, width: 2 | 4, order: 'LE' | 'BE', share: numb
   return ascii >= 2 && ascii >= units * share;
 }
 
-function detect(bytes: Buffer, name: string): Detected {
+function detectEncoding(bytes: Buffer, name: string): DetectedEncoding {
   if (startsWith(bytes, 0xef, 0xbb, 0xbf)) return { encoding: 'UTF-8', bomBytes: 3 };
   const sample = bytes.subarray(0, SAMPLE_BYTES);
   const hasNul = sample.includes(0);
@@ -129,9 +129,9 @@ function asUtf8IfValid(latin1Line: string): string {
 /** Decodes whole characters of UTF-16. The bytes begin in the line `firstLine`, after the text `lineStart`. */
 function decodeUtf16(bytes: Buffer, encoding: Utf16, name: string, firstLine: number, lineStart = ''): string {
   const text = utf16Text(bytes, encoding);
-  const narrow = firstNarrowLine(lineStart + text, encoding);
-  if (narrow >= 0) {
-    const reason = `mixes UTF-16 with another encoding in line ${firstLine + narrow}; save it as UTF-8`;
+  const singleByteLine = firstSingleByteLine(lineStart + text, encoding);
+  if (singleByteLine >= 0) {
+    const reason = `mixes UTF-16 with another encoding in line ${firstLine + singleByteLine}; save it as UTF-8`;
     throw new TextError(name, 'not text', reason);
   }
   const brokenAt = LONE_SURROGATE.exec(text)?.index ?? (bytes.length % 2 === 1 ? text.length : undefined);
@@ -143,7 +143,7 @@ function decodeUtf16(bytes: Buffer, encoding: Utf16, name: string, firstLine: nu
 /** Does the same as {@link decodeText}, and also tells how the text was stored. */
 export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions = {}): DecodedText {
   const { name = 'The input', invalidUtf8 = 'reject' } = options;
-  const detected = detect(asBuffer(bytes), name);
+  const detected = detectEncoding(asBuffer(bytes), name);
   const body = asBuffer(bytes).subarray(detected.bomBytes);
   const encoding = detected.encoding === 'UTF-8' && !isUtf8(body) ? 'Latin-1' : detected.encoding;
   const raw =
@@ -171,7 +171,7 @@ export function decodeText(bytes: Uint8Array, options: DecodeOptions = {}): stri
   return decodeTextWithEncoding(bytes, options).text;
 }
 
-function unreadable(name: string, error: unknown): TextError {
+function readError(name: string, error: unknown): TextError {
   const code = systemErrorOf(error)?.code;
   if (code === 'ENOENT' || code === 'ENOTDIR') return new TextError(name, 'missing', 'does not exist', error);
   const cause = code === 'EACCES' || code === 'EPERM' ? 'permission denied' : (error as Error).message;
@@ -190,7 +190,7 @@ export function readUserFile(path: string, options: ReadFileOptions = {}): Buffe
     if (!isDirectory && !(fileSystem.exists(resolvedPath) && fileSystem.fileSizeBytes(resolvedPath) > maxBytes))
       bytes = fileSystem.readFile(resolvedPath, maxBytes + 1);
   } catch (error) {
-    throw unreadable(name, error);
+    throw readError(name, error);
   }
   if (isDirectory) throw new TextError(name, 'directory', 'is a directory, not a file');
   if (bytes !== undefined && bytes.length <= maxBytes) return bytes;
@@ -208,7 +208,7 @@ export function isRegularFile(path: string, { name = path, cwd = '' }: ReadFileO
       return true;
     }
   } catch (error) {
-    throw unreadable(name, error);
+    throw readError(name, error);
   }
   throw new TextError(name, 'directory', 'is a directory, not a file');
 }
@@ -235,7 +235,7 @@ export function hasBomAt(bytes: Buffer, at: number): boolean {
 export class TextStreamDecoder {
   readonly #name: string;
   readonly #mayHaveNul: boolean;
-  #encoding: Detected['encoding'] | undefined;
+  #encoding: DetectedEncoding['encoding'] | undefined;
   /** The first bytes, until they tell the encoding; later, the start of a character of UTF-16. */
   #pending = EMPTY;
   #line = 1;
@@ -280,7 +280,7 @@ export class TextStreamDecoder {
         this.#pending = bytes;
         return EMPTY;
       }
-      const { encoding, bomBytes } = detect(bytes, this.#name);
+      const { encoding, bomBytes } = detectEncoding(bytes, this.#name);
       this.#encoding = encoding;
       this.#hadBom = bomBytes > 0;
       if (bomBytes > 0) bytes = bytes.subarray(bomBytes);

@@ -50,7 +50,7 @@ export function fullDurationText(durationMs: number): string {
 }
 
 /** Formats a wait time for a message; in ms below a minute, as tests specify it. */
-export function waitText(durationMs: number): string {
+export function formatWaitTime(durationMs: number): string {
   return durationMs < 60_000 ? `${durationMs} ms` : fullDurationText(durationMs);
 }
 

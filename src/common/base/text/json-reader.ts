@@ -130,7 +130,7 @@ export class JsonReader {
     for (let depth = 0; at < text.length; ) {
       const code = text.charCodeAt(at);
       if (depth === 0 && (code === COMMA || isClosing(code))) break;
-      at = after(text, at);
+      at = skipStringOrChar(text, at);
       if (isOpening(code)) depth++;
       else if (isClosing(code) ? --depth === 0 : code === QUOTE && depth === 0) break;
     }
@@ -200,13 +200,14 @@ function endOfString(text: string, start: number): number {
 }
 
 /** The position after the string or the single character at `at`. */
-const after = (text: string, at: number): number => (text.charCodeAt(at) === QUOTE ? endOfString(text, at) : at + 1);
+const skipStringOrChar = (text: string, at: number): number =>
+  text.charCodeAt(at) === QUOTE ? endOfString(text, at) : at + 1;
 
 /** Removes the whitespace between the tokens of valid JSON. Numbers, escapes and the order of members are preserved. */
 export function compactJson(text: string): string {
   let result = '';
   let start = 0;
-  for (let at = 0; at < text.length; at = after(text, at)) {
+  for (let at = 0; at < text.length; at = skipStringOrChar(text, at)) {
     if (text.charCodeAt(at) > SPACE) continue;
     result += text.slice(start, at);
     start = at + 1;
@@ -217,7 +218,7 @@ export function compactJson(text: string): string {
 /** The maximum nesting depth of valid JSON. */
 export function depthOfJson(text: string): number {
   let [depth, deepest] = [0, 0];
-  for (let at = 0; at < text.length; at = after(text, at)) {
+  for (let at = 0; at < text.length; at = skipStringOrChar(text, at)) {
     if (isOpening(text.charCodeAt(at))) deepest = Math.max(deepest, ++depth);
     else if (isClosing(text.charCodeAt(at))) depth--;
   }
@@ -229,7 +230,7 @@ export function jsonTokens(text: string): string[] {
   const tokens: string[] = [];
   for (let at = 0, end = 0; at < text.length; at = end) {
     LITERAL.lastIndex = at;
-    end = LITERAL.test(text) ? LITERAL.lastIndex : after(text, at);
+    end = LITERAL.test(text) ? LITERAL.lastIndex : skipStringOrChar(text, at);
     if (text.charCodeAt(at) > SPACE) tokens.push(text.slice(at, end));
   }
   return tokens;

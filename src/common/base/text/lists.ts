@@ -7,7 +7,7 @@ export const QUOTES_HINT =
   "In PowerShell, put a value with commas in quotes, as in 'a,b': otherwise they become blanks.";
 
 /** Spaces beside `:`, `=` or a bracket are padding, as in the replica assignment `1 : 2`. */
-const SEPARATING_BLANKS = /(?<=[^\s:=[]) +(?=[^\s:=\]])/g;
+const SEPARATING_SPACES = /(?<=[^\s:=[]) +(?=[^\s:=\]])/g;
 /** The list configs whose items never contain a space. Paths and rules may contain one. */
 const LIST_CONFIG =
   /(?:^|\.)(?:cleanup\.policy|throttled\.replicas|listeners|listener\.names|protocol\.map|process\.roles|quorum\.voters|quorum\.bootstrap\.servers|enabled\.mechanisms|(?:enabled|rebalance)\.protocols|cipher\.suites|assignors|assignment\.strategy|per\.ip\.overrides)$/;
@@ -17,7 +17,7 @@ const LIST_CONFIG =
  * any.
  */
 export function restoreCommas(text: string): string {
-  return text.includes(',') ? text : text.replace(SEPARATING_BLANKS, ',');
+  return text.includes(',') ? text : text.replace(SEPARATING_SPACES, ',');
 }
 
 /** Splits a list whose items cannot contain spaces. */

@@ -38,7 +38,7 @@ export function normalizeTypography(text: string, invisible = ''): string {
 }
 
 /** Names the first of these characters in a string, as in `an en dash (U+2013)`. */
-export function pastedCharacterIn(text: string): string | undefined {
+export function findTypographicCharacter(text: string): string | undefined {
   for (const character of isAscii(text) ? '' : text) {
     const [, kind] = KINDS.find(([characters]) => character.search(characters) === 0) ?? [];
     const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');

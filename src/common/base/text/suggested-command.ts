@@ -18,7 +18,7 @@ const NAMING_OPTIONS: ReadonlySet<string> = new Set([
 const NO_COMMAND = '# no command can carry this name';
 
 /** kafka-acls trims its names, and `User:*` stands for every user. */
-const NOT_FOR_AN_ACL = /^(?:User:\*)?$|^\s|\s$/;
+const UNSAFE_ACL_NAME = /^(?:User:\*)?$|^\s|\s$/;
 
 /**
  * A line to paste into a terminal; a comment when no line can carry one of the names.
@@ -31,7 +31,7 @@ export function suggestedCommand(command: string, args: readonly string[], shell
     const arg = args[at] as string;
     const name = NAMING_OPTIONS.has(arg) ? args[++at] : undefined;
     if (![arg, name ?? ''].every((text) => canBeShellWord(text, shell))) return NO_COMMAND;
-    if (name !== undefined && isGrant && NOT_FOR_AN_ACL.test(name)) return NO_COMMAND;
+    if (name !== undefined && isGrant && UNSAFE_ACL_NAME.test(name)) return NO_COMMAND;
     // A separate word that begins with a dash would be taken for an option.
     const value = name === undefined ? '' : `${name.startsWith('-') ? '=' : ' '}${shellWord(name, shell)}`;
     quotedArgs.push(shellWord(arg, shell) + value);

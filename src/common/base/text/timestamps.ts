@@ -49,11 +49,11 @@ export function parseTimestampInput(
   // rpk puts `@` before every time.
   const text = input.trim().replace(/^@/, '');
   const [past, future] = [PAST.exec(text), FUTURE.exec(text)];
-  const distance = /^now$/i.test(text) ? '0s' : (past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
-  const durationMs = parseDuration(distance);
+  const durationInput = /^now$/i.test(text) ? '0s' : (past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
+  const durationMs = parseDuration(durationInput);
   if (durationMs !== undefined) {
     const relativeMs = Math.round(future === null ? 0 - durationMs : durationMs);
-    return { ...timestampFromNow(relativeMs, nowMs, zone), warning: durationWarning(distance) };
+    return { ...timestampFromNow(relativeMs, nowMs, zone), warning: durationWarning(durationInput) };
   }
   const seconds = EPOCH_SECONDS.exec(input.trim())?.[1];
   // Earlier releases have ignored a dash before a date.
@@ -101,13 +101,13 @@ function formatTimestamp(timeMs: number, zone: DefaultZone = 'local'): string {
   const minutes = zone === 'utc' ? 0 : -Math.round(new Date(timeMs).getTimezoneOffset());
   const localMs = timeMs + minutes * 60_000;
   if (!(Math.abs(localMs) <= MAX_TIME_MS)) return `${timeMs} ms since 1970`;
-  const clock = (ms: number): string =>
+  const formatUtc = (ms: number): string =>
     new Date(ms)
       .toISOString()
       .replace('T', ' ')
       .replace(/(?:\.000)?Z$/, '');
-  const offset = `${minutes < 0 ? '-' : '+'}${clock(Math.abs(minutes) * 60_000).slice(11, 16)}`;
-  return `${clock(localMs)} ${minutes === 0 ? 'UTC' : offset}`;
+  const offset = `${minutes < 0 ? '-' : '+'}${formatUtc(Math.abs(minutes) * 60_000).slice(11, 16)}`;
+  return `${formatUtc(localMs)} ${minutes === 0 ? 'UTC' : offset}`;
 }
 
 function lacksZone(text: string): boolean {

@@ -42,12 +42,13 @@ function parse(lines: string): Map<string, string> {
 
 function load(): Record<ConfigKind, Texts> {
   const broker = parse(NODE_TEXTS + COORDINATOR_TEXTS + SECURITY_TEXTS);
-  for (const { name, brokerName } of TOPIC_CONFIGS) {
-    if (brokerName !== undefined) broker.set(brokerName, `The default of ${name} for topics. ${TOPIC_TEXTS[name]}`);
+  for (const { name, brokerConfigName } of TOPIC_CONFIGS) {
+    if (brokerConfigName !== undefined)
+      broker.set(brokerConfigName, `The default of ${name} for topics. ${TOPIC_TEXTS[name]}`);
   }
   const group = parse(GROUP_TEXTS);
-  for (const { name, brokerName = '' } of GROUP_TABLE.values()) {
-    const text = broker.get(brokerName);
+  for (const { name, brokerConfigName = '' } of GROUP_TABLE.values()) {
+    const text = broker.get(brokerConfigName);
     if (text !== undefined && !group.has(name)) group.set(name, text);
     for (const [bound, word] of Object.entries({ min: 'lowest', max: 'highest' })) {
       const limit = `group.${name.replace('.', `.${bound}.`)}`;

@@ -35,20 +35,20 @@ export async function fetchFromProvider(request: ProviderRequest): Promise<strin
   const { url, clock, signal, maxBackoffMs } = request;
   if (url.protocol === 'file:')
     return readTextFile(fileURLToPath(url), { maxBytes: MAX_RESPONSE_BYTES, rejectsPipes: true });
-  for (let pauseMs = Math.max(1, request.backoffMs), pausedMs = 0; ; pauseMs *= 2) {
+  for (let backoffMs = Math.max(1, request.backoffMs), totalBackoffMs = 0; ; backoffMs *= 2) {
     try {
       return await fetchOnce(request);
     } catch (error) {
-      pausedMs += pauseMs;
-      if (error instanceof NonRetriableError || signal.aborted || pausedMs > maxBackoffMs) {
+      totalBackoffMs += backoffMs;
+      if (error instanceof NonRetriableError || signal.aborted || totalBackoffMs > maxBackoffMs) {
         throw new Error(`${url.origin}${url.pathname}: ${messageOf(connectError(error))}`);
       }
     }
-    await pause(pauseMs, clock, signal);
+    await sleep(backoffMs, clock, signal);
   }
 }
 
-function pause(delayMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
+function sleep(delayMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       timer.cancel();

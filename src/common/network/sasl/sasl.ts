@@ -13,8 +13,8 @@ import {
   SCRAM_HASHES,
   type ScramHash,
   type ScramKeys,
+  scramHmac,
   scramKeys,
-  signature,
   xorClientSignature,
 } from '../../security/sasl/scram-keys.ts';
 import type { Connection } from '../connection.ts';
@@ -107,7 +107,7 @@ async function runSaslExchange(
       'sasl.mechanism',
     ]);
   if (renewAtMs === undefined) return;
-  connection.renewSessionFrom(renewAtMs, () =>
+  connection.reauthenticateAfter(renewAtMs, () =>
     authenticate(connection, settings, timeoutMs, environment).catch((error: unknown) => {
       // A broker renews a session only once a second. A new connection can authenticate at once.
       const isTooSoon = error instanceof KafkaError && error.errorName === 'ILLEGAL_SASL_STATE';
@@ -192,7 +192,7 @@ async function scram(hash: ScramHash, attempt: SaslAttempt): Promise<void> {
   const proof = xorClientSignature(hash, clientKey, storedKey, authMessage).toString('base64');
   const serverFinal = await exchange(Buffer.from(`${withoutProof},p=${proof}`));
   const verifier = Buffer.from(scramAttributes(serverFinal.toString()).get('v') ?? '', 'base64');
-  if (!constantTimeEquals(verifier, signature(hash, serverKey, authMessage))) {
+  if (!constantTimeEquals(verifier, scramHmac(hash, serverKey, authMessage))) {
     throw namedError('SASL_AUTHENTICATION_FAILED', 'Invalid server signature in server final message');
   }
 }

@@ -1,7 +1,7 @@
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import type { Connector } from '../connector.ts';
-import { tlsReason } from './context.ts';
-import { connectOver, UNTRUSTED_CERT_CODES } from './handshake.ts';
+import { openSslReason } from './context.ts';
+import { UNTRUSTED_CERT_CODES, upgradeToTls } from './handshake.ts';
 import { tlsWhenConnected } from './pending-stream.ts';
 
 /** A node that stops also closes connections silently. This many disconnects in a row have another cause. */
@@ -34,7 +34,7 @@ export class TlsConnector {
       const options = this.#options();
       const socket = connector(host, port);
       return tlsWhenConnected(socket, () => {
-        const secure = connectOver(socket, host, options);
+        const secure = upgradeToTls(socket, host, options);
         return secure.once('data', this.#watch(secure, `${host}:${port}`));
       });
     };
@@ -43,13 +43,13 @@ export class TlsConnector {
   #watch(secure: TLSSocket, address: string): () => void {
     let isSettled = false;
     let isSecure = false;
-    const fail = (reason: string, neededCount: number): void => {
+    const fail = (reason: string, reportThreshold: number): void => {
       if (isSettled) return;
       isSettled = true;
       const last = this.#failures.get(address);
       const count = last?.reason === reason ? last.count + 1 : 1;
       this.#failures.set(address, { reason, count });
-      if (count === neededCount) this.#report(address, reason);
+      if (count === reportThreshold) this.#report(address, reason);
     };
     const closed = (): void => {
       const reason = isSecure
@@ -75,7 +75,7 @@ export class TlsConnector {
 function explain(error: NodeJS.ErrnoException): string {
   if (UNTRUSTED_CERT_CODES.has(error.code ?? ''))
     return "its certificate is not signed by an authority in this node's trust store";
-  if (error.code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return tlsReason(error);
+  if (error.code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return openSslReason(error);
   const hint = 'add the name to the certificate, or set ssl.endpoint.identification.algorithm to an empty value';
   return `its certificate is for another host (${error.message.replace(/^[^:]*: /, '').trim()}); ${hint}`;
 }

@@ -2,7 +2,7 @@ import { constants } from 'node:crypto';
 import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
 import { configError } from '../../base/kafka-error.ts';
-import type { Stores } from '../../security/key-stores/stores.ts';
+import type { TlsStores } from '../../security/key-stores/stores.ts';
 import type { SettingsReader } from '../settings.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
@@ -31,7 +31,7 @@ const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_T
  * @param openSslCiphers a choice of suites in OpenSSL's own notation
  */
 export function tlsContext(
-  { identity, trusted }: Stores,
+  { identity, trusted }: TlsStores,
   settings: SettingsReader,
   side: 'server' | 'client',
   openSslCiphers = '',
@@ -59,7 +59,7 @@ export function tlsContext(
     if (error instanceof Error && 'code' in error && error.code === 'ERR_SSL_NO_CIPHER_MATCH')
       throw configError('ssl.cipher.suites names no suite that OpenSSL has', 'ssl.cipher.suites');
     throw configError(
-      `the key store cannot be used for TLS: ${tlsReason(error)}`,
+      `the key store cannot be used for TLS: ${openSslReason(error)}`,
       'ssl.keystore.location',
       'ssl.keystore.key',
     );
@@ -116,7 +116,7 @@ function openSslName(javaName: string): string {
 }
 
 /** Extracts the reason from an OpenSSL error message. */
-export function tlsReason(error: unknown): string {
+export function openSslReason(error: unknown): string {
   const message = messageOf(error);
   return /error:[0-9A-F]{8}:[^:]*:[^:]*:([^:\n]+)/.exec(message)?.[1] ?? message;
 }

@@ -7,7 +7,7 @@ import { settingsOfError } from '../../base/setting-origins.ts';
 import { readStores } from '../../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
 import type { SettingsReader } from '../settings.ts';
-import { tlsContext, tlsReason } from './context.ts';
+import { openSslReason, tlsContext } from './context.ts';
 
 /** The codes of a certificate that no trusted authority has signed. */
 export const UNTRUSTED_CERT_CODES: ReadonlySet<string> = new Set([
@@ -18,24 +18,24 @@ export const UNTRUSTED_CERT_CODES: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 /** Java's message for a certificate that no trusted authority has signed. */
-const NO_PATH =
+const PKIX_PATH_MESSAGE =
   'PKIX path building failed: sun.security.provider.certpath.SunCertPathBuilderException: unable to find valid certification path to requested target';
 
 /** Only OpenSSL's text names the alert: Node gives the code EPROTO to all that arrive during a write. */
 const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
 
-export function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
+export function certificateFailureReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
   if (UNTRUSTED_CERT_CODES.has(code)) return 'server-certificate-untrusted';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'server-certificate-of-other-host';
   return CERTIFICATE_ALERT.test(message) ? 'client-certificate-refused' : undefined;
 }
 
 function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake failed'): TlsError {
-  const message = UNTRUSTED_CERT_CODES.has(error.code ?? '') ? NO_PATH : tlsReason(error);
+  const message = UNTRUSTED_CERT_CODES.has(error.code ?? '') ? PKIX_PATH_MESSAGE : openSslReason(error);
   const cause = new ClientError('javax.net.ssl.SSLHandshakeException', 'SASL_AUTHENTICATION_FAILED', message, false, {
     cause: error,
   });
-  return new TlsError(text, { cause, reason: certificateReason(error) });
+  return new TlsError(text, { cause, reason: certificateFailureReason(error) });
 }
 
 /**
@@ -51,7 +51,7 @@ export function startTls(
 ): Promise<TLSSocket> {
   const options = tlsOptions(settings);
   return new Promise((resolve, reject) => {
-    const secure = connectOver(socket, host, options);
+    const secure = upgradeToTls(socket, host, options);
     const fail = (error: Error): void => {
       timer.cancel();
       secure.destroy();
@@ -88,7 +88,7 @@ export function startTls(
  */
 export function lateHandshakeError({ cause }: Error): ClientError | undefined {
   // The text is OpenSSL's, see CERTIFICATE_ALERT.
-  const isAlert = cause instanceof Error && / alert /.test(tlsReason(cause));
+  const isAlert = cause instanceof Error && / alert /.test(openSslReason(cause));
   return isAlert ? handshakeError(cause, 'Failed to process post-handshake messages') : undefined;
 }
 
@@ -125,6 +125,6 @@ export function clientOptions(secureContext: SecureContext, settings: SettingsRe
 }
 
 /** Starts TLS on a stream that is already connected to `host`. Data that is written during the handshake is sent after it. */
-export function connectOver(socket: Duplex, host: string, options: ConnectionOptions): TLSSocket {
+export function upgradeToTls(socket: Duplex, host: string, options: ConnectionOptions): TLSSocket {
   return connect({ ...options, socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) });
 }

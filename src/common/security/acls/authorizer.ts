@@ -1,7 +1,7 @@
 /** The rules of Kafka's StandardAuthorizer (KIP-801): who may do what, by the ACLs in the metadata log. */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { addressBytes, addressText, isInRange, parseAddressRange } from '../../base/java/host-address.ts';
+import { addressBytes, formatIpAddress, isInRange, parseAddressRange } from '../../base/java/host-address.ts';
 import {
   type Acl,
   AclOperation,
@@ -11,13 +11,13 @@ import {
   type Operation,
   type ResourceType,
 } from '../../protocol/acls.ts';
-import { type KafkaPrincipal, principalText, THIS_NODE } from '../principal.ts';
+import { formatPrincipal, type KafkaPrincipal, THIS_NODE } from '../principal.ts';
 import { AclIndex, WILDCARD } from './acl-index.ts';
 
 /** The permissions of one user on one host. */
 export interface Permissions {
   /** The allowed operations on a resource; see {@link operationBit}. */
-  on(resourceType: ResourceType, name: string): number;
+  authorizedOperations(resourceType: ResourceType, name: string): number;
   /** True when the operation is allowed on at least one resource of the type. */
   allowsAny(operation: Operation, resourceType: ResourceType): boolean;
 }
@@ -35,14 +35,14 @@ const MAX_CACHE_ENTRIES = 50_000;
 const MAX_CACHED_NAME_LENGTH = 256;
 
 /** The permissions of a super user, and of everybody on a node without an authorizer. */
-export const ALL_PERMISSIONS: Permissions = { on: () => ALL_OPERATIONS, allowsAny: () => true };
-const NO_PERMISSIONS: Permissions = { on: () => 0, allowsAny: () => false };
+export const ALL_PERMISSIONS: Permissions = { authorizedOperations: () => ALL_OPERATIONS, allowsAny: () => true };
+const NO_PERMISSIONS: Permissions = { authorizedOperations: () => 0, allowsAny: () => false };
 
 export interface AuthorizerOptions {
   /** `super.users`, each in the form `User:alice`. */
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found`. */
-  readonly allowsWithoutAcl: boolean;
+  readonly allowIfNoAclFound: boolean;
   acls(): Pick<AclIndex, 'ofResource' | 'ofPrincipal'>;
   /** False while the node has not read all ACLs after its start. Only super users may do anything then. */
   isLoaded(): boolean;
@@ -70,7 +70,7 @@ export class Authorizer {
   }
 
   isSuperUser(principal: KafkaPrincipal): boolean {
-    return principal === THIS_NODE || this.#options.superUsers.has(principalText(principal));
+    return principal === THIS_NODE || this.#options.superUsers.has(formatPrincipal(principal));
   }
 
   /** The permissions of a user who connects from an IP address. They follow later changes of the ACLs. */
@@ -78,12 +78,12 @@ export class Authorizer {
     if (principal === THIS_NODE) return ALL_PERMISSIONS;
     const last = this.#byPrincipal.get(principal);
     if (last?.address === address) return last.permissions;
-    const key = `${address} ${principalText(principal)}`;
+    const key = `${address} ${formatPrincipal(principal)}`;
     let permissions = this.#byCaller.get(key);
     if (permissions === undefined) {
       const isSuperUser = this.isSuperUser(principal);
       if (!isSuperUser && !this.#options.isLoaded()) return NO_PERMISSIONS;
-      permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(principalText(principal), address);
+      permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(formatPrincipal(principal), address);
       this.#reserveCacheEntry();
       this.#byCaller.set(key, permissions);
     }
@@ -109,23 +109,26 @@ export class Authorizer {
 
   #permissions(principal: string, addressAsText: string): Permissions {
     const address = addressBytes(addressAsText);
-    const caller = { principal, address, host: addressText(address) ?? addressAsText };
+    const caller = { principal, address, host: formatIpAddress(address) ?? addressAsText };
     const byType = new Map<ResourceType, Map<string, number>>();
-    const on = (resourceType: ResourceType, name: string): number => {
+    const authorizedOperations = (resourceType: ResourceType, name: string): number => {
       const cached = byType.get(resourceType)?.get(name);
       if (cached !== undefined) return cached;
-      const operations = this.#decide(caller, resourceType, name);
+      const operations = this.#computeOperations(caller, resourceType, name);
       if (name.length > MAX_CACHED_NAME_LENGTH) return operations;
       this.#reserveCacheEntry();
       this.#decisions.add(getOrInsert(byType, resourceType, () => new Map()).set(name, operations));
       return operations;
     };
-    return { on, allowsAny: (operation, resourceType) => this.#allowsAny(caller, operation, resourceType) };
+    return {
+      authorizedOperations,
+      allowsAny: (operation, resourceType) => this.#allowsAny(caller, operation, resourceType),
+    };
   }
 
-  #decide(caller: Caller, resourceType: ResourceType, name: string): number {
+  #computeOperations(caller: Caller, resourceType: ResourceType, name: string): number {
     const acls = this.#options.acls().ofResource(AclResource[resourceType], name);
-    if (acls.length === 0) return this.#options.allowsWithoutAcl ? ALL_OPERATIONS : 0;
+    if (acls.length === 0) return this.#options.allowIfNoAclFound ? ALL_OPERATIONS : 0;
     let allowed = 0;
     let denied = 0;
     for (const acl of acls) {
@@ -142,7 +145,7 @@ export class Authorizer {
   // The same rules as Kafka's Authorizer.authorizeByResourceType, which first tries a resource with this name.
   #allowsAny(caller: Caller, operation: Operation, resourceType: ResourceType): boolean {
     const bit = operationBit(operation);
-    if (this.#decide(caller, resourceType, 'hardcode') & bit) return true;
+    if (this.#computeOperations(caller, resourceType, 'hardcode') & bit) return true;
     const acls = [caller.principal, WILDCARD_PRINCIPAL]
       .flatMap((principal) => [...this.#options.acls().ofPrincipal(principal)])
       .filter(

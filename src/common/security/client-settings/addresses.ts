@@ -50,19 +50,19 @@ const ADDRESS_IN_VALUE = /[\s,;](?:bootstrap\.servers|metadata\.broker\.list|bro
 const TYPO_CANDIDATES = [...BOOTSTRAP_PROPERTY_NAMES, 'bootstrap', 'broker.list'];
 
 /** Two typos change at most this many characters. */
-const MAX_DIFFERENT_LETTERS = 4;
+const MAX_DIFFERENT_CHARS = 4;
 const NUMBER_SETTING = /(?:ms|seconds|bytes|size|memory|records|messages|retries|level|count|cnt)$/;
 
 /** True when a name has nearly the same characters as a long known name, in any order. */
 function isNearAnagram(normalized: string, known: string): boolean {
   const missing = [...normalizeName(known)];
-  if (missing.length < 3 * MAX_DIFFERENT_LETTERS) return false;
+  if (missing.length < 3 * MAX_DIFFERENT_CHARS) return false;
   let extraCount = 0;
-  for (const letter of normalized) {
-    if (missing.includes(letter)) missing.splice(missing.indexOf(letter), 1);
+  for (const char of normalized) {
+    if (missing.includes(char)) missing.splice(missing.indexOf(char), 1);
     else extraCount++;
   }
-  return extraCount + missing.length <= MAX_DIFFERENT_LETTERS;
+  return extraCount + missing.length <= MAX_DIFFERENT_CHARS;
 }
 
 function looksLikeBootstrapProperty(name: string, value: string): boolean {

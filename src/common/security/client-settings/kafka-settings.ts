@@ -3,11 +3,11 @@ import { NON_KAFKA_SETTINGS, type Setting } from './aliases.ts';
 import type { SettingsLayer } from './layers.ts';
 import { describeSetting, mergeLayers, protocolOf } from './merging.ts';
 import { translateSaslSettings } from './sasl-settings.ts';
-import { storeSettings } from './tls-files.ts';
+import { translateTlsSettings } from './tls-files.ts';
 
 type SettingsByName = ReadonlyMap<string, Setting>;
 
-function checkTlsSwitch(settings: SettingsByName): void {
+function validateTlsEnabled(settings: SettingsByName): void {
   const enabled = settings.get('tls.enabled');
   if (enabled === undefined) return;
   if (enabled.value !== 'true' && enabled.value !== 'false')
@@ -41,14 +41,14 @@ function openSslCiphers(settings: SettingsByName): Record<string, string | undef
  * @param layers the lowest first
  * @param cwd the directory for the relative paths of certificates and keys
  */
-export function kafkaSettings(layers: readonly SettingsLayer[], cwd: string): Map<string, string> {
+export function toKafkaSettings(layers: readonly SettingsLayer[], cwd: string): Map<string, string> {
   const { settings } = mergeLayers(layers);
-  checkTlsSwitch(settings);
+  validateTlsEnabled(settings);
   const protocol = protocolOf(settings);
   const changes = {
     ...compressionLevel(settings),
     ...(protocol.startsWith('SASL') && translateSaslSettings(settings)),
-    ...(protocol.endsWith('SSL') && { ...storeSettings(settings, cwd), ...openSslCiphers(settings) }),
+    ...(protocol.endsWith('SSL') && { ...translateTlsSettings(settings, cwd), ...openSslCiphers(settings) }),
   };
   const result = new Map(
     [...settings].filter(([name]) => !NON_KAFKA_SETTINGS.has(name)).map(([name, { value }]) => [name, value]),

@@ -112,6 +112,6 @@ function keyStore(settings: SettingsByName, cwd: string): Changes {
 }
 
 /** Throws KafkaError INVALID_CONFIG. */
-export function storeSettings(settings: SettingsByName, cwd: string): Changes {
+export function translateTlsSettings(settings: SettingsByName, cwd: string): Changes {
   return { ...trustStore(settings, cwd), ...keyStore(settings, cwd) };
 }

@@ -20,7 +20,7 @@ export interface TlsIdentity {
   readonly chain: readonly X509Certificate[];
 }
 
-export interface Stores {
+export interface TlsStores {
   readonly identity: TlsIdentity | undefined;
   /** Undefined without a trust store, in which case the public CAs are trusted. */
   readonly trusted: readonly X509Certificate[] | undefined;
@@ -37,12 +37,12 @@ const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const MAX_CACHE_ENTRIES = 16;
 const PEM_START = '-----BEGIN';
 /** The same in UTF-16 of either byte order. */
-const WIDE_PEM_START = [...PEM_START].join('\0');
+const UTF16_PEM_START = [...PEM_START].join('\0');
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
 /** Throws KafkaError INVALID_CONFIG. */
-export function readStores(configs: Configs): Stores {
+export function readStores(configs: Configs): TlsStores {
   return {
     identity: tagErrorsWithSettings([...KEY_STORE, 'ssl.key.password'], () => readKeyStore(configs)),
     trusted: tagErrorsWithSettings(TRUST_STORE, () => readTrustStore(configs)),
@@ -51,10 +51,10 @@ export function readStores(configs: Configs): Stores {
 
 /** Reads and caches stores: checking a password is slow by design, and blocks the event loop. */
 export class StoreReader {
-  readonly #cache = new Map<string, Stores>();
+  readonly #cache = new Map<string, TlsStores>();
 
   /** Does the same as {@link readStores}. `source` must differ whenever the configs of the stores differ. */
-  read(configs: Configs, source: string): Stores {
+  read(configs: Configs, source: string): TlsStores {
     const hash = createHash('sha256').update(source);
     for (const location of [configs('ssl.keystore.location'), configs('ssl.truststore.location')]) {
       try {
@@ -172,7 +172,7 @@ function succeeds(action: () => unknown): boolean {
 /** The text of a PEM file; undefined for other files. */
 function pemText(file: Buffer): string | undefined {
   // Any bytes may stand between the blocks.
-  if (!file.includes(WIDE_PEM_START)) return file.includes(PEM_START) ? file.toString('latin1') : undefined;
+  if (!file.includes(UTF16_PEM_START)) return file.includes(PEM_START) ? file.toString('latin1') : undefined;
   try {
     return decodeText(file);
   } catch (error) {
@@ -184,7 +184,7 @@ function pemText(file: Buffer): string | undefined {
 export function storeWarnings(configs: Configs): string[] {
   return (['ssl.keystore', 'ssl.truststore'] as const)
     .map((kind) => (configs(`${kind}.type`) === 'PEM' ? configs(`${kind}.location`) : ''))
-    .filter((path) => path !== '' && existsSync(path) && readFile(path).includes(WIDE_PEM_START))
+    .filter((path) => path !== '' && existsSync(path) && readFile(path).includes(UTF16_PEM_START))
     .map((path) => `${path} is in UTF-16, which Apache Kafka cannot read; save it as UTF-8`);
 }
 

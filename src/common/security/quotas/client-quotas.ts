@@ -6,7 +6,7 @@ export class ClientQuotas {
   readonly windows: QuotaWindows;
   readonly tables: Readonly<Record<QuotaKey, QuotaTable>>;
   /** False while no user and no client id has a quota. Requests are not measured then. */
-  limitsRequests = false;
+  quotasEnabled = false;
 
   constructor(windows: QuotaWindows, controllerWindows: QuotaWindows) {
     this.windows = windows;
@@ -22,7 +22,7 @@ export class ClientQuotas {
 
   replace(quotas: readonly Quota[]): void {
     for (const [key, table] of Object.entries(this.tables)) table.replace(quotas.filter((quota) => quota.key === key));
-    this.limitsRequests = quotas.some(({ key }) => key !== 'connection_creation_rate');
+    this.quotasEnabled = quotas.some(({ key }) => key !== 'connection_creation_rate');
   }
 
   isKey(key: string): key is QuotaKey {

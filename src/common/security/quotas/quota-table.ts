@@ -68,9 +68,9 @@ export class QuotaTable {
     this.#quotas = new Map();
     for (const quota of quotas) {
       const { clientId } = quota.entity;
-      const owner = ownerOf(quota);
-      const withStats = { throttleCount: 0, throttleTimeMs: 0, ...before.get(owner)?.get(clientId), ...quota };
-      getOrInsert(this.#quotas, owner, () => new Map()).set(clientId, withStats);
+      const userOrIp = userOrIpOf(quota);
+      const withStats = { throttleCount: 0, throttleTimeMs: 0, ...before.get(userOrIp)?.get(clientId), ...quota };
+      getOrInsert(this.#quotas, userOrIp, () => new Map()).set(clientId, withStats);
     }
     if (!this.isEmpty) return;
     this.#usages.clear();
@@ -79,7 +79,7 @@ export class QuotaTable {
 
   /** True when the entity still has this limit. */
   has(quota: Quota): boolean {
-    return this.#quotas.get(ownerOf(quota))?.get(quota.entity.clientId)?.limit === quota.limit;
+    return this.#quotas.get(userOrIpOf(quota))?.get(quota.entity.clientId)?.limit === quota.limit;
   }
 
   *quotas(): Generator<QuotaWithStats> {
@@ -89,21 +89,21 @@ export class QuotaTable {
   /**
    * Finds the most specific quota of a client (KIP-55). Clients share a sensor when they are equal in the components of
    * the quota's entity. So a default gives each user, client id or address its own sensor.
-   * @param owner a user, or an address
+   * @param userOrIp a user, or an address
    */
-  sensorFor(owner: string, clientId = ''): QuotaSensor | undefined {
+  sensorFor(userOrIp: string, clientId = ''): QuotaSensor | undefined {
     if (this.isEmpty) return undefined;
-    const quota = this.#find(owner, clientId) ?? this.#find(null, clientId) ?? this.#find(undefined, clientId);
+    const quota = this.#find(userOrIp, clientId) ?? this.#find(null, clientId) ?? this.#find(undefined, clientId);
     if (quota === undefined) return undefined;
     const { entity } = quota;
-    const sharedOwner = entity.user === undefined && entity.ip === undefined ? '' : owner;
-    const key = `${sharedOwner.length}:${sharedOwner}${entity.clientId === undefined ? '' : clientId}`;
+    const sensorUserOrIp = entity.user === undefined && entity.ip === undefined ? '' : userOrIp;
+    const key = `${sensorUserOrIp.length}:${sensorUserOrIp}${entity.clientId === undefined ? '' : clientId}`;
     const shortKey = key.length > MAX_KEY_LENGTH ? createHash('sha256').update(key).digest('base64') : key;
     return { quota, usage: this.#usageOf(shortKey) };
   }
 
-  #find(owner: EntityName, clientId: string): QuotaWithStats | undefined {
-    const byClientId = this.#quotas.get(owner);
+  #find(userOrIp: EntityName, clientId: string): QuotaWithStats | undefined {
+    const byClientId = this.#quotas.get(userOrIp);
     // The default of client ids does not apply to a client without one (ClientQuotaManager.findQuota).
     const specific = clientId === '' ? undefined : (byClientId?.get(clientId) ?? byClientId?.get(null));
     return specific ?? byClientId?.get(undefined);
@@ -122,7 +122,7 @@ export class QuotaTable {
   }
 }
 
-function ownerOf({ entity: { user, ip }, address }: Quota): EntityName {
+function userOrIpOf({ entity: { user, ip }, address }: Quota): EntityName {
   return ip === undefined ? user : (address ?? ip);
 }
 

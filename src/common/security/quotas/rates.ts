@@ -60,26 +60,26 @@ export class SampledRate implements QuotaUsage {
 export class TokenBucket implements QuotaUsage {
   readonly #windows: QuotaWindows;
   #tokens = Number.POSITIVE_INFINITY;
-  #filledMs = 0;
+  #lastRefillMs = 0;
 
   constructor(windows: QuotaWindows) {
     this.#windows = windows;
   }
 
   record(amount: number, limit: number, nowMs: number): void {
-    this.#fill(limit, nowMs);
+    this.#refill(limit, nowMs);
     this.#tokens -= amount;
   }
 
   throttleTimeMs(limit: number, nowMs: number): number {
-    this.#fill(limit, nowMs);
+    this.#refill(limit, nowMs);
     return this.#tokens >= 0 ? 0 : Math.round((-this.#tokens * 1000) / limit);
   }
 
-  #fill(limit: number, nowMs: number): void {
+  #refill(limit: number, nowMs: number): void {
     const { count, sizeMs } = this.#windows;
-    const added = nowMs > this.#filledMs ? (limit * (nowMs - this.#filledMs)) / 1000 : 0;
+    const added = nowMs > this.#lastRefillMs ? (limit * (nowMs - this.#lastRefillMs)) / 1000 : 0;
     this.#tokens = Math.min((limit * count * sizeMs) / 1000, this.#tokens + added);
-    this.#filledMs = nowMs;
+    this.#lastRefillMs = nowMs;
   }
 }

@@ -27,8 +27,8 @@ export async function scramKeys(
   iterations: number,
 ): Promise<ScramKeys> {
   const salted = await promisify(pbkdf2)(password, salt, iterations, hash.sizeBytes, hash.algorithm);
-  const clientKey = signature(hash, salted, 'Client Key');
-  return { clientKey, storedKey: storedKeyOf(hash, clientKey), serverKey: signature(hash, salted, 'Server Key') };
+  const clientKey = scramHmac(hash, salted, 'Client Key');
+  return { clientKey, storedKey: storedKeyOf(hash, clientKey), serverKey: scramHmac(hash, salted, 'Server Key') };
 }
 
 /** True when a stored credential was made from a password. This blocks for milliseconds, so no client may choose the password. */
@@ -38,10 +38,10 @@ export function isCredentialOf(
   { salt, iterations, storedKey }: { salt: Uint8Array; iterations: number; storedKey: Uint8Array },
 ): boolean {
   const salted = pbkdf2Sync(password, salt, iterations, hash.sizeBytes, hash.algorithm);
-  return storedKeyOf(hash, signature(hash, salted, 'Client Key')).equals(storedKey);
+  return storedKeyOf(hash, scramHmac(hash, salted, 'Client Key')).equals(storedKey);
 }
 
-export function signature({ algorithm }: ScramHash, key: Uint8Array, text: string): Buffer {
+export function scramHmac({ algorithm }: ScramHash, key: Uint8Array, text: string): Buffer {
   return createHmac(algorithm, key).update(text).digest();
 }
 
@@ -56,6 +56,6 @@ export function xorClientSignature(
   storedKey: Uint8Array,
   authMessage: string,
 ): Buffer {
-  const clientSignature = signature(hash, storedKey, authMessage);
+  const clientSignature = scramHmac(hash, storedKey, authMessage);
   return Buffer.from(bytes.map((byte, i) => byte ^ (clientSignature[i] ?? 0)));
 }

@@ -19,8 +19,8 @@ import {
   SCRAM_HASHES,
   type ScramHash,
   type ScramName,
+  scramHmac,
   scramKeys,
-  signature,
   storedKeyOf,
   xorClientSignature,
 } from './scram-keys.ts';
@@ -203,7 +203,7 @@ export class ScramMechanism implements SaslServerMechanism {
       return new SaslFailure(`fails authentication with a wrong ${secretKind} ${JSON.stringify(user)} (${this.#name})`);
     }
     return {
-      token: Buffer.from(`v=${signature(this.#hash, credential.serverKey, authMessage).toString('base64')}`),
+      token: Buffer.from(`v=${scramHmac(this.#hash, credential.serverKey, authMessage).toString('base64')}`),
       identity,
     };
   }
@@ -222,7 +222,7 @@ export class ScramMechanism implements SaslServerMechanism {
     done: (principal: KafkaPrincipal | undefined) => void,
   ): void {
     const credential = this.#credentialOf(httpCredentials.user);
-    const fingerprint = signature(this.#hash, this.#checkKey, httpCredentials.password);
+    const fingerprint = scramHmac(this.#hash, this.#checkKey, httpCredentials.password);
     const checked = credential && this.#checkedPasswords.get(credential);
     const isCached = checked !== undefined && constantTimeEquals(checked, fingerprint);
     if (isCached || this.#waitingChecks >= MAX_WAITING_CHECKS) {

@@ -1,7 +1,7 @@
 import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { type KafkaPrincipal, principalText } from '../principal.ts';
+import { formatPrincipal, type KafkaPrincipal } from '../principal.ts';
 import { type AuthenticatedIdentity, SaslFailure, type SaslServerMechanism, type TokenExchange } from './mechanism.ts';
 
 /** A mechanism in `sasl.enabled.mechanisms` of a listener. */
@@ -155,7 +155,7 @@ export class SaslServerAuthenticator {
     { principal, expiresAtMs }: AuthenticatedIdentity,
   ): SaslAuthenticateResult | KafkaError {
     const before = this.#principal;
-    if (before !== undefined && principalText(before) !== principalText(principal)) {
+    if (before !== undefined && formatPrincipal(before) !== formatPrincipal(principal)) {
       const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${principal.type}.${principal.name}`;
       return this.#failure(new SaslFailure('re-authenticates as a different user', message));
     }

@@ -14,7 +14,7 @@ const POLL_MS = 20;
  * releases the lock. The lock file is outside the directory, which may be removed meanwhile. The lock of a killed
  * launcher is ignored. Throws ClusterError when `isCancelled` returns true while it waits.
  */
-export async function takeLauncherLock(
+export async function acquireLauncherLock(
   directory: string,
   clock: Clock,
   isCancelled: () => boolean,
@@ -36,14 +36,14 @@ export async function takeLauncherLock(
   };
 }
 
-/** Runs `action` with the lock of {@link takeLauncherLock}. */
+/** Runs `action` with the lock of {@link acquireLauncherLock}. */
 export async function withLauncherLock<T>(
   directory: string,
   clock: Clock,
   isCancelled: () => boolean,
   action: () => Promise<T>,
 ): Promise<T> {
-  const release = await takeLauncherLock(directory, clock, isCancelled);
+  const release = await acquireLauncherLock(directory, clock, isCancelled);
   return action().finally(release);
 }
 

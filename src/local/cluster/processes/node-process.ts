@@ -7,7 +7,7 @@ import { lockHolder } from '../../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
 import { openLog, readFrom } from '../../../common/base/system/files/log-file.ts';
 import { holdsLock } from '../../../common/base/system/processes/lock-holder.ts';
-import { printsTo } from '../../../common/base/system/processes/proc-files.ts';
+import { isStdoutFile } from '../../../common/base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../../common/base/system/processes/process-identity.ts';
 import { CAN_PAUSE, pauseProcess, resumeProcess } from '../../../common/base/system/processes/signals.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
@@ -26,11 +26,11 @@ interface ProcessFile extends ProcessIdentity {
   readonly config?: string | undefined;
 }
 
-const LAST_LINES = 15;
+const MAX_TAIL_LINES = 15;
 /** The line that the launcher writes into a node's log at each start. */
 const START_LINE = /^\[[^\]]+\] ---- node \d+ starts ----$/;
 /** The time at the start of each log line. */
-const TIME = /^\[\d{4}-[\d :,-]+\] /;
+const TIMESTAMP_PREFIX = /^\[\d{4}-[\d :,-]+\] /;
 
 /** Throws ClusterError on a system that cannot freeze a process. */
 export function checkCanPause(): void {
@@ -127,7 +127,7 @@ export class NodeProcess {
     const found = findProcess(identity);
     if (found === undefined) return false;
     const { isVerified, commandLine } = found;
-    if (isVerified && printsTo(identity.pid, this.#layout.logPath(this.id))) return true;
+    if (isVerified && isStdoutFile(identity.pid, this.#layout.logPath(this.id))) return true;
     if (commandLine?.includes(' serve ') === false) return false;
     const config = this.#configPath();
     if (commandLine?.includes(` --config ${config} `)) return true;
@@ -186,12 +186,12 @@ export class NodeProcess {
     const lines = readFrom(this.#layout.logPath(this.id), 0).toString().trimEnd().split('\n');
     return lines
       .slice(lines.findLastIndex((line) => START_LINE.test(line)) + 1)
-      .filter((line) => line !== '' && !isReadyEvent(line) && !line.replace(TIME, '').startsWith('INFO '));
+      .filter((line) => line !== '' && !isReadyEvent(line) && !line.replace(TIMESTAMP_PREFIX, '').startsWith('INFO '));
   }
 
   /** The messages since the node's last start, 15 at most. */
   lastLines(): string {
-    return this.#messages().slice(-LAST_LINES).join('\n');
+    return this.#messages().slice(-MAX_TAIL_LINES).join('\n');
   }
 
   /** The reason why the node ended: its last message, or the last lines when the output ends with a crash. */
@@ -199,9 +199,9 @@ export class NodeProcess {
     const lines = this.#messages();
     const last = lines.at(-1);
     if (last === undefined) return 'it printed nothing';
-    return TIME.test(last)
-      ? last.replace(TIME, '').replace(/^---- (.*) ----$/, 'it was $1')
-      : lines.slice(-LAST_LINES).join('\n');
+    return TIMESTAMP_PREFIX.test(last)
+      ? last.replace(TIMESTAMP_PREFIX, '').replace(/^---- (.*) ----$/, 'it was $1')
+      : lines.slice(-MAX_TAIL_LINES).join('\n');
   }
 
   #requireRunning(): ProcessFile {

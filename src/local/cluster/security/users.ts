@@ -108,7 +108,7 @@ async function waitForBrokers(
   isUpToDate: (mechanismsByUser: ReadonlyMap<string, readonly number[]>) => boolean,
 ): Promise<void> {
   for (const { id } of brokers) {
-    const hasPropagated = await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), async () => {
+    const hasPropagated = await pollUntil(client.pollOptions(TIMEOUT_MS, POLL_MS), async () => {
       const { results } = await client.request({
         name: 'describeUserScramCredentials',
         node: id,

@@ -1,7 +1,7 @@
 /** The ports of `--containers` in a cluster. */
 import { defaultContainerPort } from '../../../common/configs/container-listener.ts';
 import { ClusterError, type NamedListener, type NodeSpec, PortError, portsOf } from '../layout.ts';
-import { claimPorts, nextFreePort } from './ports.ts';
+import { nextFreePort, probePorts } from './ports.ts';
 
 export interface ContainerPlan {
   /** True gives each broker a port for containers, and false takes it away. Undefined changes nothing. */
@@ -48,7 +48,7 @@ export async function withContainerPorts(
     );
   }
   // The cluster may still run on its present ports.
-  await claimPorts(ports.filter((port) => !containerPortsOf(nodes).includes(port))).catch((error: unknown) => {
+  await probePorts(ports.filter((port) => !containerPortsOf(nodes).includes(port))).catch((error: unknown) => {
     if (!(error instanceof PortError)) throw error;
     const message = `for containers, ${error.message}; --containers-port chooses others`;
     throw new PortError(error.port, message, 'choose other ports with --containers-port');
@@ -61,12 +61,12 @@ export async function withContainerPorts(
 
 /** The OS does not know that the ports in `taken` are already reserved. */
 async function freePorts(count: number, taken: readonly number[]): Promise<number[]> {
-  const free = await claimPorts(Array<number>(count + taken.length).fill(0));
+  const free = await probePorts(Array<number>(count + taken.length).fill(0));
   return free.filter((port) => !taken.includes(port)).slice(0, count);
 }
 
 /** Gives a new broker a port for containers when the other nodes have one. */
-export async function withContainerPortLike(others: readonly NodeSpec[], node: NodeSpec): Promise<NodeSpec> {
+export async function withContainerPortIfEnabled(others: readonly NodeSpec[], node: NodeSpec): Promise<NodeSpec> {
   const template = others.find(({ containerPort }) => containerPort !== undefined);
   if (template?.containerPort === undefined) return node;
   const composePort = node.extraPorts?.[template.extraPorts?.indexOf(template.containerPort) ?? -1];

@@ -4,7 +4,7 @@ import type { SecurityFlags } from '../../../common/security/setup/security-opti
 import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
-import { claimPorts, isPortFree } from './ports.ts';
+import { isPortFree, probePorts } from './ports.ts';
 
 /** The user's settings for a cluster. They have the names of the start options. */
 export interface ClusterPlan extends ContainerPlan {
@@ -128,7 +128,7 @@ export function makeNode(
  */
 export async function choosePorts(first: number, brokers: number, controllers: number) {
   if (first === 0) {
-    const free = await claimPorts(Array<number>(brokers + controllers).fill(0));
+    const free = await probePorts(Array<number>(brokers + controllers).fill(0));
     return { brokers: free.slice(0, brokers), controllers: free.slice(brokers) };
   }
   checkCount('--port', first, 1, 65_535 - brokers + 1);
@@ -138,14 +138,14 @@ export async function choosePorts(first: number, brokers: number, controllers: n
   for (let port = firstController; port < firstController + controllers; port++) {
     requestedPorts.push((await isPortFree(port)) ? port : 0);
   }
-  const claimed = await claimPorts(requestedPorts);
+  const claimed = await probePorts(requestedPorts);
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
 }
 
 /** Gives a new broker the secured listeners that a compose file gave the others, on free ports. */
-export async function listenersLike(nodes: readonly NodeSpec[]): Promise<Partial<NodeSpec>> {
+export async function cloneSecuredListeners(nodes: readonly NodeSpec[]): Promise<Partial<NodeSpec>> {
   const { listeners, overrides = {} } = nodes.find((node) => node.listeners !== undefined) ?? {};
   if (listeners === undefined) return {};
-  const [internalPort = 0, ...extraPorts] = await claimPorts(listeners.map(() => 0));
+  const [internalPort = 0, ...extraPorts] = await probePorts(listeners.map(() => 0));
   return { listeners, overrides, internalPort, extraPorts };
 }

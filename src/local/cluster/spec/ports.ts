@@ -55,7 +55,7 @@ async function listenOnFirst([port = 0, ...others]: readonly number[]): Promise<
  * Listens on all of the ports at the same time to check that they are free, then releases them. Port 0 takes a free one of
  * {@link nonEphemeralPorts}. Returns the ports in the same order. Throws ClusterError with the port that is in use.
  */
-export async function claimPorts(requestedPorts: readonly number[]): Promise<number[]> {
+export async function probePorts(requestedPorts: readonly number[]): Promise<number[]> {
   const servers: Server[] = [];
   const ports: number[] = [];
   try {
@@ -71,7 +71,7 @@ export async function claimPorts(requestedPorts: readonly number[]): Promise<num
 }
 
 export async function isPortFree(port: number): Promise<boolean> {
-  return claimPorts([port]).then(
+  return probePorts([port]).then(
     () => true,
     () => false,
   );
@@ -91,7 +91,7 @@ export async function withFreeControllerPorts(
   const moved = new Map<number, number>();
   for (const { id, controllerPort } of stopped) {
     if (controllerPort === undefined || (await isPortFree(controllerPort))) continue;
-    const [free] = await claimPorts([0]);
+    const [free] = await probePorts([0]);
     if (free !== undefined) moved.set(id, free);
   }
   if (moved.size === 0) return undefined;

@@ -10,10 +10,10 @@ const PROPERTIES_FILES = [
   '/opt/bitnami/kafka/config/server.properties',
 ];
 /** The path in wurstmeister's image; apache/kafka writes its own file there. */
-const IN_KAFKA_HOME = '/opt/kafka/config/server.properties';
+const KAFKA_HOME_CONFIG_PATH = '/opt/kafka/config/server.properties';
 /** Confluent's images have this file, but start with another one. */
-const IN_ETC = '/etc/kafka/server.properties';
-const NAMED_FILE = /kafka-server-start\S*\s+(?:-daemon\s+)?["']?(\/[^\s"']+\.(?:properties|conf|cfg))/;
+const ETC_CONFIG_PATH = '/etc/kafka/server.properties';
+const CONFIG_FILE_ARGUMENT = /kafka-server-start\S*\s+(?:-daemon\s+)?["']?(\/[^\s"']+\.(?:properties|conf|cfg))/;
 /** The properties that define a node's id, roles and quorum. */
 const QUORUM_PROPERTY = /^(?:node\.id|broker\.id|process\.roles|controller\.quorum\..*|zookeeper\.connect)$/;
 
@@ -48,9 +48,9 @@ export class Container {
     this.service = service;
     this.files = new MountedFiles(service, fileSystem);
     this.isBitnami = isLikeBitnami(service);
-    this.files.checkSettings();
+    this.files.checkConfigMounts();
     this.#variables = resolvedVariables(service, this.files);
-    if (this.jaasPath !== undefined && !this.isBitnami) this.files.expect('JAAS file', this.jaasPath);
+    if (this.jaasPath !== undefined && !this.isBitnami) this.files.requireIfMounted('JAAS file', this.jaasPath);
     const fromVariables = propertiesOf(service, this.#variables, (text) => this.warn(text), this.origins);
     const mounted = this.#mountedProperties(fromVariables.size > 0);
     this.hasMountedProperties = mounted.size > 0;
@@ -82,16 +82,18 @@ export class Container {
 
   #mountedProperties(hasVariables: boolean): Map<string, string> {
     const { service, files } = this;
-    const configPath = NAMED_FILE.exec(service.command.join(' '))?.[1];
-    if (configPath !== undefined) files.expect('config file', configPath);
-    for (const path of configPath === undefined ? [...PROPERTIES_FILES, IN_KAFKA_HOME, IN_ETC] : [configPath]) {
+    const configPath = CONFIG_FILE_ARGUMENT.exec(service.command.join(' '))?.[1];
+    if (configPath !== undefined) files.requireIfMounted('config file', configPath);
+    for (const path of configPath === undefined
+      ? [...PROPERTIES_FILES, KAFKA_HOME_CONFIG_PATH, ETC_CONFIG_PATH]
+      : [configPath]) {
       const mounted = files.properties(path, (text) => this.warn(text));
       if (mounted === undefined) continue;
       const isUnused =
         configPath === undefined &&
         service.command.length === 0 &&
         usesPlainKafkaPrefix(service) &&
-        (path === IN_ETC || (path === IN_KAFKA_HOME && !service.image.includes('wurstmeister')));
+        (path === ETC_CONFIG_PATH || (path === KAFKA_HOME_CONFIG_PATH && !service.image.includes('wurstmeister')));
       // A file that enables security is always applied, or the broker would be unsecured.
       if (isUnused && !enablesSecurity(mounted)) continue;
       if (path.startsWith('/bitnami') && hasVariables)

@@ -82,7 +82,7 @@ function readSecretFile(files: MountedFiles, variable: string, path: string): st
       throw new UnsupportedSecurityError(`its ${variable} ${path} is empty`);
     return text;
   } catch (error) {
-    throw error instanceof UnsupportedSecurityError ? files.failure(error.message) : error;
+    throw error instanceof UnsupportedSecurityError ? files.startupError(error.message) : error;
   }
 }
 

@@ -54,7 +54,7 @@ export function clusterIdVariable({ environment }: ComposeService): string | und
 }
 
 /** Directories of the images that hold secrets, settings and programs, but no records. */
-const NO_DATA =
+const NON_DATA_PATH =
   /^\/(?:etc|usr|var\/run|run|docker-entrypoint[^/]*)(?:\/|$)|\/(?:secrets?|certs?|certificates|ssl|tls|keytabs?|config|conf|scripts?|plugins?|libs|jars?|logs)(?:\/|$)/;
 
 /**
@@ -63,7 +63,7 @@ const NO_DATA =
  */
 export function keepsData(service: ComposeService): boolean | 'always' {
   const mounts = service.mounts.filter(
-    ({ target, isReadOnly }) => !isReadOnly && !/\.\w+$/.test(target) && !NO_DATA.test(target),
+    ({ target, isReadOnly }) => !isReadOnly && !/\.\w+$/.test(target) && !NON_DATA_PATH.test(target),
   );
   return mounts.some(({ isExternal }) => isExternal) ? 'always' : mounts.length > 0;
 }

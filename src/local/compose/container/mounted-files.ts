@@ -29,16 +29,16 @@ export class MountedFiles {
   }
 
   /** Checks the mounts whose names show that they hold the settings of a broker. */
-  checkSettings(): void {
+  checkConfigMounts(): void {
     for (const { source, target } of this.#service.mounts.filter((mount) => isAbsolute(mount.source))) {
-      if (SETTINGS_FILE.test(target)) this.expect('config file', target);
+      if (SETTINGS_FILE.test(target)) this.requireIfMounted('config file', target);
       else if (SETTINGS_DIRECTORY.test(target) && !this.#fileSystem.exists(source))
-        throw this.failure(`its config directory ${source} does not exist`);
+        throw this.startupError(`its config directory ${source} does not exist`);
     }
   }
 
   /** Checks a file that the container needs, if it is mounted. A file that the command writes may be missing. */
-  expect(label: string, path: string): void {
+  requireIfMounted(label: string, path: string): void {
     const command = this.#service.command.join(' ');
     const before = command.split(path).slice(0, -1);
     const isWritten = before.some((text) => /(?:>|\btee(?: -a)?|\b(?:cp|mv) \S+) *["']?$/.test(text.slice(-300)));
@@ -91,7 +91,7 @@ export class MountedFiles {
     }
   }
 
-  failure(reason: string, cause?: unknown): ClusterError {
+  startupError(reason: string, cause?: unknown): ClusterError {
     return new ClusterError(`${this.#service.name} cannot start: ${reason}`, { cause });
   }
 
@@ -109,7 +109,9 @@ export class MountedFiles {
     const expected = paths.map((path) => hostPathOf(this.#service, path)).find((path) => path !== undefined);
     return expected === undefined
       ? new UnsupportedSecurityError(`its ${label} ${paths[0]} is not mounted from a host directory`)
-      : this.failure(`its ${label} ${expected} does not exist; if a script or a container makes it, run that first`);
+      : this.startupError(
+          `its ${label} ${expected} does not exist; if a script or a container makes it, run that first`,
+        );
   }
 
   #decoded<T>(label: string, paths: readonly string[], decode: (bytes: Buffer, name: string) => T): T | undefined {
@@ -119,7 +121,7 @@ export class MountedFiles {
     try {
       return decode(content === undefined ? readUserFile(hostPath, options) : Buffer.from(content), hostPath);
     } catch (error) {
-      throw error instanceof TextError ? this.failure(`its ${label} ${error.message}`, error) : error;
+      throw error instanceof TextError ? this.startupError(`its ${label} ${error.message}`, error) : error;
     }
   }
 }

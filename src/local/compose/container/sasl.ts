@@ -113,7 +113,7 @@ function jaasModules(container: Container, listener: ClientListener): readonly L
     return sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
   } catch (error) {
     throw error instanceof KafkaError
-      ? container.files.failure(`its JAAS file cannot be read: ${error.message}`)
+      ? container.files.startupError(`its JAAS file cannot be read: ${error.message}`)
       : error;
   }
 }

@@ -147,13 +147,13 @@ export class DocumentReader {
     const { path, scope, byName } = services;
     const service = byName[name];
     if (!isMap(service) || !('extends' in service)) return service;
-    const link = `${name} in ${path}`;
-    if (chain.includes(link)) throw new ClusterError(`${path}: service ${name} extends itself`);
+    const serviceRef = `${name} in ${path}`;
+    if (chain.includes(serviceRef)) throw new ClusterError(`${path}: service ${name} extends itself`);
     if (chain.length > MAX_DEPTH) throw nestingError(path, 'extends is');
     const { service: base, file } = isMap(service['extends']) ? service['extends'] : { service: service['extends'] };
     const baseName = textOf(base);
     const baseServices = textOf(file) === '' ? services : this.#extendedFile(absolute(textOf(file), scope), scope);
-    const from = service['extends'] === null ? newMap() : this.#extend(baseName, baseServices, [...chain, link]);
+    const from = service['extends'] === null ? newMap() : this.#extend(baseName, baseServices, [...chain, serviceRef]);
     if (!isMap(from)) throw new ClusterError(`${path}: service ${name} extends ${baseName}, which does not exist`);
     const merged = mapOf(this.#copyOf(from, path));
     for (const keyPath of services.replaced.get(name) ?? [])

@@ -4,12 +4,12 @@ import type { KeyPath } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
 
 /** The key paths whose values are replaced, not merged. `*` is the name of a service, network or volume. */
-const REPLACED = /^services\.\*\.(?:command|entrypoint|healthcheck\.test|ulimits\.\w+)$/;
+const REPLACED_PATHS = /^services\.\*\.(?:command|entrypoint|healthcheck\.test|ulimits\.\w+)$/;
 /** Maps and lists of `NAME=value`; both forms merge into a list. */
-const PAIRS =
+const KEY_VALUE_PATHS =
   /^(?:services\.\*\.(?:annotations|environment|extra_hosts|sysctls|(?:build\.|deploy\.)?labels|build\.args)|(?:networks|volumes)\.\*\.labels)$/;
-const ONE_OR_LIST = /^services\.\*\.(?:dns|dns_search|env_file|label_file|tmpfs)$/;
-const NAMES = /^services\.\*\.(?:depends_on|networks|models)$/;
+const SCALAR_OR_LIST_PATHS = /^services\.\*\.(?:dns|dns_search|env_file|label_file|tmpfs)$/;
+const MERGED_BY_NAME_PATHS = /^services\.\*\.(?:depends_on|networks|models)$/;
 
 /** Merges `override` into `base`, which is mutated and may then share values with `override`. */
 export function mergeInto(base: YamlMap, override: YamlMap, path: KeyPath = []): YamlMap {
@@ -19,14 +19,14 @@ export function mergeInto(base: YamlMap, override: YamlMap, path: KeyPath = []):
 
 function merge(base: unknown, override: unknown, path: KeyPath): unknown {
   const pattern = path.length > 4 ? '' : path.map((key, i) => (i === 1 ? '*' : key)).join('.');
-  if (REPLACED.test(pattern)) return override;
-  if (PAIRS.test(pattern)) return appended(pairsOf(base), pairsOf(override));
+  if (REPLACED_PATHS.test(pattern)) return override;
+  if (KEY_VALUE_PATHS.test(pattern)) return appended(pairsOf(base), pairsOf(override));
   // A key without a value changes nothing.
   if (base === null || override === null) return override ?? base;
-  if (NAMES.test(pattern)) return mergeInto(byName(base, pattern), byName(override, pattern), path);
+  if (MERGED_BY_NAME_PATHS.test(pattern)) return mergeInto(byName(base, pattern), byName(override, pattern), path);
   if (pattern === 'services.*.build') return mergeInto(buildOf(base), buildOf(override), path);
   if (isMap(base) && isMap(override)) return mergeInto(base, override, path);
-  const isList = ONE_OR_LIST.test(pattern) || Array.isArray(base) || Array.isArray(override);
+  const isList = SCALAR_OR_LIST_PATHS.test(pattern) || Array.isArray(base) || Array.isArray(override);
   return isList ? appended(itemsOf(base), itemsOf(override)) : override;
 }
 

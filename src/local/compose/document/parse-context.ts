@@ -39,9 +39,9 @@ export class ParseContext {
   readonly #problems = new Map<string, ComposeProblem>();
   /** Each file is read once, because it may be a pipe. */
   readonly #texts = new Map<string, DecodedText>();
-  #values = 0;
-  #characters = 0;
-  #includedFiles = 0;
+  #valueCount = 0;
+  #characterCount = 0;
+  #includedFileCount = 0;
 
   constructor(fileSystem: FileSystem) {
     this.fileSystem = fileSystem;
@@ -71,23 +71,23 @@ export class ParseContext {
 
   /** Throws ClusterError beyond the limit. So do the other two methods that count. */
   countValues(added: number, location: string): void {
-    this.#values += added;
-    if (this.#values <= MAX_VALUES) return;
+    this.#valueCount += added;
+    if (this.#valueCount <= MAX_VALUES) return;
     throw new ClusterError(
       `${location}: the project has more than ${formatCount(MAX_VALUES)} values, counting each use of an alias, extends, include and env_file`,
     );
   }
 
   countCharacters(added: number, location: string): void {
-    this.#characters += added;
-    if (this.#characters <= MAX_CHARACTERS) return;
+    this.#characterCount += added;
+    if (this.#characterCount <= MAX_CHARACTERS) return;
     throw new ClusterError(
       `${location}: the project has more than ${formatCount(MAX_CHARACTERS)} characters when its variables and aliases are replaced`,
     );
   }
 
   countIncludedFile(location: string): void {
-    if (++this.#includedFiles > MAX_INCLUDED_FILES)
+    if (++this.#includedFileCount > MAX_INCLUDED_FILES)
       throw new ClusterError(`${location}: the project includes more than ${MAX_INCLUDED_FILES} files`);
   }
 }

@@ -99,7 +99,7 @@ function checkListeners(container: Container, listeners: readonly ClientListener
       // The start script fills in `_{PORT_COMMAND}` or `$(...)`.
       if (entry.trim() === '' || endpointsOf(entry).size > 0 || (isKnown && /_\{|\$/.test(entry))) continue;
       const reason = `${excerpt(entry.trim())} in ${property} is not NAME://HOST:PORT`;
-      if (!isKnown && /SSL|SASL/i.test(entry + protocols)) throw container.files.failure(reason);
+      if (!isKnown && /SSL|SASL/i.test(entry + protocols)) throw container.files.startupError(reason);
       container.warn(reason);
     }
   }
@@ -109,7 +109,7 @@ function checkListeners(container: Container, listeners: readonly ClientListener
   for (const { name, securityProtocol } of listeners) {
     if (/^PLAINTEXT$|SSL|SASL/.test(securityProtocol)) continue;
     const reason = `listener.security.protocol.map names no security protocol of Kafka for the listener ${name}`;
-    if (hasSecurity || container.jaasPath !== undefined) throw container.files.failure(reason);
+    if (hasSecurity || container.jaasPath !== undefined) throw container.files.startupError(reason);
     if (isMapComplete) container.warn(`${reason}; it is served as PLAINTEXT`);
   }
 }

@@ -1,5 +1,5 @@
 import { ClusterError, PortError } from '../../cluster/layout.ts';
-import { claimPorts, isPortFree } from '../../cluster/spec/ports.ts';
+import { isPortFree, probePorts } from '../../cluster/spec/ports.ts';
 
 /** Assigns ports of this machine to the services of a file; no port is assigned twice. */
 export class PortAllocator {
@@ -32,7 +32,7 @@ export class PortAllocator {
   async allocate(preferred: readonly (number | undefined)[]): Promise<number> {
     for (const port of preferred) if (port !== undefined && (await this.tryReserve(port))) return port;
     for (;;) {
-      const [port = 0] = await claimPorts([0]);
+      const [port = 0] = await probePorts([0]);
       if (this.#assigned.has(port)) continue;
       this.#assigned.add(port);
       return port;

@@ -29,7 +29,7 @@ function endOf(text: string, from: number, closing: string): number | undefined 
     const character = text.charAt(position);
     if (character === closing) return position + 1;
     if (character === '(' && closing === ')') position = endOf(text, position + 1, ')') ?? position + 1;
-    else position = character === "'" && closing === '"' ? position + 1 : skipUnit(text, position);
+    else position = character === "'" && closing === '"' ? position + 1 : skipWordPart(text, position);
   }
   return undefined;
 }
@@ -38,7 +38,7 @@ function endOf(text: string, from: number, closing: string): number | undefined 
  * Returns the position after the character, the quoted text or the `$(...)` at `position`. An unterminated quote is a
  * character.
  */
-export function skipUnit(text: string, position: number): number {
+export function skipWordPart(text: string, position: number): number {
   const first = text.charAt(position);
   const pair = text.slice(position, position + 2);
   if (first === '\\') return position + 2;
@@ -53,11 +53,11 @@ export function skipUnit(text: string, position: number): number {
 
 type Token = { readonly word: string } | { readonly operator: string } | { readonly input: InputRedirect };
 
-const BLANK = /(?:[ \t\r]|\\\r?\n|(?<![^\s;&|()])#[^\n]*)+/y;
+const WHITESPACE_OR_COMMENT = /(?:[ \t\r]|\\\r?\n|(?<![^\s;&|()])#[^\n]*)+/y;
 const OPERATOR = /;;&?|&&|\|\||\|&|[;&|()\n]/y;
-const OUTPUT = /(?:\d*|&)>[>|]?[ \t]*(?<copy>&[\d-]+)?/y;
-const INPUT = /\d*(?<kind><<<|<<-?|<)[ \t]*/y;
-const TEST = /\[\[\s[^\n]*?\s\]\]/y;
+const OUTPUT_REDIRECT = /(?:\d*|&)>[>|]?[ \t]*(?<copy>&[\d-]+)?/y;
+const INPUT_REDIRECT = /\d*(?<kind><<<|<<-?|<)[ \t]*/y;
+const TEST_EXPRESSION = /\[\[\s[^\n]*?\s\]\]/y;
 const WORD_END = /[\s;&|()<>]/;
 
 /** A here-document whose lines start after the current line. */
@@ -79,21 +79,21 @@ class Scanner {
   tokens(): Token[] {
     const found: Token[] = [];
     while (this.#position < this.#text.length) {
-      if (this.#match(BLANK) !== undefined) continue;
+      if (this.#match(WHITESPACE_OR_COMMENT) !== undefined) continue;
       const operator = this.#match(OPERATOR);
       if (operator !== undefined) {
         if (operator[0] === '\n') this.#readHeredocs();
         found.push({ operator: operator[0] });
         continue;
       }
-      const output = this.#match(OUTPUT);
+      const output = this.#match(OUTPUT_REDIRECT);
       if (output !== undefined) {
         if (output.groups?.['copy'] === undefined) this.#word();
         continue;
       }
-      const input = this.#match(INPUT)?.groups?.['kind'];
+      const input = this.#match(INPUT_REDIRECT)?.groups?.['kind'];
       if (input !== undefined) found.push({ input: this.#input(input) });
-      else if (this.#match(TEST) === undefined) found.push({ word: this.#word() });
+      else if (this.#match(TEST_EXPRESSION) === undefined) found.push({ word: this.#word() });
       else found.push({ word: '[[' });
     }
     return found;
@@ -114,7 +114,7 @@ class Scanner {
       const isList = text.charAt(end) === '(' && /^\w+\+?=$/.test(text.slice(start, end));
       if (isList) end = endOf(text, end + 1, ')') ?? end + 1;
       else if (WORD_END.test(text.charAt(end))) break;
-      else end = skipUnit(text, end);
+      else end = skipWordPart(text, end);
     }
     this.#position = Math.max(end, start + 1);
     return text.slice(start, end);

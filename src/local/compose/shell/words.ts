@@ -1,5 +1,5 @@
 /** The expansion of words in shell scripts: quotes, variables, `$(...)` and braces. */
-import { skipUnit } from './syntax.ts';
+import { skipWordPart } from './syntax.ts';
 
 /** Stands for everything that is known only when a script runs, such as the output of most programs. */
 export const UNKNOWN = '\uFFFF';
@@ -16,7 +16,7 @@ export interface Scope {
 export function withoutQuotes(word: string): string {
   let text = '';
   for (let position = 0; position < word.length; ) {
-    const end = skipUnit(word, position);
+    const end = skipWordPart(word, position);
     const part = word.slice(position, end);
     const isQuoted = part.length > 1 && /^['"]/.test(part);
     if (part.startsWith('\\')) text += part === '\\\n' ? '' : part.slice(1);
@@ -95,7 +95,7 @@ function expandToFields(word: string, scope: Scope, separator: RegExp): string[]
   const fields = new FieldCollector(separator);
   for (let position = 0; position < word.length; ) {
     const hasEscapes = word.startsWith("$'", position);
-    const end = hasEscapes ? skipUnit(word, position + 1) : endOfPart(word, position);
+    const end = hasEscapes ? skipWordPart(word, position + 1) : endOfPart(word, position);
     const part = word.slice(position, end);
     position = end;
     if (part.length === 1) fields.add(part);
@@ -132,7 +132,7 @@ const VARIABLE = /\$(?:[A-Za-z_]\w*|[\d@*#?$!-])/y;
 /** Returns the position after a variable, a substitution, a quoted string or a character. */
 function endOfPart(text: string, position: number): number {
   VARIABLE.lastIndex = position;
-  return VARIABLE.test(text) ? VARIABLE.lastIndex : skipUnit(text, position);
+  return VARIABLE.test(text) ? VARIABLE.lastIndex : skipWordPart(text, position);
 }
 
 function valuesOf(part: string, scope: Scope): readonly string[] {

@@ -59,7 +59,7 @@ class Encoder {
     return this.#output.finish();
   }
 
-  #step(count = 1): void {
+  #spendSteps(count = 1): void {
     this.#stepsLeft -= count;
     if (this.#stepsLeft < 0) throw new Error('The value is too large for the unions and defaults of its schema');
   }
@@ -71,7 +71,7 @@ class Encoder {
     path: JsonPath | undefined,
     depth: number,
   ): void {
-    this.#step();
+    this.#spendSteps();
     if (depth > MAX_DEPTH) throw new Error(`The value is nested more than ${MAX_DEPTH} levels deep`);
     switch (type.kind) {
       case 'array': {
@@ -115,7 +115,7 @@ class Encoder {
   ): (LosslessJson | undefined)[] {
     const print = (item: LosslessJson): string => {
       const text = printJson(item, AS_WRITTEN);
-      this.#step(text.length >> 4);
+      this.#spendSteps(text.length >> 4);
       return text;
     };
     const originalTexts = originalItems.map((item) => ({
@@ -173,7 +173,7 @@ class Encoder {
     depth: number,
   ): void {
     if (!(value instanceof Map)) throw mismatchError(path, 'an object', value);
-    this.#step(type.fields.length);
+    this.#spendSteps(type.fields.length);
     if (type.fields.filter(({ name }) => value.has(name)).length < value.size) {
       const names = new Set(type.fields.map(({ name }) => name));
       const [name = '', member] = [...value].find(([key]) => !names.has(key)) ?? [];
@@ -237,7 +237,7 @@ class Encoder {
   }
 
   #score(type: AvroType, value: LosslessJson): number {
-    this.#step();
+    this.#spendSteps();
     switch (type.kind) {
       case 'array':
       case 'map':
@@ -255,7 +255,7 @@ class Encoder {
 
   #scoreScalar(type: ScalarType, value: LosslessJson): number {
     if (type.kind === 'enum') {
-      this.#step(type.symbols.length);
+      this.#spendSteps(type.symbols.length);
       return typeof value === 'string' && type.symbols.includes(value) ? EXACT_MATCH : NO_MATCH;
     }
     const { length } = this.#output;
@@ -280,7 +280,7 @@ class Encoder {
   }
 
   #scoreRecord({ fields }: RecordType, value: ReadonlyMap<string, LosslessJson>): number {
-    this.#step(fields.length);
+    this.#spendSteps(fields.length);
     const present = fields.filter(({ name }) => value.has(name));
     const isComplete = present.length === fields.length;
     const canBeFilled = fields.every((field) => field.default !== undefined || value.has(field.name));

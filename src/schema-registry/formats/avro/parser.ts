@@ -119,7 +119,7 @@ export class AvroParser {
 
   #parse(json: LosslessJson, namespace: string, assign: Assign): void {
     if (typeof json === 'string') {
-      this.#find(json, namespace, assign);
+      this.#resolveName(json, namespace, assign);
     } else if (Array.isArray(json)) {
       const union: UnionType = { kind: 'union', branches: json.map(() => UNRESOLVED) };
       json.forEach((branch, index) => {
@@ -139,7 +139,7 @@ export class AvroParser {
     }
   }
 
-  #find(name: string, namespace: string, assign: Assign): void {
+  #resolveName(name: string, namespace: string, assign: Assign): void {
     if (isPrimitive(name)) {
       assign({ kind: name, properties: new Map() });
       return;
@@ -151,7 +151,7 @@ export class AvroParser {
   }
 
   #parseObject(json: LosslessJsonObject, namespace: string, assign: Assign): void {
-    const kind = requiredText(json, 'type', 'No type');
+    const kind = requiredString(json, 'type', 'No type');
     const properties = propertiesOf(json, kind === 'enum' ? ENUM_ATTRIBUTES : SCHEMA_ATTRIBUTES);
     if (isPrimitive(kind)) {
       assign({ kind, properties });
@@ -175,7 +175,7 @@ export class AvroParser {
       else this.#types.set(type.fullName, type);
       assign(type);
     } else {
-      this.#find(kind, namespace, assign);
+      this.#resolveName(kind, namespace, assign);
     }
   }
 
@@ -186,15 +186,15 @@ export class AvroParser {
     properties: AvroProperties,
   ): NamedType {
     const name = parseName(
-      requiredText(json, 'name', 'No name in schema'),
-      optionalText(json, 'namespace') ?? namespace,
+      requiredString(json, 'name', 'No name in schema'),
+      optionalString(json, 'namespace') ?? namespace,
     );
     if (name.namespace.length > MAX_NAMESPACE_LENGTH)
       throw new InvalidSchemaError(`The namespace of ${name.name} has more than ${MAX_NAMESPACE_LENGTH} characters`);
     const fullName = fullNameOf(name);
     if (isPrimitive(fullName)) throw new InvalidSchemaError(`Schemas may not be named after primitives: ${fullName}`);
     const aliases = aliasesOf(json).map((alias) => parseName(alias, name.namespace));
-    const named = { name, fullName, doc: optionalText(json, 'doc'), aliases, properties };
+    const named = { name, fullName, doc: optionalString(json, 'doc'), aliases, properties };
     if (kind === 'fixed') return { ...named, kind, size: sizeOf(json) };
     if (kind === 'enum') return { ...named, kind, ...symbolsOf(json) };
     const fieldsJson = json.get('fields');
@@ -213,7 +213,7 @@ export class AvroParser {
 
   #parseField(json: LosslessJson, namespace: string): AvroField {
     if (!(json instanceof Map)) throw new InvalidSchemaError(`A field must be an object, not ${printAvroJson(json)}`);
-    const name = requiredText(json, 'name', 'No field name');
+    const name = requiredString(json, 'name', 'No field name');
     const typeJson = required(json, 'type', 'No field type');
     const orderJson = json.get('order');
     const order = orderJson === undefined ? 'ascending' : ORDERS.find((one) => one === String(orderJson).toLowerCase());
@@ -223,7 +223,7 @@ export class AvroParser {
     const field: AvroField = {
       name,
       type: UNRESOLVED,
-      doc: optionalText(json, 'doc'),
+      doc: optionalString(json, 'doc'),
       default: defaultOf(json),
       order,
       aliases: aliasesOf(json),
@@ -278,7 +278,7 @@ function symbolsOf(json: LosslessJsonObject): { symbols: string[]; default: stri
   });
   const duplicate = findDuplicate(symbols);
   if (duplicate !== undefined) throw new InvalidSchemaError(`Duplicate enum symbol: ${duplicate}`);
-  const symbol = optionalText(json, 'default');
+  const symbol = optionalString(json, 'default');
   if (symbol !== undefined && !symbols.includes(symbol)) {
     throw new InvalidSchemaError(`The Enum Default: ${symbol} is not in the enum symbol set: [${symbols.join(', ')}]`);
   }
@@ -312,13 +312,13 @@ function required(json: LosslessJsonObject, name: string, problem: string): Loss
   return value;
 }
 
-function requiredText(json: LosslessJsonObject, name: string, problem: string): string {
-  const text = optionalText(json, name);
+function requiredString(json: LosslessJsonObject, name: string, problem: string): string {
+  const text = optionalString(json, name);
   if (text === undefined) throw new InvalidSchemaError(`${problem}: ${printAvroJson(json)}`);
   return text;
 }
 
-function optionalText(json: LosslessJsonObject, name: string): string | undefined {
+function optionalString(json: LosslessJsonObject, name: string): string | undefined {
   const value = json.get(name);
   return typeof value === 'string' ? value : undefined;
 }

@@ -56,7 +56,7 @@ export function writeScalar(
       return writeInteger(output, type.kind === 'int' ? 32 : 64, logicalType, value);
     case 'float':
     case 'double':
-      return writeFloating(output, type.kind, value);
+      return writeFloatingPoint(output, type.kind, value);
     case 'enum': {
       const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1;
       if (index < 0) return `one of ${type.symbols.join(', ')}`;
@@ -95,7 +95,7 @@ function writeInteger(
   return logicalType && time === undefined ? INEXACT_MATCH : EXACT_MATCH;
 }
 
-function writeFloating(output: ByteOutput, kind: 'float' | 'double', value: LosslessJson): number | string {
+function writeFloatingPoint(output: ByteOutput, kind: 'float' | 'double', value: LosslessJson): number | string {
   // The default of a field is a number, also when it is one of the special ones.
   const text = value instanceof JsonNumber ? value.text : typeof value === 'string' ? value : '';
   const isSpecial = SPECIAL_NUMBERS.includes(text);

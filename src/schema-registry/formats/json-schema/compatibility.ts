@@ -21,10 +21,10 @@ export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient
   // Recursive schemas are compared until a fixed point, because the first pass assumes some results.
   let previous = new Comparison(shared, undefined);
   let changes = previous.compare(before, after);
-  while (previous.hasAssumed) {
+  while (previous.hasAssumedCompatible) {
     const next = new Comparison(shared, previous);
     changes = next.compare(before, after);
-    if (next.breakingPairs === previous.breakingPairs) break;
+    if (next.breakingPairCount === previous.breakingPairCount) break;
     previous = next;
   }
   return changes;
@@ -43,8 +43,8 @@ class Comparison {
   readonly #previous: Comparison | undefined;
   readonly #results = new Map<SchemaNode, Map<SchemaNode, readonly BreakingChange[] | 'running'>>();
   #depth = 0;
-  hasAssumed = false;
-  breakingPairs = 0;
+  hasAssumedCompatible = false;
+  breakingPairCount = 0;
 
   constructor(shared: SharedState, previous: Comparison | undefined) {
     this.#shared = shared;
@@ -69,7 +69,7 @@ class Comparison {
     this.#depth--;
     results.set(after, changes);
     budget.spend(changes.length);
-    if (changes.length > 0) this.breakingPairs++;
+    if (changes.length > 0) this.breakingPairCount++;
     return changes;
   }
 
@@ -77,7 +77,7 @@ class Comparison {
   #assume(before: SchemaNode, after: SchemaNode): readonly BreakingChange[] {
     const found = this.#previous?.resultOf(before, after) ?? [];
     if (found.length > 0) return found;
-    this.hasAssumed = true;
+    this.hasAssumedCompatible = true;
     return [];
   }
 

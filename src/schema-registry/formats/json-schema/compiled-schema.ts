@@ -9,7 +9,7 @@ import { baseUriOf, childSchema, type LocatedSchema, type RefResolver } from './
 import { STRING_FORMATS } from './string-formats.ts';
 
 /** The first and the last draft of the keywords that not all drafts have. A schema that states no draft has all keywords. */
-const DRAFTS_OF: ReadonlyMap<string, readonly [number, number]> = new Map(
+const KEYWORD_DRAFT_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map(
   (
     [
       ['const contains propertyNames', 6, 2020],
@@ -24,7 +24,7 @@ const DRAFTS_OF: ReadonlyMap<string, readonly [number, number]> = new Map(
   ).flatMap(([names, first, last]) => names.split(' ').map((name) => [name, [first, last]] as const)),
 );
 
-const TYPE_TEXTS: ReadonlyMap<string, string> = new Map([
+const TYPE_DESCRIPTIONS: ReadonlyMap<string, string> = new Map([
   ['object', 'an object'],
   ['array', 'an array'],
   ['string', 'a string'],
@@ -82,7 +82,7 @@ export class CompiledSchema {
     const hasOnlyReference = draft !== undefined && draft <= 7 && all.some(([name]) => name === '$ref');
     this.keywords = new Map(
       all.filter(([name]) => {
-        const [first, last] = DRAFTS_OF.get(name) ?? [4, 2020];
+        const [first, last] = KEYWORD_DRAFT_RANGES.get(name) ?? [4, 2020];
         return hasOnlyReference ? name === '$ref' : draft === undefined || (draft >= first && draft <= last);
       }),
     );
@@ -182,7 +182,7 @@ export class CompiledSchema {
     const isInteger =
       value instanceof JsonNumber && (this.#draft === 4 ? !/[.e]/i.test(value.text) : isIntegerText(value.text));
     if (types.includes(actualType) || (isInteger && types.includes('integer'))) return undefined;
-    return types.map((name) => TYPE_TEXTS.get(name) ?? name).join(' or ');
+    return types.map((name) => TYPE_DESCRIPTIONS.get(name) ?? name).join(' or ');
   }
 
   #checkConstAndEnum(value: LosslessJson, spend: (characters: number) => void): string | undefined {
@@ -202,9 +202,9 @@ export class CompiledSchema {
       const [limit, exclusive] = [this.keywords.get(keyword), this.keywords.get(exclusiveKeyword)];
       // In draft 4 the second keyword is a switch for the first.
       const exclusiveLimit = exclusive === true ? limit : exclusive;
-      if (exclusiveLimit instanceof JsonNumber && !(sign * orderOf(text, exclusiveLimit) > 0))
+      if (exclusiveLimit instanceof JsonNumber && !(sign * compareToLimit(text, exclusiveLimit) > 0))
         return `${above} ${exclusiveLimit.text}`;
-      if (limit instanceof JsonNumber && !(sign * orderOf(text, limit) >= 0)) return `${from} ${limit.text}`;
+      if (limit instanceof JsonNumber && !(sign * compareToLimit(text, limit) >= 0)) return `${from} ${limit.text}`;
     }
     const factor = this.keywords.get('multipleOf');
     return factor instanceof JsonNumber && !isMultiple(text, factor.text) ? `a multiple of ${factor.text}` : undefined;
@@ -270,7 +270,7 @@ function typeOf(value: LosslessJson): string {
 }
 
 /** NaN for a number with an exponent that is too long to compare. */
-function orderOf(text: string, limit: JsonNumber): number {
+function compareToLimit(text: string, limit: JsonNumber): number {
   return compareNumbers(text, limit.text) ?? Number.NaN;
 }
 

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import { parseObject } from '../../../common/base/json-object.ts';
 import { AS_WRITTEN, printJson } from '../../../common/base/text/json-values.ts';
-import { stringIn } from '../../json.ts';
+import { getStringField } from '../../json.ts';
 import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
   ComparisonOptions,
@@ -108,7 +108,7 @@ class JsonSchema implements ParsedSchema {
   }
 
   get recordName(): string | undefined {
-    return stringIn(parseObject(this.canonicalText) ?? {}, 'title');
+    return getStringField(parseObject(this.canonicalText) ?? {}, 'title');
   }
 
   get shapes(): ReadonlySet<ValueShape> {

@@ -57,7 +57,7 @@ export class Patterns {
   #budget = new RegexBudget(MAX_BACKTRACKING_MS);
 
   /** Resets the timeout for the next value. */
-  restart(): void {
+  resetBudget(): void {
     this.#budget = new RegexBudget(MAX_BACKTRACKING_MS);
   }
 

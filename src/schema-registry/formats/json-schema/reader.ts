@@ -25,7 +25,7 @@ const KEYWORDS: Readonly<Record<ConstrainedType, readonly string[]>> = {
   string: [...STRING_LIMITS, 'pattern', 'format'],
 };
 /** The same for keywords that came with draft 2019-09 or later. */
-const NEW_KEYWORDS: Readonly<Record<ConstrainedType, readonly string[]>> = {
+const KEYWORDS_SINCE_2019: Readonly<Record<ConstrainedType, readonly string[]>> = {
   array: ['prefixItems', 'unevaluatedItems'],
   object: ['dependentRequired', 'dependentSchemas', 'unevaluatedProperties'],
   number: [],
@@ -91,7 +91,7 @@ class SchemaReader {
     const subschemas: SchemaNode[] = reference === undefined ? [] : [this.#reference(reference, schema)];
     // Up to draft 7 the other keywords beside a reference have no meaning.
     const hasOthers = reference === undefined || this.#draft >= 2019;
-    if (hasOthers) subschemas.push(...this.#parts(keywords));
+    if (hasOthers) subschemas.push(...this.#readSubschemas(keywords));
     const common = {
       hasDefault: hasOthers && json.has('default'),
       isConnectBytes: json.get('connect.type') === 'bytes',
@@ -110,7 +110,7 @@ class SchemaReader {
     return reference;
   }
 
-  #parts(keywords: Keywords): SchemaNode[] {
+  #readSubschemas(keywords: Keywords): SchemaNode[] {
     const parts: SchemaNode[] = [];
     const enumValues = keywords.values('enum');
     if (enumValues !== undefined) parts.push({ kind: 'enum', values: new Set(enumValues) });
@@ -127,10 +127,10 @@ class SchemaReader {
     const constant = keywords.value('const');
     if (constant !== undefined && this.#draft > 4) parts.push({ kind: 'const', value: constant });
     const types = keywords.types();
-    if (types !== undefined) parts.push(this.#typed(types, keywords));
+    if (types !== undefined) parts.push(this.#readTypes(types, keywords));
     for (const kind of CONSTRAINED_TYPES) {
       const isRead = types?.names.some((type) => type === kind || (type === 'integer' && kind === 'number')) ?? false;
-      const newKeywords = this.#draft >= 2019 ? NEW_KEYWORDS[kind] : [];
+      const newKeywords = this.#draft >= 2019 ? KEYWORDS_SINCE_2019[kind] : [];
       if (!isRead && keywords.has(...KEYWORDS[kind], ...newKeywords)) parts.push(this.#readConstraints(kind, keywords));
     }
     if (this.#draft > 6 && keywords.has('if', 'then', 'else')) {
@@ -140,7 +140,7 @@ class SchemaReader {
     return parts;
   }
 
-  #typed({ names, isList }: { names: readonly string[]; isList: boolean }, keywords: Keywords): SchemaNode {
+  #readTypes({ names, isList }: { names: readonly string[]; isList: boolean }, keywords: Keywords): SchemaNode {
     const subschemas = [...new Set(names)].map((name): SchemaNode => {
       if (name === 'null' || name === 'boolean') return { kind: name };
       const kind = name === 'integer' ? 'number' : CONSTRAINED_TYPES.find((type) => type === name);
@@ -205,10 +205,10 @@ class SchemaReader {
     const hasPrefix = isDraft2019OrLater && keywords.has('prefixItems');
     const hasList = Array.isArray(items?.json);
     // Since draft 2020-12, "items" has the rule for the items after those of "prefixItems".
-    const isRule = hasPrefix || (isDraft2019OrLater && typeof items?.json === 'boolean');
+    const itemsIsAdditionalRule = hasPrefix || (isDraft2019OrLater && typeof items?.json === 'boolean');
     const defaultMinContains = isDraft2019OrLater && contained !== undefined ? 1 : undefined;
-    const all = isRule || hasList ? undefined : this.#readOptional(items);
-    const additional = this.#additionalRule(isRule ? items : keywords.schema('additionalItems'));
+    const all = itemsIsAdditionalRule || hasList ? undefined : this.#readOptional(items);
+    const additional = this.#additionalRule(itemsIsAdditionalRule ? items : keywords.schema('additionalItems'));
     return {
       kind: 'array',
       items: all,
@@ -249,7 +249,7 @@ class SchemaReader {
 
 /** Gives structurally equal values the same id. Each value is visited once, however deeply it is nested. */
 class JsonInterner {
-  readonly #numbers = new Map<string, number>();
+  readonly #ids = new Map<string, number>();
   readonly #cache = new Map<LosslessJson, number>();
 
   of(json: LosslessJson): number {
@@ -263,8 +263,8 @@ class JsonInterner {
         .sort()
         .join()}}`;
     } else text = printJson(json, { number: (number) => number });
-    const number = this.#numbers.get(text) ?? this.#numbers.size;
-    this.#numbers.set(text, number);
+    const number = this.#ids.get(text) ?? this.#ids.size;
+    this.#ids.set(text, number);
     this.#cache.set(json, number);
     return number;
   }

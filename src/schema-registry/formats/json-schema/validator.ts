@@ -45,7 +45,7 @@ export class JsonSchemaValidator {
   validate(value: LosslessJson): void {
     this.#scope = [];
     this.#stepsLeft = MAX_STEPS;
-    this.#patterns.restart();
+    this.#patterns.resetBudget();
     let violation: Violation | undefined;
     try {
       violation = this.#validate(this.#root, { value, path: undefined });
@@ -70,15 +70,15 @@ export class JsonSchemaValidator {
     if (expected !== undefined) return { path, expected, received: value };
     const unevaluated = schema.subschema(Array.isArray(value) ? 'unevaluatedItems' : 'unevaluatedProperties');
     const instance = unevaluated ? { value, path, evaluated: new Set<string | number>() } : outer;
-    const isEntered = this.#scope.at(-1)?.base !== schema.base;
-    if (isEntered) this.#scope.push(schema);
+    const entersResource = this.#scope.at(-1)?.base !== schema.base;
+    if (entersResource) this.#scope.push(schema);
     const violation =
       this.#validateRefs(schema, instance) ??
       this.#validateCombinators(schema, instance) ??
       (value instanceof Map ? this.#validateObject(schema, value, instance) : undefined) ??
       (Array.isArray(value) ? this.#validateArray(schema, value, instance) : undefined) ??
       (unevaluated && this.#validateUnevaluated(unevaluated, instance, outer));
-    if (isEntered) this.#scope.pop();
+    if (entersResource) this.#scope.pop();
     return violation;
   }
 
@@ -164,16 +164,16 @@ export class JsonSchemaValidator {
       this.#validateRequired(schema.keywords.get('required'), value, instance) ??
       this.#validateDependencies(schema, value, instance);
     if (requiredViolation) return requiredViolation;
-    const [properties, patterned] = [schema.map('properties'), schema.map('patternProperties')];
+    const [properties, patternProperties] = [schema.map('properties'), schema.map('patternProperties')];
     const [additional, names] = [schema.subschema('additionalProperties'), schema.subschema('propertyNames')];
-    if (!properties && !patterned && !additional && !names) return undefined;
+    if (!properties && !patternProperties && !additional && !names) return undefined;
     for (const [name, member] of value) {
-      this.#spend(CHARACTERS_PER_STEP + (patterned?.size ?? 0) * (name.length + CHARACTERS_PER_STEP));
-      const wrongName = names && this.#validate(names, { value: name, path: { parent: instance.path, name } });
-      if (wrongName) return { ...wrongName, expected: `as the name, ${wrongName.expected}` };
+      this.#spend(CHARACTERS_PER_STEP + (patternProperties?.size ?? 0) * (name.length + CHARACTERS_PER_STEP));
+      const nameViolation = names && this.#validate(names, { value: name, path: { parent: instance.path, name } });
+      if (nameViolation) return { ...nameViolation, expected: `as the name, ${nameViolation.expected}` };
       const propertySchema = properties?.get(name);
       const subschemas = propertySchema ? [propertySchema] : [];
-      for (const [pattern, subschema] of patterned ?? [])
+      for (const [pattern, subschema] of patternProperties ?? [])
         if (this.#patterns.matches(pattern, name)) subschemas.push(subschema);
       if (subschemas.length === 0 && additional) subschemas.push(additional);
       for (const subschema of subschemas) {

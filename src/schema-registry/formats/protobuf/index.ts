@@ -119,7 +119,7 @@ class ProtobufSchema implements ParsedSchema {
   toConsoleJson(payload: Buffer, { keepsFieldNames = false }: ConsoleOptions): string {
     return decodePayload(payload, this.#linked.file, this.#types(), {
       withDefaults: true,
-      likeJava: true,
+      isJavaCompatible: true,
       keepsFieldNames,
     });
   }

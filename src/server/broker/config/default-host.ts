@@ -29,9 +29,9 @@ export async function findDefaultHost(
 ): Promise<string> {
   const name = hostname();
   const mayHavePeers = !node.roles.has('controller') || node.listeners.some(({ type }) => type === 'controller');
-  const isUsed = (listener: ListenerConfig): boolean =>
+  const needsDefaultHost = (listener: ListenerConfig): boolean =>
     configuredHost(listener, node) === undefined && (mayHavePeers || listener.advertised !== undefined);
-  if (!node.listeners.some(isUsed)) return name;
+  if (!node.listeners.some(needsDefaultHost)) return name;
   const address = await withTimeout(
     clock,
     LOOKUP_TIMEOUT_MS,

@@ -39,7 +39,7 @@ export interface HostAndPort {
   readonly port: number;
 }
 
-export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowsWithoutAcl'>;
+export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowIfNoAclFound'>;
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const DEFAULT_NODE_ID = 1;
@@ -107,8 +107,8 @@ function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
   if (invalidUser !== undefined) {
     throw configError(`super.users must look like User:alice;User:bob, received "${invalidUser}"`, 'super.users');
   }
-  const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
-  return { superUsers: new Set(superUsers), allowsWithoutAcl };
+  const allowIfNoAclFound = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
+  return { superUsers: new Set(superUsers), allowIfNoAclFound };
 }
 
 function nodeIdOf(properties: ReadonlyMap<string, string>): number {

@@ -25,4 +25,4 @@ export interface NodeContext extends BrokerEnvironment {
 }
 
 /** The context members that a component needs: `interface Options extends PickNodeContext<'clock' | 'image'>`. */
-export type FromNode<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
+export type PickNodeContext<Name extends keyof NodeContext> = Pick<NodeContext, Name>;

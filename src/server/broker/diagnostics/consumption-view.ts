@@ -26,9 +26,9 @@ import { type DeliveryView, deliveriesOf, type ReplicaDeliveriesView } from './d
 export type { CommitSeries, DeliveryView, MemberSession, PartitionOwner, RejectionSummary, ReplicaDeliveriesView };
 
 /** End offsets are reported for this many sampling steps: the last five minutes. */
-const END_OFFSET_STEPS = 60;
+const END_OFFSET_HISTORY_STEPS = 60;
 /** A share group that has completed no record in this many sampling steps counts as idle. */
-const SHARE_STEPS = 3;
+const SHARE_IDLE_STEPS = 3;
 const NEW_MEMBER_WINDOW_MS = 10_000;
 const MAX_FETCH_HISTORIES = 20_000;
 
@@ -139,7 +139,7 @@ export function collectDiagnostics(
     deliveries: deliveriesOf(context, components.replicaManager, topics),
     owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
     endOffsetHistories: endOffsetHistoryOf(context, components, endOffsetTopics),
-    shares: sharesOf(context, components, groupIds),
+    shares: sharePartitionsOf(context, components, groupIds),
     shareRanges: (components.shareDelivery.ifBuilt?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
       const topic = context.image.topicById(range.topicId)?.name;
       return topic === undefined ? [] : { ...range, topic };
@@ -166,12 +166,12 @@ function coordinatedGroups(
     if (shard === undefined) return [];
     const { histories } = coordinator.events;
     const history = histories.historyOf(groupId);
-    const commits = [...(shard.offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+    const commits = [...(shard.offsets.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
       Array.from(slots, ([partition, slot]) => ({
         topic,
         partition,
         ...recentOffsetChanges(slot),
-        series: histories.seriesOf(groupId, topic, partition),
+        series: histories.commitSeriesOf(groupId, topic, partition),
       })),
     );
     const closed = history.sessions.filter(({ closedMs, end }) => closedMs !== null && end === null);
@@ -193,10 +193,14 @@ function fetchHistoriesOf(
   closed: readonly ConsumerConnection[],
 ): BrokerDiagnostics['fetchHistories'] {
   const found: (FetchHistoryView & TopicPartition)[] = [];
-  const toWallMs = clock.nowMs() - clock.monotonicMs();
-  const toWallClock = (monotonicMs: number): number => Math.floor(monotonicMs + toWallMs);
+  const wallClockOffsetMs = clock.nowMs() - clock.monotonicMs();
+  const toWallClock = (monotonicMs: number): number => Math.floor(monotonicMs + wallClockOffsetMs);
   const existing = topics.flatMap((name) => image.topic(name) ?? []);
-  const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetched'], lastFetchMs: number): void => {
+  const add = (
+    consumer: ConsumerConnection,
+    fetched: ConnectionInfo['fetchedPartitions'],
+    lastFetchMs: number,
+  ): void => {
     const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, fetchHistories } = consumer;
     if (fetchHistories === undefined || existing.length === 0) return;
     const inLastFetch = new Map<string | undefined, Set<number>>();
@@ -223,7 +227,7 @@ function fetchHistoriesOf(
       }
     }
   };
-  for (const info of open) add(info, info.fetched, info.lastFetchMs);
+  for (const info of open) add(info, info.fetchedPartitions, info.lastFetchMs);
   for (const consumer of closed) add(consumer, [], 0);
   return found;
 }
@@ -243,7 +247,7 @@ function endOffsetHistoryOf(
   );
   if (leaders.length === 0) return [];
   const firstStep = Math.max(
-    stepOf(nowMs) - END_OFFSET_STEPS,
+    stepOf(nowMs) - END_OFFSET_HISTORY_STEPS,
     recentTraffic.offsets.firstKnownStep,
     stepOf(recentTraffic.startMs),
   );
@@ -260,18 +264,20 @@ function endOffsetHistoryOf(
   });
 }
 
-function sharesOf({ clock, image }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {
+function sharePartitionsOf({ clock, image }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {
   const step = stepOf(clock.nowMs());
   return groupIds.flatMap((groupId) => {
     const loaded =
-      components.shareDelivery.ifBuilt?.leadersOf(groupId).filter(({ share }) => share !== undefined) ?? [];
+      components.shareDelivery.ifBuilt
+        ?.leadersOf(groupId)
+        .filter(({ sharePartition }) => sharePartition !== undefined) ?? [];
     if (loaded.length === 0) return [];
-    const moved = components.replicaManager.recentTraffic.shares.read(
-      step - SHARE_STEPS,
+    const progress = components.replicaManager.recentTraffic.shares.read(
+      step - SHARE_IDLE_STEPS,
       step,
       (it) => it.groupId === groupId,
     );
-    const names = new Set(Array.from(moved.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
+    const names = new Set(Array.from(progress.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
     return loaded.map(({ partition: { topic, partition } }) => {
       return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
     });

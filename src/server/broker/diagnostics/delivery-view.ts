@@ -31,7 +31,7 @@ export function deliveriesOf(
   topics: readonly string[],
 ): ReplicaDeliveriesView[] {
   const { nodeId } = node;
-  const toWallMs = clock.nowMs() - clock.monotonicMs();
+  const wallClockOffsetMs = clock.nowMs() - clock.monotonicMs();
   return topics.flatMap((topic) =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
       const deliveries = replicas.get(topic, partition)?.deliveries;
@@ -41,7 +41,7 @@ export function deliveriesOf(
         const { clientId, connectedMs, closedMs = null } = recipient;
         return {
           ...delivery,
-          sentMs: sentMs === 0 ? 0 : Math.floor(sentMs + toWallMs),
+          sentMs: sentMs === 0 ? 0 : Math.floor(sentMs + wallClockOffsetMs),
           nodeId,
           clientId,
           connection: recipients.indexOf(recipient),

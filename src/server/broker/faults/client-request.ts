@@ -8,8 +8,8 @@ import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import {
   collectResources,
-  levelsOf,
   type NestingLevel,
+  nestingOf,
   overlaps,
   type RequestResource,
   requestResource,
@@ -48,16 +48,16 @@ export function matchesRequest(selector: RequestChoice, request: ClientRequest, 
 }
 
 /** The nested resource arrays of each request, by API key and version; null for a request without any. */
-const requestLevels: (NestingLevel | null)[][] = [];
+const nestingCache: (NestingLevel | null)[][] = [];
 
-export function requestLevelOf(
+export function requestNestingOf(
   { apiKey, name, request }: RegisteredHandler,
   version: number,
 ): NestingLevel | undefined {
-  requestLevels[apiKey] ??= [];
-  const cached = requestLevels[apiKey];
+  nestingCache[apiKey] ??= [];
+  const cached = nestingCache[apiKey];
   if (cached[version] === undefined)
-    cached[version] = levelsOf(RESOURCE_FIELDS_BY_API.get(name)?.request ?? [], request, version) ?? null;
+    cached[version] = nestingOf(RESOURCE_FIELDS_BY_API.get(name)?.request ?? [], request, version) ?? null;
   return cached[version] ?? undefined;
 }
 
@@ -78,7 +78,7 @@ function nonEmptyString(value: unknown): string | undefined {
 /**
  * The keys of FindCoordinator are groups, transactional ids or share partitions. Rules cannot match share partitions.
  */
-function levelOfKeys(level: NestingLevel | undefined, keyType: unknown = GROUP_KEY): NestingLevel | undefined {
+function nestingForKeyType(level: NestingLevel | undefined, keyType: unknown = GROUP_KEY): NestingLevel | undefined {
   if (keyType === TRANSACTION_KEY) return level && { ...level, kind: 'transactions' };
   return keyType === GROUP_KEY ? level : undefined;
 }
@@ -92,7 +92,7 @@ export function clientRequestOf(
   const api = handler.name;
   const topicNameOf: TopicNameResolver = (id) => services.image.topicById(id)?.name;
   const root = rootResourceOf(body);
-  const level = levelOfKeys(requestLevelOf(handler, version), body['keyType']);
+  const level = nestingForKeyType(requestNestingOf(handler, version), body['keyType']);
   let resources: RequestResource[] = [];
   collectResources(body, level, root, topicNameOf, resources);
   if (level !== undefined && (api === 'Fetch' || api === 'ShareFetch')) {

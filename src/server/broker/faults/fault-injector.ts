@@ -2,7 +2,7 @@ import { classifyClient, TEST_API_CLIENT_ID } from '../../../common/base/client-
 import { scheduleMicrotask, type Timer } from '../../../common/base/clock.ts';
 import { isInterNodeRequest } from '../../../common/protocol/request-resources.ts';
 import { THIS_NODE } from '../../../common/security/principal.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
@@ -25,7 +25,7 @@ const MAX_RULES_AGE_MS = 1;
  * The reload interval while there are no rules. With rules a timer polls too, because a removed rule must release its
  * delayed requests.
  */
-const POLL_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** A rule without an API skips these, so that clients can connect and authenticate. */
 const HANDSHAKES: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate']);
 const NO_IDS: readonly number[] = [];
@@ -56,7 +56,7 @@ export class FaultInjector {
   readonly isShared: boolean;
   /** True when an earlier process of this node had recorded requests. */
   wasRestarted: boolean;
-  readonly #context: FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
+  readonly #context: PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'>;
   readonly #dispatcher: Dispatcher;
   readonly #journal: Journal<RuleJournalEntry>;
   #lastReadMs = 0;
@@ -65,7 +65,7 @@ export class FaultInjector {
   #isClosed = false;
 
   constructor(
-    context: FromNode<'nodeId' | 'clock' | 'logger' | 'image'>,
+    context: PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'>,
     dispatcher: Dispatcher,
     purgatory: Purgatory,
     { recordsRequests, journalPath, rules = [] }: FaultInjectorOptions,
@@ -133,7 +133,7 @@ export class FaultInjector {
     else if (this.log !== undefined || hasRules) this.#dispatcher.serve = this.#serve;
     else this.#dispatcher.serve = this.isShared ? this.#pollAndServe : serveRequest;
     if (!this.isShared || !hasRules || this.#isClosed) return;
-    this.#timer ??= this.#context.clock.schedule(POLL_MS, () => this.#poll(), true);
+    this.#timer ??= this.#context.clock.schedule(POLL_INTERVAL_MS, () => this.#poll(), true);
   }
 
   #poll(): void {
@@ -143,7 +143,7 @@ export class FaultInjector {
   }
 
   readonly #pollAndServe: ServeRequest = (handler, services, reader, context, sink) => {
-    if (context.receivedAtMs - this.#lastReadMs > POLL_MS && context.listener.type === 'broker') {
+    if (context.receivedAtMs - this.#lastReadMs > POLL_INTERVAL_MS && context.listener.type === 'broker') {
       this.#lastReadMs = context.receivedAtMs;
       this.#syncRegistry(undefined);
     }
@@ -190,35 +190,36 @@ export class FaultInjector {
     const request = clientRequestOf(handler, services, body, context);
     const isClient = !isInternal && !isInterNodeRequest(request.api, request.version, body);
     const expectsResponse = body['acks'] !== 0;
-    const hits = this.registry.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, expectsResponse);
-    if (isClient) this.#record(request, hits);
-    if (hits !== NO_RULES && hits.some(({ action }) => action !== undefined)) {
-      this.blockedClients.record(request.api, context.connection, hits, services.clock.nowMs());
-      new FaultedRequest({ handler, services, context, sink, frame, request, expectsResponse }, hits).run();
+    const triggered =
+      this.registry.rules.size === 0 ? NO_RULES : this.#triggeredRules(handler, request, isClient, expectsResponse);
+    if (isClient) this.#record(request, triggered);
+    if (triggered !== NO_RULES && triggered.some(({ action }) => action !== undefined)) {
+      this.blockedClients.record(request.api, context.connection, triggered, services.clock.nowMs());
+      new FaultedRequest({ handler, services, context, sink, frame, request, expectsResponse }, triggered).run();
     } else if (handler.isForwardedVerbatim)
       serveRequest(handler, services, requestReader(services, frame, position), context, sink);
     else decoded.handle(services, sink);
   };
 
-  #record(request: ClientRequest, hits: readonly InstalledRule[]): void {
+  #record(request: ClientRequest, triggered: readonly InstalledRule[]): void {
     if (this.log === undefined) return;
     const { nodeId, clock } = this.#context;
     if (!this.registry.recordingBrokers.has(nodeId)) this.#syncRegistry({ receive: true, by: nodeId });
-    this.log.add(request, clock.nowMs(), hits.length === 0 ? NO_IDS : hits.map(({ id }) => id));
+    this.log.add(request, clock.nowMs(), triggered.length === 0 ? NO_IDS : triggered.map(({ id }) => id));
   }
 
   /**
    * Counts a request against the rules that it matches. When two rules would replace the response for a resource, only
    * the older one counts.
    */
-  #hitsOf(
+  #triggeredRules(
     handler: RegisteredHandler,
     request: ClientRequest,
     isClient: boolean,
     expectsResponse: boolean,
   ): InstalledRule[] {
     const { nodeId } = this.#context;
-    const hits: InstalledRule[] = [];
+    const triggered: InstalledRule[] = [];
     let unaffected = request.resources;
     for (const rule of this.registry.rules.values()) {
       const { fields, replacesResponse } = rule;
@@ -235,11 +236,11 @@ export class FaultInjector {
       if (!(replacesResponse ? unaffected : request.resources).some(isSelected)) continue;
       // A `choose` entry records the match; the rule is returned only when the fault is to be applied.
       if (this.#syncRegistry({ choose: rule.id, by: nodeId }) === undefined) continue;
-      hits.push(rule);
+      triggered.push(rule);
       if (replacesResponse)
         unaffected = failsPerResource(rule, handler, request) ? unaffected.filter((it) => !covers(fields, it)) : [];
     }
-    return hits;
+    return triggered;
   }
 
   /** A request for all topics, or for all partitions of one, only matches those that exist. */

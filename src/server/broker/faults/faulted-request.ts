@@ -15,12 +15,12 @@ import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import { requestReader } from '../requests/request-reader.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { type ClientRequest, requestLevelOf, rootResourceOf } from './client-request.ts';
+import { type ClientRequest, requestNestingOf, rootResourceOf } from './client-request.ts';
 import { errorCodeOfRule, PartialErrorInjector } from './partial-errors.ts';
 import {
   covers,
-  levelsOf,
   type NestingLevel,
+  nestingOf,
   overlaps,
   type RequestResource,
   requestResource,
@@ -29,7 +29,7 @@ import {
 } from './request-resources.ts';
 import type { InstalledRule } from './rule.ts';
 
-const SIZE_BYTES = 4;
+const SIZE_PREFIX_BYTES = 4;
 /** The handlers of these APIs fail partitions themselves, because their sessions must see every request. */
 const APIS_WITH_SESSIONS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'ShareAcknowledge']);
 /** In those APIs and in Metadata, clients expect all other errors at the topic level. */
@@ -46,11 +46,11 @@ export interface FaultedRequestOptions {
   readonly expectsResponse: boolean;
 }
 
-function responseLevelOf(
+function responseNestingOf(
   { name, response }: RegisteredHandler,
   { version, resources }: ClientRequest,
 ): NestingLevel | undefined {
-  const level = levelsOf(RESOURCE_FIELDS_BY_API.get(name)?.response ?? [], response, version);
+  const level = nestingOf(RESOURCE_FIELDS_BY_API.get(name)?.response ?? [], response, version);
   const hasTransactionKeys =
     name === 'FindCoordinator' && resources.some((resource) => resource.transactionalId !== undefined);
   return level && hasTransactionKeys ? { ...level, kind: 'transactions' } : level;
@@ -66,7 +66,7 @@ export function failsPerResource(
   request: ClientRequest,
 ): boolean {
   const { error, topic, group, transactionalId } = fields;
-  const level = error === undefined || definition.isOfFail ? undefined : responseLevelOf(handler, request);
+  const level = error === undefined || definition.isOfFail ? undefined : responseNestingOf(handler, request);
   if (level === undefined) return false;
   if (level.kind === 'transactions') return transactionalId !== undefined;
   if (!APIS_WITH_SESSIONS.has(request.api) && request.api !== 'Metadata')
@@ -88,35 +88,35 @@ export class FaultedRequest {
   readonly #partialRules: readonly InstalledRule[];
   /** The rule that replaces the whole response. */
   readonly #wholeRequestRule: InstalledRule | undefined;
-  readonly #errors: PartialErrorInjector;
+  readonly #errorInjector: PartialErrorInjector;
   /** How long the request was queued behind delayed requests. It counts towards its own delay. */
   #waitedMs = 0;
 
-  constructor(options: FaultedRequestOptions, hits: readonly InstalledRule[]) {
+  constructor(options: FaultedRequestOptions, triggeredRules: readonly InstalledRule[]) {
     const { handler, request, services, frame } = options;
     // The memory of a Produce request is reused when the dispatcher returns.
     this.#options = { ...options, frame: Buffer.from(frame) };
-    this.#delays = hits.filter(({ action }) => action === 'delayMs');
-    this.#partialRules = hits.filter((rule) => failsPerResource(rule, handler, request));
-    this.#wholeRequestRule = hits.find((rule) => rule.replacesResponse && !this.#partialRules.includes(rule));
-    this.#errors = new PartialErrorInjector(request.version, (id) => services.image.topicById(id)?.name);
+    this.#delays = triggeredRules.filter(({ action }) => action === 'delayMs');
+    this.#partialRules = triggeredRules.filter((rule) => failsPerResource(rule, handler, request));
+    this.#wholeRequestRule = triggeredRules.find((rule) => rule.replacesResponse && !this.#partialRules.includes(rule));
+    this.#errorInjector = new PartialErrorInjector(request.version, (id) => services.image.topicById(id)?.name);
   }
 
   run(): void {
     const { context } = this.#options;
-    const { link } = context;
+    const { channel } = context;
     const failing = [
       ...this.#partialRules,
       ...(this.#wholeRequestRule?.action === 'error' ? [this.#wholeRequestRule] : []),
     ];
     context.injectedCodes = failing.map(({ fields }) => errorCodeOfRule(fields));
     if (this.#delays.length > 0 || this.#wholeRequestRule?.action === 'silence')
-      this.#waitedMs = link.readAhead?.() ?? 0;
-    this.#restoreBody();
+      this.#waitedMs = channel.readAhead?.() ?? 0;
+    this.#redecodeProduceBody();
     const wholeRequestRule = this.#wholeRequestRule;
-    const before = this.#delays.filter(({ isAfter }) => !isAfter);
+    const before = this.#delays.filter(({ appliesAfterHandler }) => !appliesAfterHandler);
     this.#delay(before, () =>
-      wholeRequestRule === undefined || wholeRequestRule.isAfter
+      wholeRequestRule === undefined || wholeRequestRule.appliesAfterHandler
         ? this.#serve()
         : this.#replaceResponse(wholeRequestRule),
     );
@@ -137,35 +137,35 @@ export class FaultedRequest {
   /** Calls `proceed` when the time has passed or the rule is removed, unless the connection closes first. */
   #hold(rule: InstalledRule, timeMs: number | undefined, proceed: () => void): void {
     const { services, context, sink } = this.#options;
-    if (!context.link.isConnected()) return;
-    const end = (): void => {
+    if (!context.channel.isConnected()) return;
+    const cleanUp = (): void => {
       timer?.cancel();
       rule.releaseCallbacks.delete(release);
       unwatch();
     };
     const resume = (): void => {
-      if (!context.link.isConnected()) return;
-      context.meter?.resume();
+      if (!context.channel.isConnected()) return;
+      context.quotaMeter?.resume();
       try {
         proceed();
       } catch (error) {
         services.logger.error(`a request delayed by fault ${rule.id} failed unexpectedly`, error);
         sink.disconnect('its request failed');
       }
-      context.meter?.pause();
+      context.quotaMeter?.pause();
     };
     // A rule may be removed in the middle of another request.
     const release = (): void => {
-      end();
+      cleanUp();
       scheduleMicrotask(resume);
     };
     const timer = timeMs === undefined ? undefined : services.clock.schedule(timeMs, release);
-    const unwatch = context.link.onClose(end);
+    const unwatch = context.channel.onClose(cleanUp);
     rule.releaseCallbacks.add(release);
   }
 
   /** The tracker of rejected writes needs all batches of a Produce request, in memory that is not reused. */
-  #restoreBody(): void {
+  #redecodeProduceBody(): void {
     const { handler, context } = this.#options;
     if (handler.name === 'Produce') handler.decode(this.#reader(), context);
   }
@@ -184,7 +184,9 @@ export class FaultedRequest {
       noResponse: () => this.#respond(undefined),
       disconnect: (...cause) => this.#options.sink.disconnect(...cause),
     };
-    const before = this.#partialRules.filter(({ isAfter }) => !isAfter || request.api === 'Fetch');
+    const before = this.#partialRules.filter(
+      ({ appliesAfterHandler }) => !appliesAfterHandler || request.api === 'Fetch',
+    );
     let remainingFrame: Buffer | undefined = frame;
     if (APIS_WITH_SESSIONS.has(request.api)) {
       context.injectedErrorOf = (topic, partition) => {
@@ -203,12 +205,12 @@ export class FaultedRequest {
     const { handler, context } = this.#options;
     const { apiVersion, correlationId, clientId } = context.header;
     const body = handler.request.decode(this.#reader(), apiVersion);
-    const level = requestLevelOf(handler, apiVersion);
-    const isEmpty = rules.some(({ fields }) => this.#errors.remove(body, level, rootResourceOf(body), fields));
+    const level = requestNestingOf(handler, apiVersion);
+    const isEmpty = rules.some(({ fields }) => this.#errorInjector.remove(body, level, rootResourceOf(body), fields));
     // A Metadata request is served even without topics, because its response also lists the brokers.
     if (isEmpty && handler.name !== 'Metadata') return undefined;
     const chunks = encodeRequest(handler.request, apiVersion, correlationId, clientId, body);
-    return Buffer.concat(chunks).subarray(SIZE_BYTES);
+    return Buffer.concat(chunks).subarray(SIZE_PREFIX_BYTES);
   }
 
   #respond(chunks: Uint8Array[] | undefined): void {
@@ -216,10 +218,10 @@ export class FaultedRequest {
     // Copy the chunks so that they return to the pool even if the response is delayed or dropped.
     const response = chunks && Buffer.concat(chunks);
     for (const chunk of chunks ?? []) services.listeners.memory.buffers.release(chunk);
-    const after = this.#delays.filter(({ isAfter }) => isAfter);
+    const after = this.#delays.filter(({ appliesAfterHandler }) => appliesAfterHandler);
     const [failing] = this.#partialRules;
     this.#delay(after, () => {
-      this.#restoreBody();
+      this.#redecodeProduceBody();
       if (this.#wholeRequestRule !== undefined) this.#replaceResponse(this.#wholeRequestRule);
       else if (failing !== undefined && !expectsResponse) this.#replaceResponse(failing);
       else if (response === undefined) sink.noResponse();
@@ -231,13 +233,13 @@ export class FaultedRequest {
     const { handler, request, context } = this.#options;
     const { api, version, resources } = request;
     const rules = this.#partialRules.filter(
-      ({ isAfter }) => !APIS_WITH_SESSIONS.has(api) || (isAfter && api !== 'Fetch'),
+      ({ appliesAfterHandler }) => !APIS_WITH_SESSIONS.has(api) || (appliesAfterHandler && api !== 'Fetch'),
     );
     if (rules.length === 0) return [bytes];
-    const reader = new Reader(bytes, SIZE_BYTES);
+    const reader = new Reader(bytes, SIZE_PREFIX_BYTES);
     readResponseHeader(handler.response, version, reader);
     const response: Struct = handler.response.decode(reader, version);
-    const level = responseLevelOf(handler, request);
+    const level = responseNestingOf(handler, request);
     const root: RequestResource = withTransactionalId(
       requestResource(resources[0]?.group),
       resources[0]?.transactionalId,
@@ -245,8 +247,8 @@ export class FaultedRequest {
     // The oldest rule comes last, so that its error stays.
     for (const { fields } of rules.reverse()) {
       const failed = resources.filter((resource) => overlaps(fields, resource));
-      this.#errors.addMissing(response, level, root, failed);
-      this.#errors.fail(response, level, root, fields);
+      this.#errorInjector.addMissing(response, level, root, failed);
+      this.#errorInjector.fail(response, level, root, fields);
     }
     return encodeResponse(handler.response, version, context.header.correlationId, response);
   }
@@ -287,12 +289,12 @@ export class FaultBlockedClients {
   record(
     api: string,
     { clientId, remoteAddress: host }: ConnectionInfo,
-    hits: readonly InstalledRule[],
+    triggeredRules: readonly InstalledRule[],
     nowMs: number,
   ): void {
     if (!POSITION_APIS.has(api)) return;
     if (this.#clients.size === MAX_CLIENTS) this.clear();
-    const blockedMs = hits.reduce(
+    const blockedMs = triggeredRules.reduce(
       (sum, { fields }) => sum + (fields.silence ? CLIENT_REQUEST_TIMEOUT_MS : (fields.delayMs ?? 0)),
       0,
     );

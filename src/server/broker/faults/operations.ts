@@ -2,7 +2,7 @@
 import { sleep } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { canonicalErrorName, checkApiName } from '../../../common/protocol/known-names.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { InstalledRule } from './rule.ts';
@@ -12,7 +12,7 @@ import type { FaultOperations, FaultRule } from './types.ts';
 const MAX_RULES = 1000;
 const POLL_INTERVAL_MS = 4;
 
-type Context = FromNode<'nodeId' | 'clock' | 'image'>;
+type Context = PickNodeContext<'nodeId' | 'clock' | 'image'>;
 
 /** Throws KafkaError INVALID_REQUEST when the node in a rule or filter is not a broker. */
 function checkNode({ image }: Context, node: number | undefined): void {

@@ -38,14 +38,14 @@ export class PartialErrorInjector {
   }
 
   /** Removes the resources that a rule covers from a request. Returns true when that has emptied the list. */
-  remove(parent: unknown, level: NestingLevel | undefined, outer: RequestResource, rule: FaultRule): boolean {
+  remove(parent: unknown, level: NestingLevel | undefined, parentResource: RequestResource, rule: FaultRule): boolean {
     const elements = level && elementsOf(parent, level);
     if (level === undefined || !elements || elements.length === 0) return false;
     const remaining = elements.filter((element) => {
-      const resource = resourceOfElement(outer, level, element, this.#topicNameOf);
+      const resource = resourceOfElement(parentResource, level, element, this.#topicNameOf);
       return !covers(rule, resource) && !this.remove(element, level.inner, resource, rule);
     });
-    (parent as Struct)[level.list] = remaining;
+    (parent as Struct)[level.arrayField] = remaining;
     return remaining.length === 0;
   }
 
@@ -53,7 +53,7 @@ export class PartialErrorInjector {
   addMissing(
     parent: Struct,
     level: NestingLevel | undefined,
-    outer: RequestResource,
+    parentResource: RequestResource,
     resources: readonly RequestResource[],
   ): void {
     if (level === undefined) return;
@@ -65,22 +65,27 @@ export class PartialErrorInjector {
     }
     const elements = [...((elementsOf(parent, level) ?? []) as Struct[])];
     const byKey = new Map(
-      elements.map((it) => [keyOf(level, resourceOfElement(outer, level, it, this.#topicNameOf)), it]),
+      elements.map((it) => [keyOf(level, resourceOfElement(parentResource, level, it, this.#topicNameOf)), it]),
     );
     for (const [key, inner] of resourcesByKey) {
-      const element = byKey.get(key) ?? this.#createElement(level, inner[0] ?? outer);
+      const element = byKey.get(key) ?? this.#createElement(level, inner[0] ?? parentResource);
       if (!byKey.has(key)) elements.push(element);
-      this.addMissing(element, level.inner, resourceOfElement(outer, level, element, this.#topicNameOf), inner);
+      this.addMissing(
+        element,
+        level.inner,
+        resourceOfElement(parentResource, level, element, this.#topicNameOf),
+        inner,
+      );
     }
-    parent[level.list] = elements;
+    parent[level.arrayField] = elements;
   }
 
   /** Puts the error of a rule into the outermost elements of a response that the rule covers, and that have a field for it. */
-  fail(parent: Struct, level: NestingLevel | undefined, outer: RequestResource, rule: FaultRule): void {
+  fail(parent: Struct, level: NestingLevel | undefined, parentResource: RequestResource, rule: FaultRule): void {
     if (level === undefined) return;
     const hasError = 'errorCode' in level.fields || 'partitionErrorCode' in level.fields;
-    parent[level.list] = ((elementsOf(parent, level) ?? []) as Struct[]).map((element) => {
-      const resource = resourceOfElement(outer, level, element, this.#topicNameOf);
+    parent[level.arrayField] = ((elementsOf(parent, level) ?? []) as Struct[]).map((element) => {
+      const resource = resourceOfElement(parentResource, level, element, this.#topicNameOf);
       if (hasError && covers(rule, resource)) return this.#failedElement(level, resource, element, rule);
       this.fail(element, level.inner, resource, rule);
       return element;

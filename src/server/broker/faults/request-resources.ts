@@ -31,7 +31,7 @@ export interface RequestResource {
  */
 export interface NestingLevel {
   readonly kind: keyof ResourceFields;
-  readonly list: string;
+  readonly arrayField: string;
   /** The fields of an element; empty for a list of names or numbers. */
   readonly fields: Fields;
   readonly inner: NestingLevel | undefined;
@@ -55,49 +55,52 @@ export function withTransactionalId(resource: RequestResource, transactionalId: 
 }
 
 /** The outermost list of a message in one version; undefined when it has none. */
-export function levelsOf(
+export function nestingOf(
   layouts: readonly ResourceFields[],
   schema: MessageSchema,
   version: number,
 ): NestingLevel | undefined {
   const levelIn = (fields: Fields, lists: ResourceFields, from: number): NestingLevel | undefined => {
     const kind = KINDS.slice(from).find((candidate) => candidate in lists);
-    const list = kind && lists[kind];
-    const field = list === undefined ? undefined : fields[list];
-    if (kind === undefined || list === undefined || !field || !includesVersion(field.versions, version)) return;
+    const arrayField = kind && lists[kind];
+    const field = arrayField === undefined ? undefined : fields[arrayField];
+    if (kind === undefined || arrayField === undefined || !field || !includesVersion(field.versions, version)) return;
     const elementFields = field.element?.fields ?? {};
-    return { kind, list, fields: elementFields, inner: levelIn(elementFields, lists, KINDS.indexOf(kind) + 1) };
+    return { kind, arrayField, fields: elementFields, inner: levelIn(elementFields, lists, KINDS.indexOf(kind) + 1) };
   };
   return layouts.map((lists) => levelIn(schema.fields, lists, 0)).find((level) => level !== undefined);
 }
 
 /** The elements of a list; null stands for all topics. */
-export function elementsOf(parent: unknown, { list }: NestingLevel): unknown[] | null {
-  return (parent as Struct)[list] as unknown[] | null;
+export function elementsOf(parent: unknown, { arrayField }: NestingLevel): unknown[] | null {
+  return (parent as Struct)[arrayField] as unknown[] | null;
 }
 
 /** The resource that a list element refers to, within the resource of its parent. */
 export function resourceOfElement(
-  outer: RequestResource,
+  parentResource: RequestResource,
   level: NestingLevel,
   element: unknown,
   topicNameOf: TopicNameResolver,
 ): RequestResource {
   if (level.kind !== 'transactions')
-    return withTransactionalId(groupOrTopicOfElement(outer, level, element, topicNameOf), outer.transactionalId);
+    return withTransactionalId(
+      groupOrTopicOfElement(parentResource, level, element, topicNameOf),
+      parentResource.transactionalId,
+    );
   const id =
     typeof element === 'string' ? element : ((element as Struct)['transactionalId'] ?? (element as Struct)['key']);
   return withTransactionalId(requestResource(), id as string);
 }
 
 function groupOrTopicOfElement(
-  outer: RequestResource,
+  parentResource: RequestResource,
   { kind }: NestingLevel,
   element: unknown,
   topicNameOf: TopicNameResolver,
 ): RequestResource {
-  const { group } = outer;
-  if (typeof element === 'number') return requestResource(group, outer.topic, outer.topicId, element);
+  const { group } = parentResource;
+  if (typeof element === 'number') return requestResource(group, parentResource.topic, parentResource.topicId, element);
   if (typeof element === 'string')
     return kind === 'groups' ? requestResource(element) : requestResource(group, element);
   const struct = element as Struct;
@@ -106,10 +109,16 @@ function groupOrTopicOfElement(
       struct['index'] ??
       struct['partition'] ??
       struct['partitionId']) as number;
-    return requestResource(group, outer.topic, outer.topicId, index, struct['committedOffset'] as number | undefined);
+    return requestResource(
+      group,
+      parentResource.topic,
+      parentResource.topicId,
+      index,
+      struct['committedOffset'] as number | undefined,
+    );
   }
   if (kind === 'groups') return requestResource((struct['groupId'] ?? struct['key']) as string);
-  if (kind === 'outer' || (struct['resourceType'] ?? TOPIC_RESOURCE) !== TOPIC_RESOURCE) return outer;
+  if (kind === 'outer' || (struct['resourceType'] ?? TOPIC_RESOURCE) !== TOPIC_RESOURCE) return parentResource;
   const id = struct['topicId'] === ZERO_UUID ? undefined : (struct['topicId'] as Uuid | undefined);
   const name = (struct['name'] ?? struct['topic'] ?? struct['topicName'] ?? struct['resourceName']) as
     | string

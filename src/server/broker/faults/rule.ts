@@ -1,6 +1,6 @@
 import { type Random, seededRandom } from '../../../common/base/random.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { waitText } from '../../../common/base/text/durations.ts';
+import { formatWaitTime } from '../../../common/base/text/durations.ts';
 import { actionsOf, type FaultAction } from '../../../common/protocol/fault-actions.ts';
 import type { FaultRule, FaultState, RequestChoice, SavedRule } from './types.ts';
 
@@ -9,18 +9,18 @@ const MAX_DISPLAYED_NAME_LENGTH = 300;
 /** The action fields of a rule: those that neither select requests nor decide when it hits. */
 type ActionField = Exclude<keyof FaultRule, keyof RequestChoice | 'skip' | 'times' | 'chance' | 'seed' | 'when'>;
 
-type ActionText = (requests: string, rule: FaultRule) => string;
+type ActionFormatter = (requests: string, rule: FaultRule) => string;
 
 /**
  * The description of each action. The two types make the compiler check that FAULT_ACTIONS and FaultRule have the same
  * actions.
  */
-const ACTION_TEXTS: Record<ActionField, ActionText> = {
+const ACTION_FORMATTERS: Record<ActionField, ActionFormatter> = {
   error: (requests, { error }) => `answers ${requests} with ${error}`,
-  delayMs: (requests, { delayMs = 0 }) => `delays ${requests} by ${waitText(delayMs)}`,
+  delayMs: (requests, { delayMs = 0 }) => `delays ${requests} by ${formatWaitTime(delayMs)}`,
   disconnect: (requests) => `closes the connection of ${requests}`,
   silence: (requests) => `leaves ${requests} without a response`,
-} satisfies Record<FaultAction, ActionText>;
+} satisfies Record<FaultAction, ActionFormatter>;
 
 /**
  * An installed fault rule and its counters. The same sequence of {@link recordMatch} calls gives the same hits on every
@@ -57,7 +57,7 @@ export class InstalledRule {
     return this.action !== undefined && this.action !== 'delayMs';
   }
 
-  get isAfter(): boolean {
+  get appliesAfterHandler(): boolean {
     return this.fields.when === 'after';
   }
 
@@ -95,7 +95,7 @@ function describe({ fields: rule, action }: InstalledRule): string {
     .filter(Boolean)
     .join(' ');
   return [
-    action === undefined ? `counts ${requests}` : ACTION_TEXTS[action](requests, rule),
+    action === undefined ? `counts ${requests}` : ACTION_FORMATTERS[action](requests, rule),
     rule.when === 'after' && 'after processing them',
     skip > 0 && `skipping ${skip}`,
     chance !== undefined && `with a chance of ${chance} (seed ${seed})`,

@@ -21,7 +21,7 @@ import type { TransactionCoordinator } from '../../transaction-coordinator/trans
 import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 
-const POLL_MS = 2;
+const POLL_INTERVAL_MS = 2;
 const SETTLE_TIMEOUT_MS = 10_000;
 const MAX_LISTED_MEMBERS = 20;
 
@@ -97,12 +97,12 @@ export function coordinatorOperations(
     },
     async expireLocks(groupId) {
       const expired = (shareDelivery.ifBuilt?.leadersOf(groupId) ?? []).flatMap((leader) => {
-        const ranges = leader.share?.expireAll() ?? [];
+        const ranges = leader.sharePartition?.expireAll() ?? [];
         const records = ranges.reduce((sum, range) => sum + sizeOf(range), 0);
         return records === 0 ? [] : { leader, ranges, records };
       });
       const isWritten = ({ leader, ranges }: (typeof expired)[number]): boolean =>
-        leader.share === undefined ||
+        leader.sharePartition === undefined ||
         ranges.every(({ state, nextState }) => nextState === undefined && state !== 'archiving');
       await waitUntilSettled(
         clock,
@@ -179,6 +179,6 @@ async function waitUntilSettled(clock: Clock, isSettled: () => boolean, problem:
   while (!isSettled()) {
     if (clock.monotonicMs() > deadlineMs)
       throw new KafkaError('REQUEST_TIMED_OUT', `${problem} after ${SETTLE_TIMEOUT_MS} ms`);
-    await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve));
+    await new Promise<void>((resolve) => clock.schedule(POLL_INTERVAL_MS, resolve));
   }
 }

@@ -128,18 +128,19 @@ export function logOperations(
         const { log, partition } = replica;
         const offset = Math.min(firstRetainedOffset(log.cleanable(), clock.nowMs() + afterMs), log.highWatermark);
         const removedRecords = countRecords(log.cleanable(), offset);
-        moveLogStart(replica, offset);
+        advanceLogStartOffset(replica, offset);
         return { partition, removedRecords, logStartOffset: log.logStartOffset };
       });
     },
     followLogStart(input) {
-      for (const replica of caughtUpReplicas(input)) moveLogStart(replica, input.offsets[replica.partition] ?? 0);
+      for (const replica of caughtUpReplicas(input))
+        advanceLogStartOffset(replica, input.offsets[replica.partition] ?? 0);
       logManager.checkpoint();
     },
     emptyReplicas() {
       for (const { name } of image.topics()) {
         if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) continue;
-        for (const replica of replicasOf(name)) moveLogStart(replica, replica.log.highWatermark);
+        for (const replica of replicasOf(name)) advanceLogStartOffset(replica, replica.log.highWatermark);
       }
       logManager.checkpoint();
     },
@@ -148,7 +149,7 @@ export function logOperations(
       for (const { topicId, partition, offset } of starts) {
         const replica = replicaManager.get(image.topicById(topicId)?.name ?? '', partition);
         if (replica === undefined) continue;
-        moveLogStart(replica, offset);
+        advanceLogStartOffset(replica, offset);
         if (replica.log.logStartOffset < offset && replica.isr.includes(nodeId)) lagging = replica;
       }
       if (lagging !== undefined) throw laggingReplicaError(lagging);
@@ -188,7 +189,7 @@ function checkRetention(partition: Partition): void {
 }
 
 /** Moves the log start as DeleteRecords does, and deletes the segments before it. */
-function moveLogStart(partition: Partition, offset: number): void {
+function advanceLogStartOffset(partition: Partition, offset: number): void {
   const { log } = partition;
   if (log.deleteRecordsBefore(Math.min(offset, log.highWatermark))) partition.onOffsetsChanged();
 }

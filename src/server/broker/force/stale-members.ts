@@ -139,11 +139,12 @@ export class StaleMembers {
   }
 
   #commits(groupId: string): [name: string, offset: number][] {
-    return [...(this.#coordinator.runtime.stateFor(groupId).offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
-      Array.from(slots, ([partition, { latest }]): [string, number] => [
-        partitionName(topic, partition),
-        latest?.offset ?? 0,
-      ]),
+    return [...(this.#coordinator.runtime.stateFor(groupId).offsets.offsetsOf(groupId) ?? [])].flatMap(
+      ([topic, slots]) =>
+        Array.from(slots, ([partition, { latest }]): [string, number] => [
+          partitionName(topic, partition),
+          latest?.offset ?? 0,
+        ]),
     );
   }
 

@@ -93,8 +93,8 @@ function streamsTaskConfig(config: BrokerConfig, leniencies: Leniencies): Stream
     acceptableRecoveryLag: config.number('group.streams.acceptable.recovery.lag'),
     maxStandbyReplicas: config.number('group.streams.max.standby.replicas'),
     minTaskOffsetIntervalMs: config.number('group.streams.min.task.offset.interval.ms'),
-    keepsDescriptions: plugin !== '',
-    repeatsTasks: leniencies.has('repeated-tasks'),
+    storesTopologyDescriptions: plugin !== '',
+    resendsMissedTasks: leniencies.has('repeated-tasks'),
   };
 }
 

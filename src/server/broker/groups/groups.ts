@@ -53,7 +53,7 @@ export class Groups {
 
 /** The cluster's metadata in the form that the coordinator needs. */
 class ImageView implements GroupMetadataView {
-  topicChanges = 0;
+  topicChangeCount = 0;
   #newTopicsVersion: number | undefined;
   readonly #image: MetadataImage;
   readonly #loader: MetadataLoader;
@@ -64,7 +64,7 @@ class ImageView implements GroupMetadataView {
   }
 
   // Topics that existed before the first call count as created at the current version.
-  get newTopicsVersion(): number {
+  get lastVersionWithNewTopics(): number {
     this.#newTopicsVersion ??= this.version;
     return this.#newTopicsVersion;
   }
@@ -75,7 +75,7 @@ class ImageView implements GroupMetadataView {
 
   onChanges({ createdTopics, deletedTopics, partitions }: MetadataDelta): void {
     if (createdTopics.size > 0) this.#newTopicsVersion = this.version;
-    if (createdTopics.size + deletedTopics.size + partitions.size > 0) this.topicChanges++;
+    if (createdTopics.size + deletedTopics.size + partitions.size > 0) this.topicChangeCount++;
   }
 
   topicId(name: string) {

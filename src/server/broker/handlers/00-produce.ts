@@ -153,8 +153,8 @@ class ProduceCall {
   readonly #context: RequestContext;
   readonly #reply: Reply<typeof produceResponse.fields>;
   readonly #responses: { name: string; topicId: string; partitionResponses: MutableResponse[] }[] = [];
-  readonly #pending: PendingAck[] = [];
-  readonly #leaders = new LeaderHints();
+  readonly #pendingAcks: PendingAck[] = [];
+  readonly #leaderHints = new LeaderHints();
   /**
    * Detects duplicate partitions; undefined when the request has only one. Duplicates are rejected, since 50,000
    * batches for one partition would block other requests.
@@ -183,7 +183,7 @@ class ProduceCall {
   run(): void {
     const producer = transactionProducerOf(this.#request, this.#context.access);
     for (const topic of this.#request.topicData) this.#appendTopic(topic);
-    if (this.#deferred !== undefined || (this.#hasError && this.#pending.length > 0)) copyRecords(this.#request);
+    if (this.#deferred !== undefined || (this.#hasError && this.#pendingAcks.length > 0)) copyRecords(this.#request);
     if (producer === undefined || this.#unverified === undefined) this.#afterAppend();
     else this.#verifyAndAppend(producer, this.#unverified);
   }
@@ -225,7 +225,7 @@ class ProduceCall {
   #afterAppend(): void {
     const deferred = this.#deferred;
     if (deferred?.length) this.#services.clock.schedule(0, () => this.#writeDeferred(deferred));
-    else if (this.#pending.length === 0) this.#finish();
+    else if (this.#pendingAcks.length === 0) this.#finish();
     else this.#awaitReplicas();
   }
 
@@ -313,23 +313,23 @@ class ProduceCall {
   }
 
   #checkReplicas(partition: Partition, requiredOffset: number, response: MutableResponse): void {
-    const outcome = partition.acknowledgement(requiredOffset);
+    const outcome = partition.checkEnoughReplicasReachOffset(requiredOffset);
     if (outcome === 'NONE') return;
-    if (outcome === undefined) this.#pending.push({ partition, requiredOffset, response });
+    if (outcome === undefined) this.#pendingAcks.push({ partition, requiredOffset, response });
     else this.#setError(response, partition, outcome);
   }
 
   #setError(response: MutableResponse, partition: Partition, name: Parameters<typeof errorCode>[0]): void {
     this.#hasError = true;
     response.errorCode = errorCode(name);
-    if (name === 'NOT_LEADER_OR_FOLLOWER') this.#addLeader(response, partition.topic, partition.partition);
+    if (name === 'NOT_LEADER_OR_FOLLOWER') this.#addLeaderHint(response, partition.topic, partition.partition);
   }
 
-  #addLeader(response: MutableResponse, topic: string, partition: number): void {
+  #addLeaderHint(response: MutableResponse, topic: string, partition: number): void {
     if (this.#context.apiVersion < FIRST_VERSION_WITH_LEADER) return;
     const leader = currentLeaderOf(this.#services, this.#context, topic, partition);
     response.currentLeader = { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch };
-    this.#leaders.add(leader);
+    this.#leaderHints.add(leader);
   }
 
   #errorResponse(topic: string, index: number, error: unknown): MutableResponse {
@@ -337,7 +337,7 @@ class ProduceCall {
     const code = errorCodeOf(error);
     const response = partitionResponse(index, code);
     if (error instanceof KafkaError) response.reason = error.detail;
-    if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addLeader(response, topic, index);
+    if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addLeaderHint(response, topic, index);
     if (!(error instanceof KafkaError)) this.#services.logger.error(`appending to ${topic}-${index} failed`, error);
     else if (code === ErrorCode.KAFKA_STORAGE_ERROR) {
       this.#services.replicaManager.diskErrors.report(`records for ${topic}-${index} were rejected`, error);
@@ -354,15 +354,17 @@ class ProduceCall {
   }
 
   #awaitReplicas(): void {
-    const pending = this.#pending;
+    const pending = this.#pendingAcks;
     const { purgatory } = this.#services.replicaManager;
-    purgatory.waitOrComplete(
+    purgatory.tryCompleteElseWatch(
       {
         isReady: () =>
-          pending.every(({ partition, requiredOffset }) => partition.acknowledgement(requiredOffset) !== undefined),
+          pending.every(
+            ({ partition, requiredOffset }) => partition.checkEnoughReplicasReachOffset(requiredOffset) !== undefined,
+          ),
         complete: () => {
           for (const { partition, requiredOffset, response } of pending) {
-            const outcome = partition.acknowledgement(requiredOffset) ?? 'REQUEST_TIMED_OUT';
+            const outcome = partition.checkEnoughReplicasReachOffset(requiredOffset) ?? 'REQUEST_TIMED_OUT';
             if (outcome !== 'NONE') this.#setError(response, partition, outcome);
           }
           this.#finish();
@@ -370,13 +372,13 @@ class ProduceCall {
       },
       pending.map(({ partition }) => partition),
       Math.max(0, this.#request.timeoutMs),
-      this.#context.link,
+      this.#context.channel,
     );
   }
 
   #finish(): void {
     if (this.#request.acks !== 0) {
-      this.#reply({ responses: this.#responses, nodeEndpoints: this.#leaders.endpoints });
+      this.#reply({ responses: this.#responses, nodeEndpoints: this.#leaderHints.endpoints });
     } else if (this.#hasError) {
       this.#reply.disconnect('a Produce request with acks=0 failed', { responses: this.#responses });
     } else {

@@ -57,7 +57,7 @@ export const listOffsets = defineHandler({
         try {
           return findOffset(services, request, context, name, requested);
         } catch (error) {
-          return failure(services, context, partitionIndex, error);
+          return partitionErrorResponse(services, context, partitionIndex, error);
         }
       }),
     }));
@@ -121,7 +121,12 @@ function findOffset(
   };
 }
 
-function failure(services: BrokerServices, context: RequestContext, partitionIndex: number, error: unknown) {
+function partitionErrorResponse(
+  services: BrokerServices,
+  context: RequestContext,
+  partitionIndex: number,
+  error: unknown,
+) {
   if (!(error instanceof KafkaError)) services.logger.error('looking up an offset failed', error);
   const code = errorCodeOf(error);
   const isUnknownToClient =

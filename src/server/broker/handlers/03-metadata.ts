@@ -52,7 +52,7 @@ export const metadata = defineHandler({
     checkedByHandler('CREATE', 'CLUSTER'),
     checkedByHandler('DESCRIBE', 'CLUSTER'),
   ],
-  expectedMs({ image }, request, { apiVersion }) {
+  estimatedProcessingMs({ image }, request, { apiVersion }) {
     const requested = requestedTopics(request, apiVersion);
     if (requested === null) return image.partitionCount / PARTITIONS_PER_MS;
     let count = requested.length;
@@ -71,7 +71,7 @@ export const metadata = defineHandler({
         services.monitoring.missedSubscriptions.record(context.connection, context.clientId, response, services.clock);
       reply(response);
     };
-    const isWithinQuota = () => context.meter?.tryRecordMutation(services.config.number('num.partitions')) ?? true;
+    const isWithinQuota = () => context.quotaMeter?.tryRecordMutation(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
     // A leniency is an optional deviation in which ottla is more tolerant than Kafka.
     const { autoTopics, image, leniencies } = services;
@@ -80,7 +80,7 @@ export const metadata = defineHandler({
       leniencyTracker.onTopicsRequested(request.topics ?? []);
       respond();
     } else if (leniencies.has('new-topic')) {
-      autoTopics.create(toCreate, context.link, () => {
+      autoTopics.create(toCreate, context.channel, () => {
         const created = toCreate.filter((name) => image.topic(name) !== undefined);
         leniencyTracker.onTopicsCreated(context, created);
         respond();
@@ -123,7 +123,7 @@ class MetadataCall {
   readonly #request: MetadataRequest;
   readonly #context: RequestContext;
   /** The missing topics that the client wants to create and may not. */
-  #uncreatable: ReadonlySet<string> = NO_TOPICS;
+  #unauthorizedForCreate: ReadonlySet<string> = NO_TOPICS;
 
   constructor(services: BrokerServices, request: MetadataRequest, context: RequestContext) {
     this.#services = services;
@@ -142,7 +142,7 @@ class MetadataCall {
       (name) => image.topic(name) === undefined && access.has('DESCRIBE', 'TOPIC', name),
     );
     const [allowed, denied] = partitionBy(missing, (name) => access.authorizeCreate(name));
-    if (denied.length > 0) this.#uncreatable = new Set(denied);
+    if (denied.length > 0) this.#unauthorizedForCreate = new Set(denied);
     return allowed.filter(isValidTopicName);
   }
 
@@ -155,7 +155,7 @@ class MetadataCall {
       controllerId: cluster.controllerId(brokers),
       topics: this.#topics(),
       clusterAuthorizedOperations: this.#request.includeClusterAuthorizedOperations
-        ? this.#context.access.operationsOnCluster()
+        ? this.#context.access.clusterAuthorizedOperations()
         : AUTHORIZED_OPERATIONS_OMITTED,
     };
   }
@@ -190,7 +190,8 @@ class MetadataCall {
     for (const name of names) {
       const topic = this.#services.image.topic(name);
       if (!this.#context.access.authorize('DESCRIBE', 'TOPIC', name)) denied.push({ errorCode, name });
-      else if (this.#uncreatable.has(name)) missing.push({ errorCode, name, isInternal: INTERNAL_TOPICS.has(name) });
+      else if (this.#unauthorizedForCreate.has(name))
+        missing.push({ errorCode, name, isInternal: INTERNAL_TOPICS.has(name) });
       else if (topic === undefined || topic.partitions.length === 0) missing.push(this.#missingTopic(name));
       else described.push(this.#describeTopic(topic));
     }
@@ -207,13 +208,13 @@ class MetadataCall {
           : ErrorCode.INVALID_TOPIC_EXCEPTION,
       name,
       isInternal: INTERNAL_TOPICS.has(name),
-      topicAuthorizedOperations: this.#operationsOn(name),
+      topicAuthorizedOperations: this.#authorizedOperationsOn(name),
     };
   }
 
-  #operationsOn(topic: string): number {
+  #authorizedOperationsOn(topic: string): number {
     const isRequested = this.#request.includeTopicAuthorizedOperations;
-    return isRequested ? this.#context.access.operationsOn('TOPIC', topic) : AUTHORIZED_OPERATIONS_OMITTED;
+    return isRequested ? this.#context.access.authorizedOperations('TOPIC', topic) : AUTHORIZED_OPERATIONS_OMITTED;
   }
 
   #describeTopic(topic: TopicImage): TopicResponse {
@@ -222,7 +223,7 @@ class MetadataCall {
       topicId: topic.id,
       isInternal: INTERNAL_TOPICS.has(topic.name),
       partitions: topic.partitions.map((partition, index) => this.#partition(index, partition)),
-      topicAuthorizedOperations: this.#operationsOn(topic.name),
+      topicAuthorizedOperations: this.#authorizedOperationsOn(topic.name),
     };
   }
 
@@ -230,9 +231,9 @@ class MetadataCall {
     const { cluster } = this.#services;
     const context = this.#context;
     const showsAliveOnly = context.apiVersion < FIRST_VERSION_WITH_OFFLINE_REPLICAS;
-    const replicaNodes = showsAliveOnly ? cluster.aliveOnly(partition.replicas, context) : partition.replicas;
-    const isrNodes = showsAliveOnly ? cluster.aliveOnly(partition.isr, context) : partition.isr;
-    const leader = cluster.reachable(partition.leader, context);
+    const replicaNodes = showsAliveOnly ? cluster.filterAlive(partition.replicas, context) : partition.replicas;
+    const isrNodes = showsAliveOnly ? cluster.filterAlive(partition.isr, context) : partition.isr;
+    const leader = cluster.hasListener(partition.leader, context);
     const isIncomplete = replicaNodes.length < partition.replicas.length || isrNodes.length < partition.isr.length;
     const errorCode = leader
       ? isIncomplete

@@ -25,9 +25,9 @@ import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { checkAdvertisedAddress } from './metadata-problems.ts';
 
-const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
+const FIRST_BATCHED_VERSION = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
-const LOGS_WAIT_MS = 5000;
+const LOG_OPEN_TIMEOUT_MS = 5000;
 
 const TOPIC_BY_KEY_TYPE = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC];
 
@@ -51,17 +51,18 @@ export const findCoordinator = defineHandler({
   handle(services, request, context, reply) {
     const respond = (): void => reply(responseTo(services, request, context));
     const topic = TOPIC_BY_KEY_TYPE[request.keyType];
-    const keys = context.apiVersion >= FIRST_VERSION_WITH_SEVERAL_KEYS ? request.coordinatorKeys : [request.key];
+    const keys = context.apiVersion >= FIRST_BATCHED_VERSION ? request.coordinatorKeys : [request.key];
     // A client without any permission must not create the coordinator's topic.
     if (topic === undefined || keys.every((key) => keyErrorOf(topic, key, context) !== undefined)) {
       respond();
       return;
     }
     // Until the log is open, this broker would respond to the client's next request with NOT_COORDINATOR.
-    const respondAfterLogs = (): void => services.replicaManager.awaitLogs(topic, LOGS_WAIT_MS, context.link, respond);
+    const respondAfterLogs = (): void =>
+      services.replicaManager.awaitLogs(topic, LOG_OPEN_TIMEOUT_MS, context.channel, respond);
     if (services.image.topic(topic) !== undefined) respondAfterLogs();
     else if (services.leniencies.has('new-coordinator'))
-      services.autoTopics.create([topic], context.link, respondAfterLogs);
+      services.autoTopics.create([topic], context.channel, respondAfterLogs);
     else {
       respond();
       services.autoTopics.createMissing([topic]);
@@ -69,7 +70,7 @@ export const findCoordinator = defineHandler({
   },
   errorResponse(error, request, context) {
     const failed = { ...noCoordinator(error.code), errorMessage: errorInfo(error.code).message };
-    if (context.apiVersion < FIRST_VERSION_WITH_SEVERAL_KEYS) return failed;
+    if (context.apiVersion < FIRST_BATCHED_VERSION) return failed;
     return { coordinators: request.coordinatorKeys.map((key) => ({ key, ...failed })) };
   },
 });
@@ -79,7 +80,7 @@ function responseTo(
   request: FindCoordinatorRequest,
   context: RequestContext,
 ): FindCoordinatorResponseInput {
-  if (context.apiVersion >= FIRST_VERSION_WITH_SEVERAL_KEYS) {
+  if (context.apiVersion >= FIRST_BATCHED_VERSION) {
     const { coordinatorKeys } = request;
     return { coordinators: coordinatorKeys.map((key) => ({ key, ...coordinatorOf(services, request, key, context) })) };
   }

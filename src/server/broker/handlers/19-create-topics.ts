@@ -3,7 +3,7 @@
 import { createTopicsRequest, createTopicsResponse } from '../../../common/protocol/messages/19-create-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
-import { mutationQuota } from '../requests/throttling.ts';
+import { mutationQuotaRecorder } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 6;
 
@@ -24,7 +24,7 @@ export const createTopics = defineHandler({
       mayCreate: (topic: string) => access.authorizeCreate(topic),
       mayDescribeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
     };
-    const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
+    const chargeQuota = mutationQuotaRecorder(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.createTopics({ ...request, permissions, chargeQuota }, { isForwarded }, reply);
   },
   errorResponse: (error, request) => ({

@@ -3,7 +3,7 @@
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../common/protocol/messages/20-delete-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
-import { mutationQuota } from '../requests/throttling.ts';
+import { mutationQuotaRecorder } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 5;
 
@@ -25,7 +25,7 @@ export const deleteTopics = defineHandler({
       mayDescribe: (topic: string) => mayDeleteAll || access.authorize('DESCRIBE', 'TOPIC', topic),
       mayDelete: (topic: string) => mayDeleteAll || access.authorize('DELETE', 'TOPIC', topic),
     };
-    const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
+    const chargeQuota = mutationQuotaRecorder(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.deleteTopics({ ...request, permissions, chargeQuota }, apiVersion, reply);
   },
   errorResponse: (error, request) => {

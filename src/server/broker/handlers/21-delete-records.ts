@@ -28,7 +28,7 @@ interface PartitionResult {
 
 interface PendingDeletion {
   readonly partition: Partition;
-  readonly target: number;
+  readonly requiredOffset: number;
   readonly result: PartitionResult;
 }
 
@@ -46,17 +46,17 @@ export const deleteRecords = defineHandler({
     }));
     // Kafka checkpoints log start offsets once a minute, so a crash would bring the records back.
     if (pending.length > 0) services.storage.logManager.checkpoint();
-    services.replicaManager.purgatory.waitOrComplete(
+    services.replicaManager.purgatory.tryCompleteElseWatch(
       {
-        isReady: () => pending.every(({ partition, target }) => hasReached(partition, target)),
+        isReady: () => pending.every(({ partition, requiredOffset }) => hasReached(partition, requiredOffset)),
         complete: () => {
-          for (const { partition, target, result } of pending) setResult(partition, target, result);
+          for (const { partition, requiredOffset, result } of pending) setResult(partition, requiredOffset, result);
           reply({ topics });
         },
       },
       pending.map(({ partition }) => partition),
       Math.max(0, request.timeoutMs),
-      context.link,
+      context.channel,
     );
   },
   errorResponse: (error, request) => ({
@@ -84,7 +84,7 @@ function deleteInPartition(
     if (!services.replicaManager.exists(topic, partitionIndex)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
     if (INTERNAL_TOPICS.has(topic)) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
-    pending.push({ partition, target: partition.deleteRecords(offset), result });
+    pending.push({ partition, requiredOffset: partition.deleteRecords(offset), result });
   } catch (error) {
     if (!(error instanceof KafkaError)) services.logger.error(`deleting records of ${topic} failed`, error);
     result.errorCode = errorCodeOf(error);
@@ -92,15 +92,15 @@ function deleteInPartition(
   return result;
 }
 
-function hasReached(partition: Partition, target: number): boolean {
-  return !partition.isLeader || partition.lowWatermark >= target;
+function hasReached(partition: Partition, requiredOffset: number): boolean {
+  return !partition.isLeader || partition.lowWatermark >= requiredOffset;
 }
 
-function setResult(partition: Partition, target: number, result: PartitionResult): void {
+function setResult(partition: Partition, requiredOffset: number, result: PartitionResult): void {
   if (!partition.isLeader) {
     result.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return;
   }
   result.lowWatermark = partition.lowWatermark;
-  if (partition.lowWatermark < target) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
+  if (partition.lowWatermark < requiredOffset) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
 }

@@ -25,7 +25,7 @@ export const offsetForLeaderEpoch = defineHandler({
       topic,
       partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
         try {
-          const log = services.replicaManager.getOrThrow(topic, partition).logFor(currentLeaderEpoch, true);
+          const log = services.replicaManager.getOrThrow(topic, partition).localLogOrThrow(currentLeaderEpoch, true);
           return { partition, ...log.endOffsetForEpoch(leaderEpoch) };
         } catch (error) {
           return { partition, errorCode: errorCodeOf(error) };

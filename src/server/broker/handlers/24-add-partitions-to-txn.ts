@@ -22,7 +22,7 @@ import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
-const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
+const FIRST_BATCHED_VERSION = 4;
 /** The limit per request, since more writes would block other requests. Further transactions get a retriable error. */
 const MAX_TRANSACTIONS = 5000;
 
@@ -42,7 +42,7 @@ export const addPartitionsToTxn = defineHandler({
     checkedByHandler('CLUSTER_ACTION', 'CLUSTER'),
   ],
   handle(services, request, { apiVersion, access }, reply) {
-    if (apiVersion < FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS) {
+    if (apiVersion < FIRST_BATCHED_VERSION) {
       const supportsFenced = apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
       addForClient(services, access, request, (errorOf) =>
         reply({ resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorOf, supportsFenced) }),

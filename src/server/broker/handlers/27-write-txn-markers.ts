@@ -21,7 +21,7 @@ import { BatchErrors } from '../transactions/batch-queue.ts';
  * The limit per request, since more writes would block other requests. Further markers get REQUEST_TIMED_OUT, which
  * coordinators retry.
  */
-const MAX_WRITES = 5000;
+const MAX_MARKER_WRITES = 5000;
 
 export const writeTxnMarkers = defineHandler({
   request: writeTxnMarkersRequest,
@@ -43,9 +43,9 @@ export const writeTxnMarkers = defineHandler({
     const errors = new BatchErrors<number>();
     let writeCount = 0;
     // Starts at 1, so that the response is not sent before the loop has finished.
-    let unsettled = 1;
-    const settle = (): void => {
-      if (--unsettled === 0) reply(responseOf(errors));
+    let pendingCount = 1;
+    const countDown = (): void => {
+      if (--pendingCount === 0) reply(responseOf(errors));
     };
     for (const requested of request.markers) {
       const {
@@ -64,17 +64,17 @@ export const writeTxnMarkers = defineHandler({
       };
       const report: MarkerCallback = (topic, index, errorCode) => {
         errors.set(marker.producerId, topic, index, errorCode);
-        settle();
+        countDown();
       };
       for (const { name, partitionIndexes } of requested.topics) {
         for (const index of new Set(partitionIndexes)) {
-          unsettled++;
-          if (++writeCount > MAX_WRITES) report(name, index, ErrorCode.REQUEST_TIMED_OUT);
+          pendingCount++;
+          if (++writeCount > MAX_MARKER_WRITES) report(name, index, ErrorCode.REQUEST_TIMED_OUT);
           else transactions.markers.write(marker, name, index, report);
         }
       }
     }
-    settle();
+    countDown();
   },
   errorResponse: (error, request) => ({
     markers: request.markers.map(({ producerId, topics }) => ({

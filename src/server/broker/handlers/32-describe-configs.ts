@@ -35,7 +35,7 @@ import { checkTopicName } from '../../metadata/topic-name.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
 import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { configDenial, isConfigResourceType } from './alter-configs.ts';
+import { configAuthorizationError, isConfigResourceType } from './alter-configs.ts';
 
 /**
  * The limit per response, enough for 10,000 topics. A request that names one broker many times could otherwise exhaust
@@ -73,8 +73,11 @@ export const describeConfigs = defineHandler({
       throw new KafkaError('INVALID_REQUEST', errorInfo('INVALID_REQUEST').message ?? undefined);
     }
     let configCount = 0;
-    const denialOf = (resource: Resource) => configDenial(access, 'DESCRIBE_CONFIGS', resource);
-    const [allowed, denied] = partitionBy(request.resources, (resource) => denialOf(resource) === undefined);
+    const authorizationErrorOf = (resource: Resource) => configAuthorizationError(access, 'DESCRIBE_CONFIGS', resource);
+    const [allowed, denied] = partitionBy(
+      request.resources,
+      (resource) => authorizationErrorOf(resource) === undefined,
+    );
     const results = allowed.map((resource) => {
       const { resourceType, resourceName } = resource;
       if (configCount > MAX_CONFIGS)
@@ -97,7 +100,12 @@ export const describeConfigs = defineHandler({
     });
     const deniedResults = denied.map((resource) => {
       const { resourceType, resourceName } = resource;
-      return { resourceType, resourceName, ...errorFields(handlerError(denialOf(resource)).code), configs: [] };
+      return {
+        resourceType,
+        resourceName,
+        ...errorFields(handlerError(authorizationErrorOf(resource)).code),
+        configs: [],
+      };
     });
     reply({ results: [...results, ...deniedResults] });
   },
@@ -116,18 +124,18 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
   const { image, config } = services;
   const { resourceType, resourceName, configurationKeys } = resource;
   const names = configurationKeys === null || configurationKeys.length === 0 ? undefined : new Set(configurationKeys);
-  const ownConfigs = image.configs(resourceType, resourceName);
+  const overrides = image.configs(resourceType, resourceName);
   switch (resourceType) {
     case RESOURCE_TOPIC:
       checkTopicName(resourceName);
       if (image.topic(resourceName) === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
-      return describeTopicConfigs(ownConfigs, config, names, includeSynonyms);
+      return describeTopicConfigs(overrides, config, names, includeSynonyms);
     case RESOURCE_GROUP:
       if (resourceName === '') throw invalidRequest('Group name must not be empty');
-      return describeGroupConfigs(ownConfigs, config, names, includeSynonyms);
+      return describeGroupConfigs(overrides, config, names, includeSynonyms);
     case RESOURCE_CLIENT_METRICS:
       if (resourceName === '') throw invalidRequest('Client metrics subscription name must not be empty');
-      return describeClientMetricsConfigs(ownConfigs, names, includeSynonyms);
+      return describeClientMetricsConfigs(overrides, names, includeSynonyms);
     case RESOURCE_BROKER:
       if (names?.has(SERVES_HTTP_CONFIG))
         return services.listeners.httpAcceptor === undefined ? [] : [HTTP_MARKER_ENTRY];

@@ -60,10 +60,11 @@ function move(
   if (!logDirs.includes(path)) return ErrorCode.LOG_DIR_NOT_FOUND;
   if (!logManager.directoryIds.has(path)) return ErrorCode.KAFKA_STORAGE_ERROR;
   if (logManager.isCordoned(path)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
-  const { moves } = replicaManager.replication;
-  if (replicaManager.get(topic, index) === undefined) moves.prefer(partitionName(topic, index), path);
+  const { directoryMoves } = replicaManager.replication;
+  if (replicaManager.get(topic, index) === undefined)
+    directoryMoves.setPreferredLogDir(partitionName(topic, index), path);
   try {
-    moves.start(replicaManager.getOrThrow(topic, index), path);
+    directoryMoves.start(replicaManager.getOrThrow(topic, index), path);
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

@@ -24,7 +24,7 @@ export const describeLogDirs = defineHandler({
   versions: { min: 1, max: 5 },
   listeners: ['broker'],
   permissions: [onCluster('DESCRIBE')],
-  expectedMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),
+  estimatedProcessingMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),
   handle(services, request, _context, reply) {
     const logs = requestedLogs(services, request);
     const online = services.storage.logManager.directoryIds;
@@ -89,7 +89,8 @@ function describeReplica(
     return { partitionIndex, partitionSize: log.sizeBytes, offsetLag: 0, isFutureKey: false };
   }
   const partition = replicaManager.get(topic, partitionIndex);
-  if (partition === undefined || replicaManager.replication.moves.targetOf(partition) !== directory) return undefined;
+  if (partition === undefined || replicaManager.replication.directoryMoves.targetOf(partition) !== directory)
+    return undefined;
   const { sizeBytes = 0, offsetLag = log.logEndOffset } = logManager.futureLogs.get(log)?.copy ?? {};
   return { partitionIndex, partitionSize: sizeBytes, offsetLag, isFutureKey: true };
 }

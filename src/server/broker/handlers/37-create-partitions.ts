@@ -6,7 +6,7 @@ import {
 } from '../../../common/protocol/messages/37-create-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
-import { mutationQuota } from '../requests/throttling.ts';
+import { mutationQuotaRecorder } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 3;
 
@@ -19,7 +19,7 @@ export const createPartitions = defineHandler({
   forwarded: true,
   handle(services, request, context, reply) {
     const mayAlter = (topic: string): boolean => context.access.authorize('ALTER', 'TOPIC', topic);
-    const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
+    const chargeQuota = mutationQuotaRecorder(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.createPartitions({ ...request, mayAlter, chargeQuota }, reply);
   },
   errorResponse: (error, request) => ({

@@ -7,7 +7,7 @@ import {
   createDelegationTokenResponse,
 } from '../../../common/protocol/messages/38-create-delegation-token.ts';
 import { createTokenErrorResponse, requestedOwner } from '../../../common/security/delegation-tokens.ts';
-import { ANONYMOUS, principalText } from '../../../common/security/principal.ts';
+import { ANONYMOUS, formatPrincipal } from '../../../common/security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { isTokenRequestAllowed, withRequesterIfSupported } from './token-requests.ts';
@@ -27,7 +27,7 @@ export const createDelegationToken = defineHandler({
       reply(withRequesterIfSupported(createTokenErrorResponse(errorCode, owner, principal), context));
     const isForOther = owner.type !== principal.type || owner.name !== principal.name;
     if (!isTokenRequestAllowed(context)) reject(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-    else if (isForOther && !access.authorize('CREATE_TOKENS', 'USER', principalText(owner))) {
+    else if (isForOther && !access.authorize('CREATE_TOKENS', 'USER', formatPrincipal(owner))) {
       reject(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
     } else if (listener.type === 'broker' && request.renewers.some(({ principalType }) => principalType !== 'User')) {
       reject(ErrorCode.INVALID_PRINCIPAL_TYPE);

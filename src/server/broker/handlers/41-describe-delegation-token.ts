@@ -5,7 +5,7 @@ import {
   describeDelegationTokenResponse,
 } from '../../../common/protocol/messages/41-describe-delegation-token.ts';
 import { parseTokenPrincipal, tokenHmac, tokenPrincipalFields } from '../../../common/security/delegation-tokens.ts';
-import { principalText } from '../../../common/security/principal.ts';
+import { formatPrincipal } from '../../../common/security/principal.ts';
 import { tokenSecretKey } from '../../metadata/controller/security/delegation-tokens.ts';
 import type { DelegationTokenData } from '../../metadata/security-image.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -14,7 +14,7 @@ import type { RequestContext } from '../requests/request-context.ts';
 import { isTokenRequestAllowed, withRequesterIfSupported } from './token-requests.ts';
 
 /** The time to sign and encode one token. */
-const TOKEN_MS = 0.01;
+const PROCESSING_MS_PER_TOKEN = 0.01;
 
 export const describeDelegationToken = defineHandler({
   request: describeDelegationTokenRequest,
@@ -22,7 +22,7 @@ export const describeDelegationToken = defineHandler({
   versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   permissions: [checkedByHandler('DESCRIBE', 'DELEGATION_TOKEN'), checkedByHandler('DESCRIBE_TOKENS', 'USER')],
-  expectedMs: ({ image }) => image.security.delegationTokens.size * TOKEN_MS,
+  estimatedProcessingMs: ({ image }) => image.security.delegationTokens.size * PROCESSING_MS_PER_TOKEN,
   handle(services, { owners }, context, reply) {
     // Kafka's controllers advertise this API, but ControllerApis has no case for it.
     if (context.listener.type === 'controller') throw new KafkaError('UNKNOWN_SERVER_ERROR');
@@ -44,7 +44,7 @@ function usersOf({ owner, requester, renewers }: DelegationTokenData): string[] 
 
 function isVisible(token: DelegationTokenData, { principal, access }: RequestContext): boolean {
   return (
-    usersOf(token).includes(principalText(principal)) ||
+    usersOf(token).includes(formatPrincipal(principal)) ||
     access.has('DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
     access.has('DESCRIBE_TOKENS', 'USER', token.owner)
   );

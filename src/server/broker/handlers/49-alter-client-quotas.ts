@@ -38,13 +38,17 @@ export const alterClientQuotas = defineHandler({
 });
 
 // Looks up one name at a time, because a lookup takes one of the threads that also sync the disk.
-function resolveHosts({ clock, security }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
-  const known = new Set<string>();
+function resolveHosts(
+  { clock, security }: BrokerServices,
+  hosts: string[],
+  done: (resolved: Set<string>) => void,
+): void {
+  const resolved = new Set<string>();
   let isDone = false;
   const finish = (): void => {
     isDone = true;
     timer.cancel();
-    done(known);
+    done(resolved);
   };
   const timer = clock.schedule(LOOKUP_TIMEOUT_MS, finish, true);
   const next = (): void => {
@@ -52,7 +56,7 @@ function resolveHosts({ clock, security }: BrokerServices, hosts: string[], done
     if (host === undefined) finish();
     else {
       security.addressOfHost(host, (address) => {
-        if (address !== undefined) known.add(host);
+        if (address !== undefined) resolved.add(host);
         if (!isDone) next();
       });
     }

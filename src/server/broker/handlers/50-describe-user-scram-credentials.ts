@@ -23,15 +23,16 @@ export const describeUserScramCredentials = defineHandler({
       throw new KafkaError('UNKNOWN_SERVER_ERROR');
     }
     context.access.require('DESCRIBE', 'CLUSTER');
-    const known = new Map<string, { mechanism: number; iterations: number }[]>();
+    const credentialsByUser = new Map<string, { mechanism: number; iterations: number }[]>();
     for (const { name, mechanism, iterations } of services.image.security.scramCredentials()) {
-      getOrInsert(known, name, () => []).push({ mechanism, iterations });
+      getOrInsert(credentialsByUser, name, () => []).push({ mechanism, iterations });
     }
-    const requested = request.users === null || request.users.length === 0 ? [...known.keys()] : namesOf(request.users);
+    const requested =
+      request.users === null || request.users.length === 0 ? [...credentialsByUser.keys()] : namesOf(request.users);
     const counts = new Map<string, number>();
     for (const user of requested) counts.set(user, (counts.get(user) ?? 0) + 1);
     reply({
-      results: [...counts].map(([user, count]) => describeUser(user, count, known.get(user))),
+      results: [...counts].map(([user, count]) => describeUser(user, count, credentialsByUser.get(user))),
     });
   },
   errorResponse: ({ code: errorCode }, { users }) => ({

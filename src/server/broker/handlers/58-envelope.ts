@@ -4,14 +4,14 @@
  * that response.
  */
 
-import { addressText } from '../../../common/base/java/host-address.ts';
+import { formatIpAddress } from '../../../common/base/java/host-address.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../../common/protocol/messages/58-envelope.ts';
 import { decodePrincipal } from '../peers/forwarder.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/permissions.ts';
 
-const SIZE_BYTES = 4;
+const SIZE_PREFIX_BYTES = 4;
 
 export const envelope = defineHandler({
   request: envelopeRequest,
@@ -22,10 +22,10 @@ export const envelope = defineHandler({
 
   handle(services, { requestData, requestPrincipal, clientHostAddress }, context, reply) {
     const principal = decodePrincipal(requestPrincipal === null ? null : Buffer.from(requestPrincipal));
-    const clientAddress = addressText(Buffer.from(clientHostAddress));
+    const clientAddress = formatIpAddress(Buffer.from(clientHostAddress));
     if (clientAddress === undefined) throw new KafkaError('INVALID_REQUEST', 'the client has no IP address');
     services.dispatch.handleForwarded(Buffer.from(requestData), { principal, clientAddress }, context, {
-      send: (chunks) => reply({ responseData: Buffer.concat(chunks).subarray(SIZE_BYTES) }),
+      send: (chunks) => reply({ responseData: Buffer.concat(chunks).subarray(SIZE_PREFIX_BYTES) }),
       noResponse: () => reply({ responseData: null }),
       disconnect: (reason) => reply.disconnect(reason),
       interceptError: (error) => {

@@ -41,7 +41,7 @@ export const describeCluster = defineHandler({
           : activeController(services, brokers),
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? context.access.operationsOnCluster()
+        ? context.access.clusterAuthorizedOperations()
         : AUTHORIZED_OPERATIONS_OMITTED,
     });
   },
@@ -51,14 +51,14 @@ export const describeCluster = defineHandler({
 function checkEndpointType(request: DescribeClusterRequest, context: RequestContext, expected: number): void {
   const requestedType = request.endpointType;
   if (requestedType === expected) return;
-  const isOld = context.apiVersion < FIRST_VERSION_WITH_ENDPOINT_TYPE;
+  const predatesEndpointType = context.apiVersion < FIRST_VERSION_WITH_ENDPOINT_TYPE;
   if (requestedType !== BROKERS && requestedType !== CONTROLLERS) {
-    const name = isOld ? 'INVALID_REQUEST' : 'UNSUPPORTED_ENDPOINT_TYPE';
+    const name = predatesEndpointType ? 'INVALID_REQUEST' : 'UNSUPPORTED_ENDPOINT_TYPE';
     throw new KafkaError(name, `Unsupported endpoint type ${requestedType}`);
   }
   const nameOf = (type: number): string => (type === BROKERS ? 'BROKER' : 'CONTROLLER');
   throw new KafkaError(
-    isOld ? 'INVALID_REQUEST' : 'MISMATCHED_ENDPOINT_TYPE',
+    predatesEndpointType ? 'INVALID_REQUEST' : 'MISMATCHED_ENDPOINT_TYPE',
     `The request was sent to an endpoint of type ${nameOf(expected)}, but we wanted an endpoint of type ${nameOf(requestedType)}`,
   );
 }

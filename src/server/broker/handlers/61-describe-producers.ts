@@ -1,6 +1,6 @@
 /** DescribeProducers, key 61 (KIP-664): the active producers of this broker's replicas, leaders and followers. */
 
-import { oncePerKey } from '../../../common/base/once-per-key.ts';
+import { memoize } from '../../../common/base/once-per-key.ts';
 import { errorCodeOf, errorInfo } from '../../../common/protocol/error-codes.ts';
 import {
   describeProducersRequest,
@@ -19,7 +19,7 @@ export const describeProducers = defineHandler({
   listeners: ['broker'],
   permissions: [checkedByHandler('READ', 'TOPIC')],
   handle(services, request, { access }, reply) {
-    const producersOf = oncePerKey(activeProducers);
+    const producersOf = memoize(activeProducers);
     reply({
       topics: request.topics.map(({ name, partitionIndexes }) => {
         const topicError = checkTopic(services, access, name);

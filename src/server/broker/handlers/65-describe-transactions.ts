@@ -1,7 +1,7 @@
 /** DescribeTransactions, key 65 (KIP-664): the states of transactional ids that this broker coordinates. */
 
 import { inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
-import { oncePerKey } from '../../../common/base/once-per-key.ts';
+import { memoize } from '../../../common/base/once-per-key.ts';
 import { type NamedTopicPartitions, PartitionSet } from '../../../common/base/partition-set.ts';
 import { errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import {
@@ -18,7 +18,7 @@ export const describeTransactions = defineHandler({
   listeners: ['broker'],
   permissions: [checkedByHandler('DESCRIBE', 'TRANSACTIONAL_ID'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle({ transactions }, request, { access }, reply) {
-    const describe = oncePerKey((transactionalId: string) => {
+    const describe = memoize((transactionalId: string) => {
       try {
         access.require('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId);
         const { state, timeoutMs, startTimeMs, producerId, producerEpoch, topics } =
@@ -30,7 +30,7 @@ export const describeTransactions = defineHandler({
           transactionStartTimeMs: startTimeMs,
           producerId,
           producerEpoch,
-          topics: inKafkasOrder(topics)
+          topics: inJavaHashSetOrder(topics)
             .filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name))
             .map(({ name, partitions }) => ({ topic: name, partitions })),
         };
@@ -46,7 +46,7 @@ export const describeTransactions = defineHandler({
 });
 
 // Kafka keeps the partitions of a transaction in one HashSet.
-function inKafkasOrder(topics: readonly NamedTopicPartitions[]): NamedTopicPartitions[] {
+function inJavaHashSetOrder(topics: readonly NamedTopicPartitions[]): NamedTopicPartitions[] {
   const all = topics.flatMap(({ name, partitions }) => partitions.map((index) => ({ name, index })));
   const ordered = new PartitionSet();
   for (const { name, index } of inHashOrder(all, (item) => topicPartitionHash(item.name, item.index)))

@@ -17,7 +17,7 @@ import { checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** Matching a pattern pauses after this time, so that other requests are served. */
-const SLICE_MS = 4;
+const TIME_SLICE_MS = 4;
 
 export const listTransactions = defineHandler({
   request: listTransactionsRequest,
@@ -25,12 +25,12 @@ export const listTransactions = defineHandler({
   versions: { min: 0, max: 2 },
   listeners: ['broker'],
   permissions: [checkedByHandler('DESCRIBE', 'TRANSACTIONAL_ID')],
-  handle(services, request, { link, access }, reply) {
+  handle(services, request, { channel, access }, reply) {
     const { clock, transactions } = services;
     if (transactions.coordinator.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
     if (transactions.coordinator.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
-    const known: ReadonlySet<string> = new Set(TRANSACTION_STATES);
-    const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !known.has(state));
+    const knownStates: ReadonlySet<string> = new Set(TRANSACTION_STATES);
+    const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !knownStates.has(state));
     const candidates = filteredTransactions(services, request).filter(({ transactionalId }) =>
       access.has('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId),
     );
@@ -43,17 +43,17 @@ export const listTransactions = defineHandler({
     const pattern = compileTopicRegex(regex, longestId);
     const transactionStates: typeof candidates = [];
     const remaining = candidates.values();
-    const matchSome = (): void => {
-      const endMs = clock.monotonicMs() + SLICE_MS;
+    const matchNextSlice = (): void => {
+      const endMs = clock.monotonicMs() + TIME_SLICE_MS;
       for (const candidate of remaining) {
         if (pattern.matches(candidate.transactionalId)) transactionStates.push(candidate);
         if (clock.monotonicMs() < endMs) continue;
-        if (link.isConnected()) clock.schedule(0, matchSome);
+        if (channel.isConnected()) clock.schedule(0, matchNextSlice);
         return;
       }
       reply({ unknownStateFilters, transactionStates });
     };
-    matchSome();
+    matchNextSlice();
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -10,7 +10,7 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
-import { expectedHeartbeatMs } from '../groups/join-cost.ts';
+import { estimateHeartbeatProcessingMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 import { requireConsumerGroups } from './group-features.ts';
@@ -24,7 +24,7 @@ export const consumerGroupHeartbeat = defineHandler({
   listeners: ['broker'],
   checkFeature: requireConsumerGroups,
   permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
-  expectedMs: expectedHeartbeatMs,
+  estimatedProcessingMs: estimateHeartbeatProcessingMs,
   handle(services, request, context, reply) {
     requireDescribeOnTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;

@@ -94,7 +94,7 @@ function missingTopic({ access }: RequestContext, name: string): TopicResponse {
     errorCode: isValidTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
     name,
     isInternal: INTERNAL_TOPICS.has(name),
-    topicAuthorizedOperations: access.operationsOn('TOPIC', name),
+    topicAuthorizedOperations: access.authorizedOperations('TOPIC', name),
   };
 }
 
@@ -110,10 +110,10 @@ function knownTopic(
     name: topic.name,
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
-    topicAuthorizedOperations: context.access.operationsOn('TOPIC', topic.name),
+    topicAuthorizedOperations: context.access.authorizedOperations('TOPIC', topic.name),
     partitions: topic.partitions.slice(start, end).map((partition, i) => ({
       partitionIndex: start + i,
-      leaderId: cluster.reachable(partition.leader, context) ? partition.leader : -1,
+      leaderId: cluster.hasListener(partition.leader, context) ? partition.leader : -1,
       leaderEpoch: partition.leaderEpoch,
       replicaNodes: partition.replicas,
       isrNodes: partition.isr,

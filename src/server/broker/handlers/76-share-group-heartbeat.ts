@@ -8,7 +8,7 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from '../../../common/protocol/messages/76-share-group-heartbeat.ts';
-import { expectedHeartbeatMs } from '../groups/join-cost.ts';
+import { estimateHeartbeatProcessingMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
@@ -24,7 +24,7 @@ export const shareGroupHeartbeat = defineHandler({
   listeners: ['broker'],
   checkFeature: requireShareGroups,
   permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
-  expectedMs: expectedHeartbeatMs,
+  estimatedProcessingMs: estimateHeartbeatProcessingMs,
   handle(services, request, context, reply) {
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');

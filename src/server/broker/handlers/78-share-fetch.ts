@@ -22,23 +22,23 @@ export const shareFetch = defineHandler({
     const { share, replicaManager, image } = services;
     const { shareSessionEpoch: epoch, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request;
     const member = shareMemberOf(services, context, request);
-    const acknowledges = request.topics.some(({ partitions }) =>
+    const hasAcknowledgements = request.topics.some(({ partitions }) =>
       partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
     );
     const renewsAndFetches = isRenewAck && [maxBytes, minBytes, maxRecords, maxWaitMs].some((limit) => limit !== 0);
-    if (renewsAndFetches || (epoch === INITIAL_EPOCH && acknowledges)) throw new KafkaError('INVALID_REQUEST');
+    if (renewsAndFetches || (epoch === INITIAL_EPOCH && hasAcknowledgements)) throw new KafkaError('INVALID_REQUEST');
     const session =
       epoch === INITIAL_EPOCH
-        ? share.delivery.openSession(member.groupId, member.memberId, context.link)
+        ? share.delivery.openSession(member.groupId, member.memberId, context.channel)
         : share.delivery.continueSession(member.groupId, member.memberId, epoch);
     if (session === undefined) {
       // The error is delayed by maxWaitMs, because clients retry at once.
       const complete = (): void => reply({ errorCode: ErrorCode.SHARE_SESSION_LIMIT_REACHED });
-      replicaManager.purgatory.waitOrComplete(
+      replicaManager.purgatory.tryCompleteElseWatch(
         { isReady: () => false, complete },
         [share.delivery],
         maxWaitMs,
-        context.link,
+        context.channel,
       );
       return;
     }
@@ -46,7 +46,8 @@ export const shareFetch = defineHandler({
     context.connection.lastFetchMs = context.receivedAtMs;
     context.connection.groupId = request.groupId ?? undefined;
     const call = new ShareFetchCall({ services, request, context, reply, session, groupId: member.groupId });
-    if (acknowledges) acknowledgeAll(services, context, member, request, (results) => call.runAfter(results));
+    if (hasAcknowledgements)
+      acknowledgeAll(services, context, member, request, (results) => call.runAfterAcknowledge(results));
     else call.run();
   },
   errorResponse: (error) => ({ errorCode: error.code }),

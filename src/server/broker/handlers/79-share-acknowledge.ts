@@ -9,7 +9,7 @@ import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
-import { acknowledgeAll, leaderAfterError, shareMemberOf } from './share-acknowledgements.ts';
+import { acknowledgeAll, leaderHintFor, shareMemberOf } from './share-acknowledgements.ts';
 
 export const shareAcknowledge = defineHandler({
   request: shareAcknowledgeRequest,
@@ -32,7 +32,7 @@ export const shareAcknowledge = defineHandler({
           partitionIndex: partition,
           errorCode,
           errorMessage,
-          currentLeader: leaderAfterError(services, context, hints, { topicId, partition, errorCode }),
+          currentLeader: leaderHintFor(services, context, hints, { topicId, partition, errorCode }),
         })),
       }));
       reply({ acquisitionLockTimeoutMs, responses, nodeEndpoints: hints.endpoints });

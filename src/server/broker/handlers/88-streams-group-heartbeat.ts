@@ -14,7 +14,7 @@ import {
 } from '../../../common/protocol/messages/88-streams-group-heartbeat.ts';
 import type { HeartbeatResult } from '../../group-coordinator/streams/heartbeat.ts';
 import { StatusCode, summarizeNames } from '../../group-coordinator/streams/topology.ts';
-import { expectedHeartbeatMs } from '../groups/join-cost.ts';
+import { estimateHeartbeatProcessingMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checkedByHandler, onGroup } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -35,7 +35,7 @@ export const streamsGroupHeartbeat = defineHandler({
     checkedByHandler('CREATE', 'CLUSTER'),
     checkedByHandler('CREATE', 'TOPIC'),
   ],
-  expectedMs: expectedHeartbeatMs,
+  estimatedProcessingMs: estimateHeartbeatProcessingMs,
   handle(services, request, context, reply) {
     const topics = topicsOfTopology(request.topology?.subtopologies ?? []);
     const errorMessage = topicNameError(topics);
@@ -75,7 +75,7 @@ function createMissingTopics(services: BrokerServices, access: Access, result: H
     replicationFactor: replicationFactor || undefined,
     configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
   }));
-  const failures = services.autoTopics.createDefined(topics, 2 * heartbeatIntervalMs);
+  const failures = services.autoTopics.createFromDefinitions(topics, 2 * heartbeatIntervalMs);
   if (failures.length === 0) return result;
   const reasons = summarizeNames(
     failures.map(({ name, reason }) => `${name} (${reason})`),

@@ -37,7 +37,7 @@ export function alterConfigs<R extends AlteredResource>(
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   context: Pick<RequestContext, 'listener' | 'isForwarded' | 'access'>,
   isLegacy: boolean,
-  alter: (passed: R[], reply: Callback<readonly AlterResult[]>) => void,
+  alter: (validResources: R[], reply: Callback<readonly AlterResult[]>) => void,
   reply: Callback<{ responses: readonly AlterResult[] }>,
 ): void {
   const { image, config } = services;
@@ -78,19 +78,19 @@ export function alterConfigs<R extends AlteredResource>(
       localResults.set(resource, { resourceType, resourceName, errorCode: code, errorMessage: message });
     }
   }
-  const passed = resources.filter((resource) => !localResults.has(resource));
+  const validResources = resources.filter((resource) => !localResults.has(resource));
   const finish = (results: readonly AlterResult[]): void => {
-    const controllerResults = new Map(passed.map((resource, i) => [resource, results[i]]));
+    const controllerResults = new Map(validResources.map((resource, i) => [resource, results[i]]));
     const responses = resources.flatMap(
       (resource) => localResults.get(resource) ?? controllerResults.get(resource) ?? [],
     );
     reply({ responses });
   };
-  if (passed.length === 0) {
+  if (validResources.length === 0) {
     finish([]);
     return;
   }
-  alter(passed, (result) => (result instanceof KafkaError ? reply(result) : finish(result)));
+  alter(validResources, (result) => (result instanceof KafkaError ? reply(result) : finish(result)));
 }
 
 // A broker validates the config names before it authorizes. Its errors for broker and logger resources have no message.
@@ -98,7 +98,7 @@ function authorizeOnBroker(access: Access, resource: AlteredResource, isLegacy: 
   const { resourceType } = resource;
   checkConfigNames(resource);
   if (resourceType === RESOURCE_BROKER_LOGGER && isLegacy) return;
-  const denial = configDenial(access, 'ALTER_CONFIGS', resource);
+  const denial = configAuthorizationError(access, 'ALTER_CONFIGS', resource);
   if (denial === undefined) return;
   const isLocal = resourceType === RESOURCE_BROKER || resourceType === RESOURCE_BROKER_LOGGER;
   throw isLocal ? new KafkaError(denial.errorName) : denial;
@@ -112,7 +112,7 @@ function authorizeOnController(access: Access, resource: AlteredResource, isLega
   const isLogger = resourceType === RESOURCE_BROKER_LOGGER;
   if (isLogger && isLegacy) throw new KafkaError('INVALID_REQUEST', 'Unexpected resource type BROKER_LOGGER.');
   // The loggers of a controller need the permission of a node (ControllerApis.handleIncrementalAlterConfigs).
-  const denial = configDenial(access, isLogger ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS', resource);
+  const denial = configAuthorizationError(access, isLogger ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS', resource);
   if (denial !== undefined) throw denial;
 }
 
@@ -130,7 +130,7 @@ export function isConfigResourceType(resourceType: number): boolean {
 }
 
 /** The error when the client may not read or change the configs of a resource. An unknown type is rejected later. */
-export function configDenial(
+export function configAuthorizationError(
   access: Access,
   operation: Operation,
   { resourceType, resourceName }: Pick<AlteredResource, 'resourceType' | 'resourceName'>,

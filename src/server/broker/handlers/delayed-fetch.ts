@@ -51,8 +51,8 @@ export class DelayedFetch {
   }
 
   /** True when the fetch can complete. `changedKey` is the partition that changed; undefined checks all. */
-  canComplete(touched?: object): boolean {
-    const changed = touched === undefined || this.#hasThrottled ? undefined : this.#statuses.get(touched);
+  canComplete(changedKey?: object): boolean {
+    const changed = changedKey === undefined || this.#hasThrottled ? undefined : this.#statuses.get(changedKey);
     if (changed !== undefined) return this.#update(changed);
     for (const status of this.#statuses.values()) if (this.#update(status)) return true;
     return false;
@@ -64,7 +64,7 @@ export class DelayedFetch {
     const { isolation, minBytes, requireLeader, isFollower } = this.#options;
     if (this.#options.isDeleted(partition)) return true;
     try {
-      const log = partition.logFor(requested.currentLeaderEpoch, requireLeader);
+      const log = partition.localLogOrThrow(requested.currentLeaderEpoch, requireLeader);
       if (this.#options.isThrottled(partition)) {
         this.#hasThrottled = true;
         return false;

@@ -34,7 +34,7 @@ const FIRST_VERSION_WITH_REPLICA_STATE = 15;
 const FIRST_VERSION_WITH_LEADER = 16;
 const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
 /** A larger response may be deferred to a later event loop iteration. */
-const LARGE_BYTES = 64 * 1024;
+const LARGE_RESPONSE_BYTES = 64 * 1024;
 /** The maximum response size while other requests are queued for a time slice. */
 export const MAX_BYTES_PER_SLICE = 1024 * 1024;
 
@@ -56,14 +56,14 @@ export class FetchCall {
   readonly #requireLeader: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #fetchHistories: FetchHistories | undefined;
-  readonly #leaders = new LeaderHints();
+  readonly #leaderHints = new LeaderHints();
   /**
    * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
    * validation.
    */
-  readonly #existing: CachedPartition[] = [];
+  readonly #toRead: CachedPartition[] = [];
   readonly #erroneous: LogReadResult[] = [];
-  #isInOrder = true;
+  #isSorted = true;
   #waiting: { readonly delayedFetch: DelayedFetch; watch(key: object): void } | undefined;
 
   constructor(
@@ -84,7 +84,7 @@ export class FetchCall {
       : request.isolationLevel === READ_COMMITTED
         ? 'lastStableOffset'
         : 'highWatermark';
-    if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
+    if (this.#isFollower && context.quotaMeter !== undefined) context.quotaMeter.isExempt = true;
     this.#fetchHistories = this.#isFollower
       ? undefined
       : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
@@ -109,9 +109,17 @@ export class FetchCall {
   #fingerprint(): FetchSender['fingerprint'] {
     const { connection, apiVersion, injectedErrorOf } = this.#context;
     if (injectedErrorOf !== undefined) return undefined;
-    const { admissionEpoch } = this.#services.replicaManager;
+    const { fetchValidationEpoch } = this.#services.replicaManager;
     const { rackId } = this.#request;
-    return [connection.id, apiVersion, this.#replicaId, this.#replicaEpoch, this.#isolation, rackId, admissionEpoch];
+    return [
+      connection.id,
+      apiVersion,
+      this.#replicaId,
+      this.#replicaEpoch,
+      this.#isolation,
+      rackId,
+      fetchValidationEpoch,
+    ];
   }
 
   // A response that the client does not read must not use up the memory of other connections.
@@ -122,8 +130,8 @@ export class FetchCall {
       config.number('fetch.max.bytes'),
       listeners.memory.fairShareBytes,
     );
-    const { meter } = this.#context;
-    return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
+    const { quotaMeter } = this.#context;
+    return quotaMeter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, quotaMeter.maxFetchBytes);
   }
 
   // A large response must not delay queued requests.
@@ -150,25 +158,27 @@ export class FetchCall {
     const isUnauthorizedFollower = this.#isFollower && !this.#context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
     const { partitions, active } = this.#session;
     for (const requested of active) {
-      const errorCode = isUnauthorizedFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
+      const errorCode = isUnauthorizedFollower
+        ? ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        : this.#validatePartition(requested);
       requested.isRejected = errorCode !== ErrorCode.NONE;
       if (requested.isRejected) this.#erroneous.push(missingPartitionResult(requested, errorCode));
-      else this.#existing.push(requested);
+      else this.#toRead.push(requested);
     }
     if (!this.#isFollower && this.#erroneous.length > 1) this.#erroneous.sort(unknownIdsFirst);
-    this.#context.connection.fetched = partitions.size <= MAX_TRACKED_PARTITIONS ? partitions : [];
+    this.#context.connection.fetchedPartitions = partitions.size <= MAX_TRACKED_PARTITIONS ? partitions : [];
     if (this.#erroneous.length === partitions.size) {
       this.#respond([]);
       return;
     }
     if (active.length < partitions.size) partitions.onWake = (requested) => this.#onWake(requested);
     const { scheduler } = this.#services.listeners;
-    if (scheduler.isBudgetExhausted && this.#delayedFetch(LARGE_BYTES).canComplete())
+    if (scheduler.isBudgetExhausted && this.#delayedFetch(LARGE_RESPONSE_BYTES).canComplete())
       scheduler.enqueue(() => this.#serveLater());
     else this.#serve();
   }
 
-  #check({ topicName, partition }: CachedPartition): number {
+  #validatePartition({ topicName, partition }: CachedPartition): number {
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const mayRead = this.#isFollower || this.#context.access.authorize('READ', 'TOPIC', topicName);
     if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -177,7 +187,7 @@ export class FetchCall {
   }
 
   #serveLater(): void {
-    if (!this.#context.link.isConnected()) return;
+    if (!this.#context.channel.isConnected()) return;
     try {
       this.#serve();
     } catch (error) {
@@ -189,11 +199,11 @@ export class FetchCall {
     const countsBytes = this.#request.maxWaitMs > 0 && this.#minBytes > 1;
     const delayedFetch = countsBytes ? this.#delayedFetch(this.#minBytes) : undefined;
     // The first pass only checks the partitions when there is too little data. It reads no records then.
-    const onlyChecks = delayedFetch?.canComplete() === false;
-    const results = this.#readAll(true, onlyChecks);
-    const canComplete = (delayedFetch !== undefined && !onlyChecks) || this.#canComplete(results);
+    const validateOnly = delayedFetch?.canComplete() === false;
+    const results = this.#readAll(true, validateOnly);
+    const canComplete = (delayedFetch !== undefined && !validateOnly) || this.#canComplete(results);
     if (!canComplete) this.#wait(delayedFetch ?? this.#delayedFetch(this.#minBytes));
-    else this.#respond(onlyChecks ? this.#readAll(false) : results);
+    else this.#respond(validateOnly ? this.#readAll(false) : results);
   }
 
   #canComplete(results: readonly LogReadResult[]): boolean {
@@ -216,7 +226,7 @@ export class FetchCall {
       isThrottled: (partition) => this.#isThrottled(partition),
       isDeleted: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
     });
-    for (const requested of this.#existing) {
+    for (const requested of this.#toRead) {
       const found = replicaManager.get(requested.topicName ?? '', requested.partition);
       if (found !== undefined) delayedFetch.watch(found, requested);
     }
@@ -226,24 +236,24 @@ export class FetchCall {
   #wait(delayedFetch: DelayedFetch): void {
     const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
-    this.#context.meter?.pause();
-    const watch = replicaManager.purgatory.waitOrComplete(
+    this.#context.quotaMeter?.pause();
+    const watch = replicaManager.purgatory.tryCompleteElseWatch(
       {
         isClientFetch: !this.#isFollower,
-        isReady: (touched) => touched === this || delayedFetch.canComplete(touched),
+        isReady: (changedKey) => changedKey === this || delayedFetch.canComplete(changedKey),
         complete: () => this.#respond(this.#readAll(false)),
       },
       [this, ...delayedFetch.keys],
       this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
-      this.#context.link,
+      this.#context.channel,
     );
     if (watch !== undefined) this.#waiting = { delayedFetch, watch };
   }
 
   // An idle partition has changed and joins the waiting fetch. The validation from before it went idle still holds.
   #onWake(requested: CachedPartition): void {
-    this.#existing.push(requested);
-    this.#isInOrder = false;
+    this.#toRead.push(requested);
+    this.#isSorted = false;
     if (this.#waiting === undefined) return;
     const { replicaManager } = this.#services;
     const partition = replicaManager.get(requested.topicName ?? '', requested.partition);
@@ -252,19 +262,19 @@ export class FetchCall {
       this.#waiting.watch(partition);
     }
     // A replica that is gone ends the wait.
-    replicaManager.purgatory.touch(partition ?? this);
+    replicaManager.purgatory.checkAndComplete(partition ?? this);
   }
 
   #partitionOf(requested: CachedPartition): Partition {
     return this.#services.replicaManager.getOrThrow(requested.topicName ?? '', requested.partition);
   }
 
-  #readAll(updatesFollower: boolean, onlyChecks = false): LogReadResult[] {
-    this.#context.meter?.resume();
-    let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
-    let minOneMessage = !onlyChecks;
-    if (!this.#isInOrder) this.#existing.sort(byRank);
-    return this.#existing.map((requested) => {
+  #readAll(updatesFollower: boolean, validateOnly = false): LogReadResult[] {
+    this.#context.quotaMeter?.resume();
+    let bytesLeft = validateOnly ? 0 : this.#maxBytes;
+    let minOneMessage = !validateOnly;
+    if (!this.#isSorted) this.#toRead.sort(byRank);
+    return this.#toRead.map((requested) => {
       const result = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);
       if (result.recordsSizeBytes > 0) minOneMessage = false;
       bytesLeft = Math.max(0, bytesLeft - result.recordsSizeBytes);
@@ -282,7 +292,7 @@ export class FetchCall {
       const partition = this.#partitionOf(requested);
       const usesTopicId = requested.topicName !== undefined && this.#context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
       if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
-      partition.logFor(requested.currentLeaderEpoch, this.#requireLeader);
+      partition.localLogOrThrow(requested.currentLeaderEpoch, this.#requireLeader);
       const preferred = this.#preferredReplica(partition, requested.fetchOffset);
       if (preferred !== undefined) return preferredReplicaResult(requested, partition, preferred, this.#fetchHistories);
       const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
@@ -315,7 +325,7 @@ export class FetchCall {
       }
       return this.#toResult(requested, partition, read);
     } catch (error) {
-      return this.#failure(requested, error);
+      return this.#readErrorResult(requested, error);
     }
   }
 
@@ -398,7 +408,7 @@ export class FetchCall {
     return partition.log.abortedTransactions(Math.max(fetchOffset, records.baseOffset), records.nextOffset);
   }
 
-  #failure(requested: CachedPartition, error: unknown): LogReadResult {
+  #readErrorResult(requested: CachedPartition, error: unknown): LogReadResult {
     const { apiVersion } = this.#context;
     let code = errorCodeOf(error);
     if (!(error instanceof KafkaError)) {
@@ -410,14 +420,14 @@ export class FetchCall {
     if (code === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < FIRST_VERSION_WITH_STORAGE_ERROR) {
       code = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
-    const namesLeader = code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH;
-    if (apiVersion < FIRST_VERSION_WITH_LEADER || !namesLeader) return errorResult(requested, code);
+    const needsLeaderHint = code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH;
+    if (apiVersion < FIRST_VERSION_WITH_LEADER || !needsLeaderHint) return errorResult(requested, code);
     const leader = currentLeaderOf(this.#services, this.#context, requested.topicName ?? '', requested.partition);
-    this.#leaders.add(leader);
+    this.#leaderHints.add(leader);
     return errorResult(requested, code, { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch });
   }
 
-  #countReplicated(results: readonly LogReadResult[]): void {
+  #recordReplicationQuota(results: readonly LogReadResult[]): void {
     const { leaderQuota } = this.#services.replicaManager.replication;
     for (const { request, recordsSizeBytes } of results) {
       if (recordsSizeBytes > 0 && leaderQuota.isThrottled(request.topicName ?? '', request.partition)) {
@@ -426,7 +436,7 @@ export class FetchCall {
     }
   }
 
-  #countConsumed(results: readonly LogReadResult[]): void {
+  #recordConsumption(results: readonly LogReadResult[]): void {
     const { replicaManager, clock } = this.#services;
     for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of results) {
       if (recordsSizeBytes === 0) continue;
@@ -452,20 +462,20 @@ export class FetchCall {
   }
 
   #respond(results: readonly LogReadResult[]): void {
-    const { meter } = this.#context;
-    if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(results))) {
+    const { quotaMeter } = this.#context;
+    if (quotaMeter !== undefined && !this.#isFollower && !quotaMeter.mayFetch(recordsSizeOf(results))) {
       this.#respondThrottled(results);
       return;
     }
     const all = this.#erroneous.length === 0 ? results : [...results, ...this.#erroneous];
     const { error, sessionId, results: toSend } = this.#session.respond(all);
-    if (this.#isFollower) this.#countReplicated(toSend);
-    else this.#countConsumed(toSend);
+    if (this.#isFollower) this.#recordReplicationQuota(toSend);
+    else this.#recordConsumption(toSend);
     this.#reply({
       errorCode: error === undefined ? 0 : ErrorCode[error],
       sessionId,
       responses: groupByTopic(toSend),
-      nodeEndpoints: this.#isFollower ? undefined : this.#leaders.endpoints,
+      nodeEndpoints: this.#isFollower ? undefined : this.#leaderHints.endpoints,
     });
   }
 }

@@ -4,13 +4,13 @@ import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION } from '../../../common/c
 import type { BrokerServices } from '../requests/services.ts';
 
 /** Consumer groups (KIP-848) need the cluster's feature and this broker's configuration. */
-export const requireConsumerGroups = requirement(GROUP_VERSION, 'consumer');
+export const requireConsumerGroups = featureCheck(GROUP_VERSION, 'consumer');
 /** Streams groups (KIP-1071) need both, too. */
-export const requireStreamsGroups = requirement(STREAMS_VERSION, 'streams');
+export const requireStreamsGroups = featureCheck(STREAMS_VERSION, 'streams');
 /** Share groups (KIP-932) need only the feature. */
-export const requireShareGroups = requirement(SHARE_VERSION);
+export const requireShareGroups = featureCheck(SHARE_VERSION);
 
-function requirement(feature: string, protocol?: string) {
+function featureCheck(feature: string, protocol?: string) {
   return ({ image, config }: BrokerServices): void => {
     const isListed = protocol === undefined || config.list('group.coordinator.rebalance.protocols').includes(protocol);
     if (image.featureLevel(feature) < 1 || !isListed) throw new KafkaError('UNSUPPORTED_VERSION');

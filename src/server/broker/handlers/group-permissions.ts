@@ -9,7 +9,7 @@ interface DescribedGroup {
 }
 
 /** The topics that a description reveals. */
-interface TopicRule<G> {
+interface TopicAuthorization<G> {
   topicsOf(group: G): readonly (string | undefined)[];
   /** Kafka's message when the client may not describe one of them. */
   readonly message: string;
@@ -23,16 +23,16 @@ export function describeAuthorizedGroups<G extends DescribedGroup>(
   access: Access,
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   describe: (groupIds: readonly string[]) => readonly G[],
-  rule?: TopicRule<NoInfer<G>>,
+  topicAuthorization?: TopicAuthorization<NoInfer<G>>,
 ) {
   const [groupIds, denied] = partitionBy(request.groupIds, (groupId) => access.authorize('DESCRIBE', 'GROUP', groupId));
   const visible = describe(groupIds).map((group) => {
     const { groupId = '', errorCode } = group;
-    if (rule?.topicsOf(group).some((topic = '') => !access.authorize('DESCRIBE', 'TOPIC', topic))) {
-      return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: rule.message };
+    if (topicAuthorization?.topicsOf(group).some((topic = '') => !access.authorize('DESCRIBE', 'TOPIC', topic))) {
+      return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: topicAuthorization.message };
     }
     if (errorCode || !request.includeAuthorizedOperations) return group;
-    return { ...group, authorizedOperations: access.operationsOn('GROUP', groupId) };
+    return { ...group, authorizedOperations: access.authorizedOperations('GROUP', groupId) };
   });
   const deniedResults = denied.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
   return { groups: [...deniedResults, ...visible] };

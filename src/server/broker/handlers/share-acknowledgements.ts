@@ -54,25 +54,25 @@ export function acknowledgeAll(
       getOrInsert(results, topicId, () => new Map()).set(partitionIndex, { batches, errorCode: 0, errorMessage: null });
     }
   }
-  let runningCount = 1;
+  let pendingCount = 1;
   let hasWork = false;
   const acknowledge = (topic: string, index: number, result: PartitionAcknowledgeResult): void => {
     hasWork = true;
     result.errorCode = injectedErrorOf?.(topic, index) ?? ErrorCode.NONE;
     if (result.errorCode !== ErrorCode.NONE) return;
     const partition = replicaManager.get(topic, index);
-    const share = partition && delivery.find(groupId, partition)?.share;
+    const share = partition && delivery.find(groupId, partition)?.sharePartition;
     if (share === undefined) {
       // Kafka returns this even when the partition has another leader (SharePartitionManager.acknowledge).
       result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       result.errorMessage = errorInfo(result.errorCode).message;
       return;
     }
-    runningCount++;
+    pendingCount++;
     share.acknowledge(memberId, result.batches, (error) => {
       result.errorCode = error === undefined ? ErrorCode.NONE : errorCodeOf(error);
       result.errorMessage = error?.detail ?? null;
-      if (--runningCount === 0) done(results);
+      if (--pendingCount === 0) done(results);
     });
   };
   for (const [topicId, partitions] of results) {
@@ -85,13 +85,13 @@ export function acknowledgeAll(
       else if (result.batches.length > 0) acknowledge(topic.name, index, result);
     }
   }
-  if (!hasWork) keepErrors(results);
-  if (--runningCount === 0) done(results);
+  if (!hasWork) retainOnlyErrors(results);
+  if (--pendingCount === 0) done(results);
 }
 
 // Kafka lists partitions without acknowledgements only if another partition has some
 // (KafkaApis.handleAcknowledgements).
-function keepErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
+function retainOnlyErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
   for (const [topicId, partitions] of results) {
     for (const [index, { errorCode }] of partitions) if (errorCode === ErrorCode.NONE) partitions.delete(index);
     if (partitions.size === 0) results.delete(topicId);
@@ -102,7 +102,7 @@ function keepErrors(results: ByPartition<PartitionAcknowledgeResult>): void {
  * The current leader to return with an error, which is also added to `hints`; undefined when the error is not about
  * leadership.
  */
-export function leaderAfterError(
+export function leaderHintFor(
   services: BrokerServices,
   context: RequestContext,
   hints: LeaderHints,

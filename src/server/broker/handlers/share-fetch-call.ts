@@ -15,7 +15,7 @@ import type { DeliveredRecords, ShareLeader } from '../share/share-leader.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
 import { MAX_BYTES_PER_SLICE } from './fetch-call.ts';
-import { type ByPartition, leaderAfterError, type PartitionAcknowledgeResult } from './share-acknowledgements.ts';
+import { type ByPartition, leaderHintFor, type PartitionAcknowledgeResult } from './share-acknowledgements.ts';
 
 export interface ShareFetchOptions {
   readonly services: BrokerServices;
@@ -36,7 +36,7 @@ interface PartitionResponse {
   acquiredRecords: readonly AcquiredRecords[];
 }
 
-interface PartitionSource {
+interface PartitionStatus {
   readonly entry: SessionPartition;
   readonly leader: ShareLeader;
   /** The available bytes at the last check. */
@@ -55,11 +55,11 @@ export class ShareFetchCall implements DelayedOperation {
   readonly isClientFetch = true;
   readonly #options: ShareFetchOptions;
   readonly #nextEpoch: number;
-  readonly #sources: PartitionSource[] = [];
+  readonly #statuses: PartitionStatus[] = [];
   readonly #responses: ByPartition<PartitionResponse> = new Map();
-  readonly #hints = new LeaderHints();
+  readonly #leaderHints = new LeaderHints();
   /** The partitions by their purgatory watch keys. */
-  readonly #watched = new Map<object, PartitionSource>();
+  readonly #watched = new Map<object, PartitionStatus>();
   #minBytes = 0;
   #availableBytes = 0;
   #areAllLoading = false;
@@ -71,11 +71,11 @@ export class ShareFetchCall implements DelayedOperation {
 
   get #limitBytes(): number {
     const { request, services, context } = this.#options;
-    const maxBytes = Math.min(request.maxBytes, context.meter?.maxFetchBytes ?? request.maxBytes);
+    const maxBytes = Math.min(request.maxBytes, context.quotaMeter?.maxFetchBytes ?? request.maxBytes);
     return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.fairShareBytes);
   }
 
-  runAfter(acknowledged: ByPartition<PartitionAcknowledgeResult>): void {
+  runAfterAcknowledge(acknowledged: ByPartition<PartitionAcknowledgeResult>): void {
     for (const [topicId, partitions] of acknowledged) {
       for (const [partition, { errorCode, errorMessage }] of partitions) {
         const response = this.#responseOf(topicId, partition);
@@ -104,20 +104,21 @@ export class ShareFetchCall implements DelayedOperation {
   #start(): void {
     const { services, request, context, session } = this.#options;
     if (request.shareSessionEpoch === FINAL_EPOCH) session.close();
-    if (session.isOpen && !request.isRenewAck && context.link.isConnected()) this.#findSources();
+    if (session.isOpen && !request.isRenewAck && context.channel.isConnected()) this.#resolvePartitions();
     const waitedMs = services.clock.monotonicMs() - context.receivedAtMs;
     const waitMs = Math.ceil(Math.min(request.maxWaitMs, services.fetch.maxFetchWaitMs) - waitedMs);
     this.#minBytes = Math.min(request.minBytes, this.#limitBytes);
-    this.#areAllLoading = this.#sources.every(({ leader }) => leader.share === undefined);
-    if (this.#sources.length === 0 || this.isReady()) this.complete();
+    this.#areAllLoading = this.#statuses.every(({ leader }) => leader.sharePartition === undefined);
+    if (this.#statuses.length === 0 || this.isReady()) this.complete();
     else {
-      for (const source of this.#sources) this.#watched.set(source.leader, source).set(source.leader.partition, source);
+      for (const status of this.#statuses)
+        this.#watched.set(status.leader, status).set(status.leader.partition, status);
       const keys = [session, ...this.#watched.keys()];
-      services.replicaManager.purgatory.waitOrComplete(this, keys, waitMs, context.link);
+      services.replicaManager.purgatory.tryCompleteElseWatch(this, keys, waitMs, context.channel);
     }
   }
 
-  #findSources(): void {
+  #resolvePartitions(): void {
     const { services, request, context, session, groupId } = this.#options;
     const { shareAcquireMode: mode, maxRecords, maxBytes } = request;
     // Kafka has no better error for it (ShareAcquireMode.forId).
@@ -126,15 +127,15 @@ export class ShareFetchCall implements DelayedOperation {
       const { topicId, topicName, partition: index } = entry;
       const fault = context.injectedErrorOf?.(topicName ?? '', index);
       try {
-        if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
-        else if (fault !== undefined) this.#report(entry, fault);
+        if (topicName === undefined) this.#addToResponse(entry, ErrorCode.UNKNOWN_TOPIC_ID);
+        else if (fault !== undefined) this.#addToResponse(entry, fault);
         else if (!context.access.authorize('READ', 'TOPIC', topicName))
-          this.#report(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+          this.#addToResponse(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (services.image.topicById(topicId)?.partitions[index] === undefined) {
-          this.#report(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+          this.#addToResponse(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         } else if (maxRecords !== 0 && maxBytes > 0) {
           const partition = services.replicaManager.getOrThrow(topicName, index);
-          this.#sources.push({ entry, leader: services.share.delivery.findOrLoad(groupId, partition), sizeBytes: 0 });
+          this.#statuses.push({ entry, leader: services.share.delivery.findOrLoad(groupId, partition), sizeBytes: 0 });
         }
       } catch (error) {
         this.#fail(entry, error);
@@ -142,27 +143,27 @@ export class ShareFetchCall implements DelayedOperation {
     }
   }
 
-  isReady(touched?: object): boolean {
+  isReady(changedKey?: object): boolean {
     if (!this.#options.session.isOpen) return true;
-    const changed = touched && this.#watched.get(touched);
-    if (changed !== undefined && !this.#check(changed)) return false;
+    const changed = changedKey && this.#watched.get(changedKey);
+    if (changed !== undefined && !this.#updateAvailableBytes(changed)) return false;
     // Other members may have taken records that were counted before.
     this.#availableBytes = 0;
-    for (const source of this.#sources) source.sizeBytes = 0;
-    return this.#sources.some((source) => this.#check(source));
+    for (const status of this.#statuses) status.sizeBytes = 0;
+    return this.#statuses.some((status) => this.#updateAvailableBytes(status));
   }
 
   /**
    * Updates the available bytes of a partition; true when the fetch can complete. A failed load does not complete it,
    * because clients would retry at once.
    */
-  #check(source: PartitionSource): boolean {
-    const { leader } = source;
+  #updateAvailableBytes(status: PartitionStatus): boolean {
+    const { leader } = status;
     if (!leader.partition.isLeader) return true;
     try {
       const sizeBytes = leader.availableBytes(this.#minBytes);
-      this.#availableBytes += sizeBytes - source.sizeBytes;
-      source.sizeBytes = sizeBytes;
+      this.#availableBytes += sizeBytes - status.sizeBytes;
+      status.sizeBytes = sizeBytes;
       return this.#availableBytes >= this.#minBytes && leader.fetchOffset() !== undefined;
     } catch {
       // The read meets the same error and reports it.
@@ -172,25 +173,25 @@ export class ShareFetchCall implements DelayedOperation {
 
   complete(): void {
     const { services, session, groupId, reply, context } = this.#options;
-    context.meter?.resume();
+    context.quotaMeter?.resume();
     // The member may have sent another request on another connection.
     const isSuperseded = session.epoch !== this.#nextEpoch;
     // Kafka locks the records first, and drops them from a response that is above the quota. They would stay locked and
     // lose a delivery attempt. Here the records are delivered, and the next request has to pause.
-    const mayFetch = context.meter?.mayFetch(0) ?? true;
+    const mayFetch = context.quotaMeter?.mayFetch(0) ?? true;
     if (session.isOpen && !isSuperseded && mayFetch) this.#deliver();
     reply({
       errorCode: isSuperseded ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
       acquisitionLockTimeoutMs: services.share.delivery.settings(groupId).lockDurationMs,
       responses: [...this.#responses].map(([topicId, responses]) => ({ topicId, partitions: [...responses.values()] })),
-      nodeEndpoints: this.#hints.endpoints,
+      nodeEndpoints: this.#leaderHints.endpoints,
     });
   }
 
   #deliver(): void {
     const { services, request, session } = this.#options;
     const { maxRecords, batchSize, shareAcquireMode } = request;
-    const demand = {
+    const acquireRequest = {
       memberId: session.memberId,
       maxRecords,
       batchSize,
@@ -200,19 +201,19 @@ export class ShareFetchCall implements DelayedOperation {
       ? Math.min(this.#limitBytes, MAX_BYTES_PER_SLICE)
       : this.#limitBytes;
     let sizeBytes = 0;
-    for (const { entry, leader } of this.#sources) {
+    for (const { entry, leader } of this.#statuses) {
       if (leader.error !== undefined) this.#fail(entry, leader.error);
       if (leader.fetchOffset() === undefined) continue;
       try {
-        const mayRead = demand.maxRecords > 0 && sizeBytes < maxBytes && leader.availableBytes(1) > 0;
-        const delivered = mayRead ? leader.deliver(demand, maxBytes - sizeBytes, sizeBytes === 0) : undefined;
-        this.#report(entry, ErrorCode.NONE, delivered);
+        const mayRead = acquireRequest.maxRecords > 0 && sizeBytes < maxBytes && leader.availableBytes(1) > 0;
+        const delivered = mayRead ? leader.deliver(acquireRequest, maxBytes - sizeBytes, sizeBytes === 0) : undefined;
+        this.#addToResponse(entry, ErrorCode.NONE, delivered);
         if (delivered === undefined) continue;
         session.markServed(entry);
         sizeBytes += delivered.records.length;
-        for (const range of delivered.acquiredRecords) demand.maxRecords -= sizeOf(range);
+        for (const range of delivered.acquiredRecords) acquireRequest.maxRecords -= sizeOf(range);
         // Kafka responds with the partition that is loaded first. librdkafka's test 0179 relies on it.
-        if (this.#areAllLoading && sizeBytes >= this.#minBytes) demand.maxRecords = 0;
+        if (this.#areAllLoading && sizeBytes >= this.#minBytes) acquireRequest.maxRecords = 0;
       } catch (error) {
         this.#fail(entry, error);
       }
@@ -223,11 +224,11 @@ export class ShareFetchCall implements DelayedOperation {
     if (!(error instanceof KafkaError)) {
       this.#options.services.logger.error(`reading ${entry.topicName}-${entry.partition} failed`, error);
     }
-    this.#report(entry, errorCodeOf(error));
+    this.#addToResponse(entry, errorCodeOf(error));
   }
 
   /** Adds a partition to the response. An incremental response omits partitions with nothing new. */
-  #report(entry: SessionPartition, errorCode: number, delivered?: DeliveredRecords): void {
+  #addToResponse(entry: SessionPartition, errorCode: number, delivered?: DeliveredRecords): void {
     const { services, request, context } = this.#options;
     if (request.shareSessionEpoch !== INITIAL_EPOCH) {
       if (!entry.mustRespond && errorCode === ErrorCode.NONE && delivered === undefined) return;
@@ -236,7 +237,7 @@ export class ShareFetchCall implements DelayedOperation {
     const { topicId, partition } = entry;
     const response = Object.assign(this.#responseOf(topicId, partition), delivered);
     response.errorCode = errorCode;
-    response.currentLeader = leaderAfterError(services, context, this.#hints, { topicId, partition, errorCode });
+    response.currentLeader = leaderHintFor(services, context, this.#leaderHints, { topicId, partition, errorCode });
   }
 
   #responseOf(topicId: Uuid, partition: number): PartitionResponse {

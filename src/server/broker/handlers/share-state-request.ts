@@ -10,16 +10,16 @@ import { errorFields } from '../../group-coordinator/responses.ts';
 import type { SharePartitionKey } from '../../share/persister.ts';
 import type { HandlerError } from '../requests/handler.ts';
 
-interface Indexed {
+interface PartitionEntry {
   readonly partition: number;
 }
 
-interface Topic<P extends Indexed = Indexed> {
+interface Topic<P extends PartitionEntry = PartitionEntry> {
   readonly topicId: Uuid;
   readonly partitions: readonly P[];
 }
 
-interface StateRequest<P extends Indexed> {
+interface StateRequest<P extends PartitionEntry> {
   readonly groupId: string;
   readonly topics: readonly Topic<P>[];
 }
@@ -29,7 +29,7 @@ interface StateRequest<P extends Indexed> {
  * result are copied into the response. As in Kafka, a request without a group id or with an empty topic gets no
  * results.
  */
-export function handleEachPartition<P extends Indexed>(
+export function handleEachPartition<P extends PartitionEntry>(
   { groupId, topics }: StateRequest<P>,
   reply: (response: { results: Topic[] }) => void,
   handle: (key: SharePartitionKey, entry: P, done: Callback<object | undefined>, earlier: readonly P[]) => void,
@@ -56,17 +56,17 @@ export function handleEachPartition<P extends Indexed>(
             (result) => partitionDone(partitionResponse(partition, result)),
             earlier,
           ),
-        (partitions: Indexed[]) => topicDone({ topicId, partitions }),
+        (partitions: PartitionEntry[]) => topicDone({ topicId, partitions }),
       ),
     (results: Topic[]) => reply({ results }),
   );
 }
 
-function partitionResponse(partition: number, result: object | undefined): Indexed {
+function partitionResponse(partition: number, result: object | undefined): PartitionEntry {
   return { partition, ...(result instanceof KafkaError ? errorFields(errorCodeOf(result), result.detail) : result) };
 }
 
-export function failEachPartition({ code }: HandlerError, { topics }: StateRequest<Indexed>) {
+export function failEachPartition({ code }: HandlerError, { topics }: StateRequest<PartitionEntry>) {
   return {
     results: topics.map(({ topicId, partitions }) => ({
       topicId,

@@ -3,10 +3,10 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { BrokerRegistrationRequest } from '../../../common/protocol/messages/62-broker-registration.ts';
 import type { BrokerHeartbeatResponseInput } from '../../../common/protocol/messages/63-broker-heartbeat.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 
-export interface BrokerLifecycleOptions extends FromNode<'clock' | 'logger' | 'config'> {
+export interface BrokerLifecycleOptions extends PickNodeContext<'clock' | 'logger' | 'config'> {
   readonly channel: Pick<ControllerChannel, 'registerBroker' | 'heartbeat'>;
   /** The current registration data of this broker. */
   registration(): BrokerRegistrationRequest;
@@ -23,7 +23,7 @@ export interface BrokerLifecycleOptions extends FromNode<'clock' | 'logger' | 'c
   readonly onFatal: (error: KafkaError) => void;
 }
 
-const RETRY_MS = 50;
+const RETRY_BACKOFF_MS = 50;
 const RETRIABLE: ReadonlySet<string> = new Set([
   'DUPLICATE_BROKER_REGISTRATION',
   'REQUEST_TIMED_OUT',
@@ -41,7 +41,7 @@ export class BrokerLifecycle {
   #isCaughtUp = false;
   #wantsFence = true;
   readonly #offlineDirectories: Uuid[] = [];
-  #isUnfenced = false;
+  #wasEverUnfenced = false;
   #isFenced = true;
   #wantsShutDown = false;
   #onMayShutDown: (() => void) | undefined;
@@ -112,22 +112,22 @@ export class BrokerLifecycle {
       onFatal(new KafkaError('REQUEST_TIMED_OUT', `${message}; the last response was ${error.errorName}`));
       return;
     }
-    this.#timer = clock.schedule(RETRY_MS, () => this.#register());
+    this.#timer = clock.schedule(RETRY_BACKOFF_MS, () => this.#register());
   }
 
   /**
    * Called when new metadata was applied. A broker that starts or stops reports its progress at once. So does every broker while
    * another one stops, because that one may leave only when all have read its new leaders.
    */
-  metadataAdvanced(): void {
-    const isSettled = this.#isCaughtUp && this.#isUnfenced && !this.#wantsShutDown;
-    if (!isSettled || this.#options.isOtherBrokerShuttingDown()) this.#heartbeatSoon(0);
+  onMetadataApplied(): void {
+    const isRunning = this.#isCaughtUp && this.#wasEverUnfenced && !this.#wantsShutDown;
+    if (!isRunning || this.#options.isOtherBrokerShuttingDown()) this.#scheduleHeartbeat(0);
   }
 
   /** Asks the controller to fence or unfence a ready broker. A fenced broker loses all its leaderships. */
   fence(isFenced: boolean): void {
     this.#wantsFence = isFenced;
-    this.#heartbeatSoon(0);
+    this.#scheduleHeartbeat(0);
   }
 
   /** Reports at once to the controller that the disk of a data dir has failed. */
@@ -140,12 +140,12 @@ export class BrokerLifecycle {
       const reason = `the controller could not be notified within log.dir.failure.timeout.ms (${directoryFailureTimeoutMs} ms)`;
       onFatal(new KafkaError('KAFKA_STORAGE_ERROR', `a data directory has failed, and ${reason}`));
     });
-    this.#heartbeatSoon(0);
+    this.#scheduleHeartbeat(0);
   }
 
   /** Reports the cordoned data dirs at once. */
   configsChanged(): void {
-    if (this.#isCaughtUp) this.#heartbeatSoon(1);
+    if (this.#isCaughtUp) this.#scheduleHeartbeat(1);
   }
 
   /** Asks the controller for a controlled shutdown. Calls `done` when the leaderships have moved, or after `timeoutMs`. */
@@ -163,7 +163,7 @@ export class BrokerLifecycle {
     this.#shutDownTimer = this.#options.clock.schedule(timeoutMs, finish);
     this.#onMayShutDown = finish;
     this.#wantsShutDown = true;
-    this.#heartbeatSoon(0);
+    this.#scheduleHeartbeat(0);
   }
 
   close(): void {
@@ -173,7 +173,7 @@ export class BrokerLifecycle {
     this.#shutDownTimer?.cancel();
   }
 
-  #heartbeatSoon(delayMs: number): void {
+  #scheduleHeartbeat(delayMs: number): void {
     if (this.#isClosed || this.#brokerEpoch < 0) return;
     if (delayMs === 0 && !this.#isHeartbeatPending) {
       this.#timer?.cancel();
@@ -209,7 +209,7 @@ export class BrokerLifecycle {
         this.#isHeartbeatPending = false;
         if (response instanceof KafkaError) {
           if (!this.#isClosed) this.#options.logger.warn(`heartbeat failed: ${response.errorName}`);
-          this.#scheduleNext(RETRY_MS);
+          this.#scheduleNext(RETRY_BACKOFF_MS);
           return;
         }
         if (offlineLogDirs.length === this.#offlineDirectories.length) {
@@ -218,7 +218,7 @@ export class BrokerLifecycle {
         }
         this.#handleResponse(response);
         // Kafka also asks this often for the permission to stop (BrokerLifecycleManager).
-        this.#scheduleNext(this.#onMayShutDown === undefined ? undefined : RETRY_MS);
+        this.#scheduleNext(this.#onMayShutDown === undefined ? undefined : RETRY_BACKOFF_MS);
       },
     );
   }
@@ -226,7 +226,7 @@ export class BrokerLifecycle {
   #scheduleNext(delayMs = this.#options.config.number('broker.heartbeat.interval.ms')): void {
     if (this.#isClosed) return;
     if (this.#needsHeartbeat) this.#heartbeat();
-    else if (!this.#isHeartbeatPending) this.#heartbeatSoon(delayMs);
+    else if (!this.#isHeartbeatPending) this.#scheduleHeartbeat(delayMs);
   }
 
   #handleResponse(response: BrokerHeartbeatResponseInput): void {
@@ -239,8 +239,8 @@ export class BrokerLifecycle {
       this.#options.onCaughtUp();
       this.fence(false);
     }
-    if (!isFenced && !this.#isUnfenced) {
-      this.#isUnfenced = true;
+    if (!isFenced && !this.#wasEverUnfenced) {
+      this.#wasEverUnfenced = true;
       this.#options.onUnfenced();
     }
     if (shouldShutDown) this.#onMayShutDown?.();

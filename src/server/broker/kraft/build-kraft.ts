@@ -85,11 +85,11 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
       controllerHost.leaderChanged(leader);
       channel.leaderChanged();
     },
-    onAdvanced: () => {
+    onMetadataApplied: () => {
       if (raft.hasCaughtUp) options.onMetadataCurrent();
-      controllerHost.committed();
-      registrar?.metadataAdvanced();
-      lifecycle.metadataAdvanced();
+      controllerHost.onMetadataApplied();
+      registrar?.onMetadataApplied();
+      lifecycle.onMetadataApplied();
     },
     onFatal,
   });

@@ -5,10 +5,10 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { BrokerLifecycle } from './broker-lifecycle.ts';
 
-export interface ControlledShutdownOptions extends FromNode<'nodeId' | 'clock' | 'image'> {
+export interface ControlledShutdownOptions extends PickNodeContext<'nodeId' | 'clock' | 'image'> {
   readonly raft: RaftNode;
   readonly lifecycle: BrokerLifecycle;
   /** True when the broker has failed, e.g. because of its disk; the shutdown then waits for nothing. */
@@ -22,7 +22,7 @@ const NO_RESPONSE_TIMEOUT_MS = 4000;
 const CONFIRMATION_TIMEOUT_MS = 3000;
 /** The time that a controller waits for brokers that shut down with it. */
 const OTHER_BROKERS_TIMEOUT_MS = 2000;
-const CHECK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
 /**
  * Asks the controller to move this broker's leaderships away. Resolves when it agrees, or is no longer expected to
@@ -77,7 +77,7 @@ function poll(clock: Clock, isDone: () => boolean): Promise<void> {
   return new Promise((resolve) => {
     const check = (): void => {
       if (isDone()) resolve();
-      else clock.schedule(CHECK_MS, check);
+      else clock.schedule(POLL_INTERVAL_MS, check);
     };
     check();
   });

@@ -3,10 +3,10 @@ import type { DiskLimits } from '../../metadata/controller/topics/topic-director
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { LeaderAndEpoch } from '../../raft/raft-types.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
 export interface ControllerHostOptions
-  extends FromNode<
+  extends PickNodeContext<
     'nodeId' | 'clusterId' | 'incarnationId' | 'clock' | 'random' | 'logger' | 'config' | 'loader' | 'reserves'
   > {
   readonly raft: RaftNode;
@@ -66,7 +66,7 @@ export class ControllerHost {
   }
 
   /** Called when the loader has applied more of the committed log. */
-  committed(): void {
+  onMetadataApplied(): void {
     this.controller.handleCommitted(this.#options.loader.lastAppliedOffset);
   }
 

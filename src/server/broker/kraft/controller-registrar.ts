@@ -1,15 +1,15 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { ControllerRegistrationRequest } from '../../../common/protocol/messages/70-controller-registration.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 
-export interface ControllerRegistrarOptions extends FromNode<'clock' | 'logger' | 'image'> {
+export interface ControllerRegistrarOptions extends PickNodeContext<'clock' | 'logger' | 'image'> {
   readonly channel: Pick<ControllerChannel, 'registerController'>;
   registration(): ControllerRegistrationRequest;
 }
 
-const RETRY_MS = 100;
+const RETRY_BACKOFF_MS = 100;
 
 /**
  * Registers this controller in the metadata (KIP-919), so that the cluster knows its feature levels. Each process
@@ -25,7 +25,7 @@ export class ControllerRegistrar {
     this.#options = options;
   }
 
-  metadataAdvanced(): void {
+  onMetadataApplied(): void {
     if (this.#isClosed || this.#isRegistering || this.#timer !== undefined) return;
     const { image, channel, clock, logger, registration } = this.#options;
     // The metadata version decides whether registrations exist, and it is unknown before the first feature levels.
@@ -39,9 +39,9 @@ export class ControllerRegistrar {
       }
       this.#isRegistering = false;
       if (this.#isClosed) return;
-      this.#timer = clock.schedule(RETRY_MS, () => {
+      this.#timer = clock.schedule(RETRY_BACKOFF_MS, () => {
         this.#timer = undefined;
-        this.metadataAdvanced();
+        this.onMetadataApplied();
       });
     });
   }

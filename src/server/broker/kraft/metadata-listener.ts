@@ -1,15 +1,15 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { CommittedBatch, LeaderAndEpoch, RaftListener, SnapshotContent } from '../../raft/raft-types.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
-export interface MetadataListenerOptions extends FromNode<'clock' | 'logger' | 'config' | 'loader'> {
+export interface MetadataListenerOptions extends PickNodeContext<'clock' | 'logger' | 'config' | 'loader'> {
   readonly raft: RaftNode;
   /** Called with the records that the directory was formatted with. The first active controller writes them into the log. */
   readonly onBootstrap: (values: readonly Buffer[]) => void;
   readonly onLeaderChange: (leader: LeaderAndEpoch) => void;
   /** Called after committed records or a snapshot were applied. */
-  readonly onAdvanced: () => void;
+  readonly onMetadataApplied: () => void;
   /** Called when the committed log cannot be applied: the node must stop. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -20,10 +20,10 @@ const CHECK_INTERVAL_MS = 2000;
 /** Applies the committed metadata log to the loader, and takes regular snapshots. */
 export class MetadataListener implements RaftListener {
   readonly #options: MetadataListenerOptions;
-  #newBytes = 0;
-  #newestTimestampMs = 0;
-  #oldestNewMs: number | undefined;
-  #timer: Timer | undefined;
+  #bytesSinceLastSnapshot = 0;
+  #lastContainedLogTimestamp = 0;
+  #firstCommitSinceSnapshotMs: number | undefined;
+  #snapshotTimer: Timer | undefined;
   #checkTimer: Timer | undefined;
   #isClosed = false;
 
@@ -33,14 +33,14 @@ export class MetadataListener implements RaftListener {
 
   handleCommit(batches: readonly CommittedBatch[]): void {
     const { loader, clock } = this.#options;
-    this.#guard(() => loader.handleCommit(batches));
+    this.#runOrFail(() => loader.handleCommit(batches));
     for (const batch of batches) {
-      this.#newestTimestampMs = batch.appendTimestamp;
-      for (const value of batch.values) this.#newBytes += value.length;
+      this.#lastContainedLogTimestamp = batch.appendTimestamp;
+      for (const value of batch.values) this.#bytesSinceLastSnapshot += value.length;
     }
-    this.#oldestNewMs ??= clock.monotonicMs();
+    this.#firstCommitSinceSnapshotMs ??= clock.monotonicMs();
     this.#maybeSnapshot();
-    this.#options.onAdvanced();
+    this.#options.onMetadataApplied();
   }
 
   handleLoadBootstrap(values: readonly Buffer[]): void {
@@ -50,11 +50,11 @@ export class MetadataListener implements RaftListener {
   handleLoadSnapshot(snapshot: SnapshotContent): void {
     const { loader } = this.#options;
     const { offset, epoch } = snapshot.snapshotId;
-    this.#guard(() => loader.handleLoadSnapshot(snapshot.values, offset, epoch));
-    this.#newestTimestampMs = snapshot.lastContainedLogTimestamp;
-    this.#newBytes = 0;
-    this.#oldestNewMs = undefined;
-    this.#options.onAdvanced();
+    this.#runOrFail(() => loader.handleLoadSnapshot(snapshot.values, offset, epoch));
+    this.#lastContainedLogTimestamp = snapshot.lastContainedLogTimestamp;
+    this.#bytesSinceLastSnapshot = 0;
+    this.#firstCommitSinceSnapshotMs = undefined;
+    this.#options.onMetadataApplied();
   }
 
   handleLeaderChange(leader: LeaderAndEpoch): void {
@@ -72,7 +72,7 @@ export class MetadataListener implements RaftListener {
     if (!this.#isClosed) this.#checkTimer = clock.schedule(CHECK_INTERVAL_MS, check, true);
   }
 
-  #guard(run: () => void): void {
+  #runOrFail(run: () => void): void {
     try {
       run();
     } catch (error) {
@@ -83,16 +83,17 @@ export class MetadataListener implements RaftListener {
 
   #maybeSnapshot(): void {
     const { clock, config, raft, loader } = this.#options;
-    const maxNewBytes = config.number('metadata.log.max.record.bytes.between.snapshots');
-    if (this.#newBytes >= maxNewBytes || raft.needsSnapshot(loader.lastAppliedOffset + 1)) {
+    const maxBytesBetweenSnapshots = config.number('metadata.log.max.record.bytes.between.snapshots');
+    if (this.#bytesSinceLastSnapshot >= maxBytesBetweenSnapshots || raft.needsSnapshot(loader.lastAppliedOffset + 1)) {
       this.#snapshot();
       return;
     }
     const maxIntervalMs = config.number('metadata.log.max.snapshot.interval.ms');
-    if (maxIntervalMs <= 0 || this.#timer !== undefined || this.#oldestNewMs === undefined) return;
-    const dueMs = this.#oldestNewMs + maxIntervalMs - clock.monotonicMs();
-    this.#timer = clock.schedule(Math.max(0, dueMs), () => {
-      this.#timer = undefined;
+    if (maxIntervalMs <= 0 || this.#snapshotTimer !== undefined || this.#firstCommitSinceSnapshotMs === undefined)
+      return;
+    const dueMs = this.#firstCommitSinceSnapshotMs + maxIntervalMs - clock.monotonicMs();
+    this.#snapshotTimer = clock.schedule(Math.max(0, dueMs), () => {
+      this.#snapshotTimer = undefined;
       if (!this.#isClosed) this.#snapshot();
     });
   }
@@ -102,9 +103,9 @@ export class MetadataListener implements RaftListener {
     if (loader.isInTransaction) return;
     const snapshotId = { offset: loader.lastAppliedOffset + 1, epoch: loader.lastAppliedEpoch };
     try {
-      raft.createSnapshot(snapshotId, this.#newestTimestampMs, loader.snapshotValues());
-      this.#newBytes = 0;
-      this.#oldestNewMs = undefined;
+      raft.createSnapshot(snapshotId, this.#lastContainedLogTimestamp, loader.snapshotValues());
+      this.#bytesSinceLastSnapshot = 0;
+      this.#firstCommitSinceSnapshotMs = undefined;
     } catch (error) {
       logger.error(`a metadata snapshot at offset ${snapshotId.offset} cannot be written`, error);
     }
@@ -116,8 +117,8 @@ export class MetadataListener implements RaftListener {
    */
   close(isClean: boolean): void {
     this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#snapshotTimer?.cancel();
     this.#checkTimer?.cancel();
-    if (isClean && this.#oldestNewMs !== undefined) this.#snapshot();
+    if (isClean && this.#firstCommitSinceSnapshotMs !== undefined) this.#snapshot();
   }
 }

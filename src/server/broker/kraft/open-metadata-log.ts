@@ -56,7 +56,7 @@ function defaultControllerPort({ listeners }: NodeConfig): number {
 }
 
 /** How the quorum is formatted when the directory is new. */
-export function newQuorum(
+export function quorumFormatMode(
   node: NodeConfig,
   initialControllers: readonly InitialController[] | undefined,
   boundPort: (listenerName: string) => number,
@@ -96,8 +96,8 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
   const logger = loggers.of('raft');
   const { dataDirs, network, logManager, portOf, onFatal } = options;
   const isController = node.roles.has('controller');
-  restrictMetadata(context, logger);
-  const moved = new Map<string, HostAndPort>();
+  restrictMetadataPermissions(context, logger);
+  const addressOverrides = new Map<string, HostAndPort>();
   const raft = new RaftNode({
     nodeId: node.nodeId,
     directoryId: dataDirs.metadataDirectoryId,
@@ -109,10 +109,14 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     staticVoters: node.quorumVoters,
     localListeners: isController ? controllerEndpoints(node, portOf) : [],
     listenerName: node.controllerListenerName,
-    transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({ ...known, ...moved.get(keyOf(known)) })),
+    transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({
+      ...known,
+      ...addressOverrides.get(keyOf(known)),
+    })),
     recoveryPoint: logManager.metadataRecoveryPoint,
     bootstrap: dataDirs.bootstrap,
-    onDamage: (damage) => logManager.damage.record({ topic: METADATA_TOPIC, partition: 0 }, damage),
+    onCorruption: (corruption) =>
+      logManager.corruptionRegistry.record({ topic: METADATA_TOPIC, partition: 0 }, corruption),
     onTruncation: () => logManager.checkpointMetadataLog(),
     fileSystem,
     clock,
@@ -127,16 +131,17 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
   for (const { id, endpoints } of raft.status.voters) {
     const known = endpoints.find(({ name }) => name === node.controllerListenerName);
     const currentAddress = controllerAddresses?.find((address) => address.id === id);
-    if (known !== undefined && currentAddress !== undefined) moved.set(keyOf({ id, ...known }), currentAddress);
+    if (known !== undefined && currentAddress !== undefined)
+      addressOverrides.set(keyOf({ id, ...known }), currentAddress);
   }
   logManager.trackMetadataLog(() => raft.recoveryPoint);
   return raft;
 }
 
 /** The metadata log of a secured node holds SCRAM credentials, tokens and passwords, so only its owner may read it. */
-function restrictMetadata({ node, fileSystem }: NodeContext, logger: Logger): void {
-  const isOpen = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
-  if (isOpen && node.authorizer === undefined) return;
+function restrictMetadataPermissions({ node, fileSystem }: NodeContext, logger: Logger): void {
+  const isAllPlaintext = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  if (isAllPlaintext && node.authorizer === undefined) return;
   const directory = join(node.metadataLogDir, METADATA_DIRECTORY);
   fileSystem.makeDirectory(directory);
   for (const path of [directory, join(node.metadataLogDir, 'bootstrap.checkpoint')]) {

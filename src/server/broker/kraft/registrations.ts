@@ -3,13 +3,13 @@ import { SUPPORTED_FEATURES } from '../../../common/configs/features.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { Endpoint } from '../../metadata/registrations.ts';
 import { configuredHost } from '../config/default-host.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ListenerType } from '../listeners/connection-info.ts';
 import { securityProtocolId } from '../listeners/listener-config.ts';
 
 /** The listeners of one type for a registration. */
 function registeredEndpoints(
-  { node, defaultHost }: FromNode<'node' | 'defaultHost'>,
+  { node, defaultHost }: PickNodeContext<'node' | 'defaultHost'>,
   type: ListenerType,
   portOf: PortOf,
 ): Endpoint[] {
@@ -35,7 +35,11 @@ function registeredFeatures() {
 
 type PortOf = (listenerName: string) => number;
 
-export function controllerRegistration(context: FromNode<'node' | 'defaultHost'>, incarnationId: Uuid, portOf: PortOf) {
+export function controllerRegistration(
+  context: PickNodeContext<'node' | 'defaultHost'>,
+  incarnationId: Uuid,
+  portOf: PortOf,
+) {
   return {
     controllerId: context.node.nodeId,
     incarnationId,
@@ -46,7 +50,12 @@ export function controllerRegistration(context: FromNode<'node' | 'defaultHost'>
 }
 
 export function brokerRegistration(
-  { node, defaultHost, clusterId, incarnationId }: FromNode<'node' | 'defaultHost' | 'clusterId' | 'incarnationId'>,
+  {
+    node,
+    defaultHost,
+    clusterId,
+    incarnationId,
+  }: PickNodeContext<'node' | 'defaultHost' | 'clusterId' | 'incarnationId'>,
   logManager: LogManager,
   portOf: PortOf,
 ) {

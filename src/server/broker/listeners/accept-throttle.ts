@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../common/base/clock.ts';
-import { addressBytes, addressText } from '../../../common/base/java/host-address.ts';
+import { addressBytes, formatIpAddress } from '../../../common/base/java/host-address.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import type { ClientQuotas } from '../../../common/security/quotas/client-quotas.ts';
 import { recordAndGetThrottleTimeMs, recordThrottle } from '../../../common/security/quotas/quota-table.ts';
@@ -59,11 +59,11 @@ export class AcceptThrottle {
   /** Calls `accept` now, later or never. */
   admit(socket: AcceptedStream, address: string, accept: () => void): void {
     if (this.#waiting.length >= MAX_PENDING_SOCKETS) {
-      hold(socket).destroy();
+      pauseSocket(socket).destroy();
       return;
     }
-    if (this.#waiting.push({ socket, address, accept }) === 1) this.#advance();
-    else hold(socket);
+    if (this.#waiting.push({ socket, address, accept }) === 1) this.#processQueue();
+    else pauseSocket(socket);
   }
 
   close(): void {
@@ -76,18 +76,18 @@ export class AcceptThrottle {
     this.#rejected.clear();
   }
 
-  #advance(): void {
+  #processQueue(): void {
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
       const timeMs = this.#recordConnections(1);
       if (timeMs === 0) {
         this.#acceptNext();
         continue;
       }
-      hold(first.socket);
+      pauseSocket(first.socket);
       this.throttleTimeMs += timeMs;
       this.#timer = this.#options.clock.schedule(timeMs, () => {
         this.#acceptNext();
-        this.#advance();
+        this.#processQueue();
       });
       return;
     }
@@ -115,7 +115,7 @@ export class AcceptThrottle {
     }
     // A rejected connection must not use up the rate of other addresses.
     this.#recordConnections(-1);
-    const socket = hold(pending.socket);
+    const socket = pauseSocket(pending.socket);
     const close = (): void => {
       this.#rejected.delete(socket);
       socket.destroy();
@@ -128,7 +128,7 @@ export class AcceptThrottle {
   #recordAddress(remoteAddress: string): number {
     const { clientQuotas, clock, problems, logger } = this.#options;
     const table = clientQuotas.tables.connection_creation_rate;
-    const sensor = table.isEmpty ? undefined : table.sensorFor(addressText(addressBytes(remoteAddress)) ?? '');
+    const sensor = table.isEmpty ? undefined : table.sensorFor(formatIpAddress(addressBytes(remoteAddress)) ?? '');
     if (sensor === undefined) return 0;
     const nowMs = clock.monotonicMs();
     const timeMs = Math.min(recordAndGetThrottleTimeMs(sensor, 1, nowMs), clientQuotas.windows.sizeMs);
@@ -143,6 +143,6 @@ export class AcceptThrottle {
 }
 
 // The peer may disconnect while its socket is held.
-function hold(socket: AcceptedStream): AcceptedStream {
+function pauseSocket(socket: AcceptedStream): AcceptedStream {
   return socket.pause().on('error', () => {});
 }

@@ -1,7 +1,7 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
-const MIN_CLASS_BYTES = 16 * 1024;
-const MAX_CLASS_BYTES = 4 * 1024 * 1024;
+const MIN_POOLED_BYTES = 16 * 1024;
+const MAX_POOLED_BYTES = 4 * 1024 * 1024;
 const DEFAULT_MAX_FREE_BYTES = 8 * 1024 * 1024;
 
 let closedPort: MessagePort | undefined;
@@ -41,9 +41,9 @@ export class NetworkBufferPool {
 
   /** Returns an uninitialized buffer of `sizeBytes`. A buffer that is never released is garbage-collected. */
   readonly allocate = (sizeBytes: number): Buffer => {
-    if (sizeBytes < MIN_CLASS_BYTES) return Buffer.allocUnsafe(sizeBytes);
+    if (sizeBytes < MIN_POOLED_BYTES) return Buffer.allocUnsafe(sizeBytes);
     const exponent = 32 - Math.clz32(sizeBytes - 1);
-    const isPooled = sizeBytes <= MAX_CLASS_BYTES;
+    const isPooled = sizeBytes <= MAX_POOLED_BYTES;
     const free = isPooled ? this.#free[exponent]?.pop() : undefined;
     if (free !== undefined) this.#freeBytes -= free.length;
     const backing = free ?? Buffer.allocUnsafeSlow(isPooled ? 2 ** exponent : sizeBytes);
@@ -59,7 +59,7 @@ export class NetworkBufferPool {
     const { buffer } = bytes;
     if (!this.#inUse.delete(buffer)) return;
     const { byteLength } = buffer;
-    if (byteLength > MAX_CLASS_BYTES || this.#freeBytes + byteLength > this.#maxFreeBytes) {
+    if (byteLength > MAX_POOLED_BYTES || this.#freeBytes + byteLength > this.#maxFreeBytes) {
       if (buffer instanceof ArrayBuffer) freeImmediately(buffer);
       return;
     }

@@ -111,8 +111,8 @@ export class ClientProblems {
     subject: ProblemSubject = {},
   ): ClientProblem {
     const { remoteAddress: address } = connection;
-    const owner = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
-    const key = keyOf(kind, address, owner, subject);
+    const reportedClientId = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
+    const key = keyOf(kind, address, reportedClientId, subject);
     const nowMs = this.#clock.nowMs();
     const existing = this.#problems.get(key);
     this.#problems.delete(key);
@@ -120,7 +120,7 @@ export class ClientProblems {
       existing === undefined
         ? {
             kind,
-            clientId: truncateName(owner),
+            clientId: truncateName(reportedClientId),
             address,
             subject,
             message: `${formatClient(connection, clientId)} ${describe()}`,

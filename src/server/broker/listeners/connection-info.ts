@@ -45,7 +45,7 @@ export interface ConnectionInfo {
   /** The monotonic time of the last fetch; -1 before the first. */
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
-  fetched: Iterable<FetchedPartition>;
+  fetchedPartitions: Iterable<FetchedPartition>;
   /** The offsets from which an application fetches; undefined before its first fetch. */
   fetchHistories?: FetchHistories | undefined;
   /** The group for which the client has last committed offsets without being a member. */
@@ -67,7 +67,7 @@ export interface ConnectionInfo {
 }
 
 /** The connection of the client that waits for a response. */
-export interface PeerLink {
+export interface PeerChannel {
   isConnected(): boolean;
   /** Calls `run` once when the connection closes, unless the returned function was called before. */
   onClose(run: () => void): () => void;

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import type { ClientProblems } from './client-problems.ts';
-import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
+import type { ConnectionInfo, PeerChannel, ResponseSink } from './connection-info.ts';
 import {
   FrameReader,
   HttpClientError,
@@ -21,9 +21,9 @@ import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 
 const PRODUCE = 0;
 /** A request with at least this estimated processing time may be queued for a time slice. */
-const COSTLY_MS = 1;
+const SLOW_REQUEST_MS = 1;
 /** A larger request can have a thousand elements, so its processing time is estimated separately. */
-const SMALL_BYTES = 1024;
+const MAX_SMALL_REQUEST_BYTES = 1024;
 /** Under memory pressure, a connection reads no more than this per event loop iteration. libuv would do 32 reads. */
 const MAX_READ_BYTES_PER_TICK = 512 * 1024;
 
@@ -32,23 +32,28 @@ const MAX_READ_BYTES_PER_TICK = 512 * 1024;
  * an unrelated pause. Whole milliseconds, because V8 stores them without an allocation.
  */
 class DurationEstimate {
-  expectedMs: number;
+  estimatedMs: number;
   #lastMs = LONG_TASK_MS;
 
-  /** @param expectedMs the estimate before the first request */
-  constructor(expectedMs: number) {
-    this.expectedMs = expectedMs;
+  /** @param estimatedMs the estimate before the first request */
+  constructor(estimatedMs: number) {
+    this.estimatedMs = estimatedMs;
   }
 
   record(ms: number): void {
     const wholeMs = ms | 0;
-    this.expectedMs = Math.min(wholeMs, this.#lastMs);
+    this.estimatedMs = Math.min(wholeMs, this.#lastMs);
     this.#lastMs = wholeMs;
   }
 }
 
 /** Handles one request frame. Responds through the sink, now or later, at most once. */
-export type FrameHandler = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink) => void;
+export type FrameHandler = (
+  frame: Buffer,
+  connection: ConnectionInfo,
+  sink: ResponseSink,
+  channel: PeerChannel,
+) => void;
 
 export interface ServerConnectionOptions {
   readonly socket: AcceptedStream;
@@ -72,7 +77,7 @@ export interface ServerConnectionOptions {
  * handed to the socket and the peer has taken most of it. This keeps the responses in order. A peer that does not read
  * can occupy only the memory of one response, and of the requests that came with one read.
  */
-export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwner {
+export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountOwner {
   readonly info: ConnectionInfo;
   /** True when an HTTP server has taken the connection over, and has responded to or admitted a request. */
   isServedByHttp = false;
@@ -93,8 +98,8 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   #isWaiting = false;
   /** Set while the connection is muted by a quota. */
   #muteTimer: Timer | undefined;
-  readonly #smallCost = new DurationEstimate(0);
-  readonly #largeCost = new DurationEstimate(LONG_TASK_MS);
+  readonly #smallRequestEstimate = new DurationEstimate(0);
+  readonly #largeRequestEstimate = new DurationEstimate(LONG_TASK_MS);
   #isClosed = false;
   readonly #memoryAccount: MemoryAccount;
   /** The bytes of an incomplete request that are charged to the account. */
@@ -104,7 +109,7 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   /** True while reading is paused until the next event loop iteration. */
   #isReadDeferred = false;
   /** The bytes of the current request that are charged to the account. */
-  #handledBytes = 0;
+  #currentRequestBytes = 0;
   #unreadBytes = 0;
   #lastActiveMs: number;
 
@@ -155,11 +160,11 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   readonly #unmute = (): void => {
     this.#muteTimer = undefined;
     this.#lastActiveMs = this.#options.clock.monotonicMs();
-    this.#next();
+    this.#processRequests();
   };
 
   /** Lowers the size limit of the next requests; -1 = the ordinary limit. */
-  limitRequests(maxBytes: number): void {
+  limitRequestSize(maxBytes: number): void {
     const { maxRequestBytes } = this.#options;
     this.#reader.maxFrameBytes = maxBytes < 0 ? maxRequestBytes : Math.min(maxBytes, maxRequestBytes);
   }
@@ -173,7 +178,7 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   }
 
   resumeReceiving(): void {
-    this.#adjustReading();
+    this.#pauseOrResumeReading();
   }
 
   /** Milliseconds since bytes were received or sent; 0 while a request is being handled, or the connection is muted. */
@@ -198,20 +203,20 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   // Copies the data of a stream that uses its own buffers.
   readonly #onData = (chunk: Buffer): void => {
     for (let at = 0; at < chunk.length && !this.#isClosed; ) {
-      const count = chunk.copy(this.#reader.target(), 0, at);
-      this.received(count);
+      const count = chunk.copy(this.#reader.nextReadBuffer(), 0, at);
+      this.onBytesRead(count);
       at += count;
     }
   };
 
-  target(): Buffer {
-    return this.#reader.target();
+  nextReadBuffer(): Buffer {
+    return this.#reader.nextReadBuffer();
   }
 
-  received(count: number): void {
+  onBytesRead(count: number): void {
     this.#lastActiveMs = this.#options.clock.monotonicMs();
     try {
-      this.#reader.received(count);
+      this.#reader.onBytesRead(count);
     } catch (error) {
       const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
@@ -223,7 +228,7 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
     }
     this.#chargePartial();
     if (this.#partialBytes > 0 && this.#options.memory.isContended) this.#maybeDeferRead(count);
-    this.#next();
+    this.#processRequests();
     if (this.#frames.length > 0) this.#copyWaitingFrames();
   }
 
@@ -281,7 +286,7 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
     this.#isReadDeferred = true;
     this.#options.clock.schedule(0, () => {
       this.#isReadDeferred = false;
-      this.#adjustReading();
+      this.#pauseOrResumeReading();
     });
   }
 
@@ -319,33 +324,36 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   }
 
   // A loop instead of recursion: pipelined requests that complete synchronously must not overflow the stack.
-  #next(hasSlice = false): void {
+  #processRequests(hasTimeSlice = false): void {
     if (this.#isInLoop || this.#isWaiting) return;
     this.#isInLoop = true;
     // The responses to pipelined requests share one system call, which costs a quarter of a small request.
     const isPipelined = this.#frames.length > 1;
     if (isPipelined) this.#socket.cork();
-    if (this.#frames.length > 0) this.#handleAll(hasSlice);
+    if (this.#frames.length > 0) this.#handleAll(hasTimeSlice);
     if (isPipelined) this.#socket.uncork();
     this.#isInLoop = false;
-    this.#adjustReading();
+    this.#pauseOrResumeReading();
   }
 
   // Handles the first request at once, unless it is expected to take long. Further requests may have to wait for a time
   // slice.
-  #handleAll(hasSlice: boolean): void {
+  #handleAll(hasTimeSlice: boolean): void {
     const { clock, scheduler } = this.#options;
     const startedMs = this.#lastActiveMs;
     let isFirst = true;
     while (!this.#isClosed && !this.#isHandling && !this.#isDraining && this.#muteTimer === undefined) {
       const frame = this.#frames[0];
       if (frame === undefined) break;
-      const isLarge = frame.length > SMALL_BYTES;
-      const cost = isLarge ? this.#largeCost : this.#smallCost;
-      const mayWait = isFirst ? !hasSlice && cost.expectedMs >= COSTLY_MS : true;
-      if (mayWait && (scheduler.mustWait(cost.expectedMs) || this.#lastActiveMs - startedMs >= scheduler.sliceMs)) {
+      const isLarge = frame.length > MAX_SMALL_REQUEST_BYTES;
+      const estimate = isLarge ? this.#largeRequestEstimate : this.#smallRequestEstimate;
+      const mayWait = isFirst ? !hasTimeSlice && estimate.estimatedMs >= SLOW_REQUEST_MS : true;
+      if (
+        mayWait &&
+        (scheduler.mustWait(estimate.estimatedMs) || this.#lastActiveMs - startedMs >= scheduler.sliceMs)
+      ) {
         this.#isWaiting = true;
-        scheduler.enqueue(this.#runSlice, isLarge ? cost.expectedMs : 0);
+        scheduler.enqueue(this.#runSlice, isLarge ? estimate.estimatedMs : 0);
         break;
       }
       const beforeMs = this.#lastActiveMs;
@@ -353,31 +361,31 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
       this.#readAhead?.shift();
       this.#handle(frame);
       this.#lastActiveMs = clock.monotonicMs();
-      cost.record(this.#lastActiveMs - beforeMs);
+      estimate.record(this.#lastActiveMs - beforeMs);
       isFirst = false;
     }
     const elapsedMs = this.#lastActiveMs - startedMs;
-    if (elapsedMs >= COSTLY_MS) scheduler.recordTime(elapsedMs);
+    if (elapsedMs >= SLOW_REQUEST_MS) scheduler.recordTime(elapsedMs);
   }
 
   readonly #runSlice = (): void => {
     this.#isWaiting = false;
     this.#lastActiveMs = this.#options.clock.monotonicMs();
-    this.#next(true);
+    this.#processRequests(true);
   };
 
   #handle(frame: Buffer): void {
     this.#isHandling = true;
     let hasResponded = false;
-    this.#handledBytes = frame.length;
+    this.#currentRequestBytes = frame.length;
     const finish = (send: () => void): void => {
       if (hasResponded || this.#isClosed) return;
       hasResponded = true;
       this.#isHandling = false;
       if (!this.#isInLoop) this.#lastActiveMs = this.#options.clock.monotonicMs();
-      this.#release();
+      this.#releaseRequestMemory();
       send();
-      this.#next();
+      this.#processRequests();
     };
     const sink: ResponseSink = {
       send: (chunks) => finish(() => this.#write(chunks)),
@@ -393,12 +401,12 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
     }
     if (!isProduce) return;
     this.#options.memory.buffers.release(frame);
-    if (!hasResponded) this.#release();
+    if (!hasResponded) this.#releaseRequestMemory();
   }
 
-  #release(): void {
-    if (this.#handledBytes > 0 && !this.#isClosed) this.#memoryAccount.add(-this.#handledBytes);
-    this.#handledBytes = 0;
+  #releaseRequestMemory(): void {
+    if (this.#currentRequestBytes > 0 && !this.#isClosed) this.#memoryAccount.add(-this.#currentRequestBytes);
+    this.#currentRequestBytes = 0;
   }
 
   #write(chunks: readonly Uint8Array[]): void {
@@ -432,11 +440,11 @@ export class ServerConnection implements PeerLink, ByteReader, MemoryAccountOwne
   #onDrain(): void {
     this.#isDraining = false;
     this.#lastActiveMs = this.#options.clock.monotonicMs();
-    this.#next();
+    this.#processRequests();
   }
 
   // The socket stays readable while a response drains, until the next request arrives: each pause costs system calls.
-  #adjustReading(): void {
+  #pauseOrResumeReading(): void {
     if (this.#isClosed) return;
     const { saslSession } = this.info;
     // Under memory pressure only one connection at a time has the permit to receive a large request. Each

@@ -11,7 +11,7 @@ const MAX_CLOSED_CONSUMERS = 100;
  * A consumer that fetches one offset for this long counts as waiting: for new records, for a transaction, or for a
  * quota.
  */
-const WAIT_MS = 3000;
+const MIN_TRACKED_WAIT_MS = 3000;
 
 /** The fetches of one connection from one partition. The times are monotonic. */
 export class FetchHistory {
@@ -58,7 +58,7 @@ export class FetchHistory {
   }
 
   recordResponse(nextOffset: number, nowMs: number): void {
-    if (this.#waitStartMs >= 0 && nowMs - this.#waitStartMs >= WAIT_MS) {
+    if (this.#waitStartMs >= 0 && nowMs - this.#waitStartMs >= MIN_TRACKED_WAIT_MS) {
       this.awaitedOffset = this.offset;
       this.awaitedUntilMs = nowMs;
     }

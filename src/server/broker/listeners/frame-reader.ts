@@ -7,19 +7,19 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { NetworkBufferPool } from './buffer-pool.ts';
 import type { ByteReader } from './tcp-server.ts';
 
-const RECEIVE_BYTES = 64 * 1024;
+const RECEIVE_BUFFER_BYTES = 64 * 1024;
 /** A frame that lacks at least this much is read directly into its own buffer. */
-const DIRECT_BYTES = 16 * 1024;
+const MIN_DIRECT_READ_BYTES = 16 * 1024;
 /** The limit of one read, so that many large requests cannot exceed the memory limits. */
 const MAX_READ_BYTES = 256 * 1024;
 /** A buffer is at most this many times as large as the received part of its frame: anybody can announce 100 MB. */
-const GROWTH = 64;
+const GROWTH_FACTOR = 64;
 
 /**
  * The receive buffer of all connections. Its bytes are handled or copied before the next read. One buffer per read
  * would create as much garbage as there is traffic.
  */
-export const receiveBuffer: Buffer = Buffer.allocUnsafeSlow(RECEIVE_BYTES);
+export const receiveBuffer: Buffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES);
 
 /**
  * Splits the received bytes into frames: an int32 size and that many bytes. Small frames are passed on inside the
@@ -30,7 +30,7 @@ export class FrameReader implements ByteReader {
   maxFrameBytes: number;
   readonly #pool: NetworkBufferPool;
   readonly #onFrame: (frame: Buffer) => void;
-  readonly #sizeBytes = Buffer.alloc(4);
+  readonly #sizePrefix = Buffer.alloc(4);
   /** The received bytes of a size field that was split between two reads. */
   #sizeFilled = 0;
   /** The size of the incomplete frame; its received part is in `#partial`. */
@@ -55,10 +55,10 @@ export class FrameReader implements ByteReader {
   }
 
   /** The buffer for the next bytes. */
-  target(): Buffer {
+  nextReadBuffer(): Buffer {
     const partial = this.#partial;
     const start = this.#partialFilled;
-    this.#isDirect = partial !== undefined && partial.length - start >= DIRECT_BYTES;
+    this.#isDirect = partial !== undefined && partial.length - start >= MIN_DIRECT_READ_BYTES;
     return partial !== undefined && this.#isDirect ? partial.subarray(start, start + MAX_READ_BYTES) : receiveBuffer;
   }
 
@@ -73,7 +73,7 @@ export class FrameReader implements ByteReader {
    * Handles `count` new bytes in the read buffer. Throws KafkaError INVALID_REQUEST when a frame size is negative or
    * too large.
    */
-  received(count: number): void {
+  onBytesRead(count: number): void {
     if (this.#isDirect) this.#advance(count);
     else this.#splitFrames(count);
   }
@@ -83,7 +83,7 @@ export class FrameReader implements ByteReader {
     this.#partialFilled += count;
     if (partial === undefined || this.#partialFilled < partial.length) return;
     if (partial.length < this.#frameBytes) {
-      this.#partial = this.#pool.allocate(Math.min(this.#frameBytes, partial.length * GROWTH));
+      this.#partial = this.#pool.allocate(Math.min(this.#frameBytes, partial.length * GROWTH_FACTOR));
       partial.copy(this.#partial);
       this.#pool.release(partial);
       return;
@@ -115,11 +115,11 @@ export class FrameReader implements ByteReader {
 
   #fillSize(at: number, end: number): number {
     const count = Math.min(4 - this.#sizeFilled, end - at);
-    receiveBuffer.copy(this.#sizeBytes, this.#sizeFilled, at, at + count);
+    receiveBuffer.copy(this.#sizePrefix, this.#sizeFilled, at, at + count);
     this.#sizeFilled += count;
     if (this.#sizeFilled === 4) {
       this.#sizeFilled = 0;
-      const size = this.#checkSize(this.#sizeBytes.readInt32BE(0), at + count, end);
+      const size = this.#checkSize(this.#sizePrefix.readInt32BE(0), at + count, end);
       if (size === 0) this.#onFrame(EMPTY_BUFFER);
       else this.#startPartial(size, end - at - count);
     }
@@ -128,7 +128,9 @@ export class FrameReader implements ByteReader {
 
   #startPartial(size: number, availableBytes: number): void {
     this.#frameBytes = size;
-    this.#partial = this.#pool.allocate(Math.min(size, Math.max(DIRECT_BYTES, availableBytes * GROWTH)));
+    this.#partial = this.#pool.allocate(
+      Math.min(size, Math.max(MIN_DIRECT_READ_BYTES, availableBytes * GROWTH_FACTOR)),
+    );
   }
 
   #fillPartial(partial: Buffer, at: number, end: number): number {

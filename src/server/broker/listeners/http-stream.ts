@@ -12,27 +12,27 @@ export type HttpAcceptorFunction = (stream: Duplex, connection: ConnectionInfo) 
 /** A client's connection as an ordinary stream, for Node's HTTP server. */
 export class HttpStream extends Duplex implements ByteReader {
   readonly #socket: AcceptedStream;
-  readonly #onBytes: (change: number) => void;
+  readonly #onUnsentBytesChange: (delta: number) => void;
 
   /** @param onUnsentBytesChange called with +n when n bytes are queued for sending, and with -n when they are sent */
-  constructor(socket: AcceptedStream, onBytes: (change: number) => void) {
+  constructor(socket: AcceptedStream, onUnsentBytesChange: (delta: number) => void) {
     super();
     this.#socket = socket;
-    this.#onBytes = onBytes;
+    this.#onUnsentBytesChange = onUnsentBytesChange;
     socket.on('end', () => this.push(null));
   }
 
-  target(): Buffer {
+  nextReadBuffer(): Buffer {
     return receiveBuffer;
   }
 
-  received(count: number): void {
+  onBytesRead(count: number): void {
     this.receive(Buffer.from(receiveBuffer.subarray(0, count)));
   }
 
   /** Pushes received bytes to the stream, which takes ownership of the buffer. */
   receive(bytes: Buffer): void {
-    this.#onBytes(0);
+    this.#onUnsentBytesChange(0);
     let canPushMore = true;
     for (let at = 0; at < bytes.length && !this.destroyed; at += CHUNK_BYTES) {
       canPushMore = this.push(bytes.subarray(at, at + CHUNK_BYTES));
@@ -45,9 +45,9 @@ export class HttpStream extends Duplex implements ByteReader {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    this.#onBytes(chunk.length);
+    this.#onUnsentBytesChange(chunk.length);
     this.#socket.write(chunk, (error) => {
-      this.#onBytes(-chunk.length);
+      this.#onUnsentBytesChange(-chunk.length);
       done(error);
     });
   }

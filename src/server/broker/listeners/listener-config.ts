@@ -30,7 +30,7 @@ export function securityProtocolId(protocol: ListenerInfo['securityProtocol']): 
   return SECURITY_PROTOCOLS.indexOf(protocol);
 }
 
-function invalid(option: string, value: string, reason: string, ...related: readonly string[]): KafkaError {
+function invalidValueError(option: string, value: string, reason: string, ...related: readonly string[]): KafkaError {
   return configError(`Invalid value ${value} for configuration ${option}: ${reason}`, option, ...related);
 }
 
@@ -43,7 +43,7 @@ function parseEndpoints(option: string, text: string): ParsedListener[] {
     const match = ENDPOINT.exec(part);
     const port = Number(match?.[4] ?? -1);
     if (match === null || port < 0 || port > 65_535) {
-      throw invalid(option, text, `${part} is not of the form NAME://host:port`);
+      throw invalidValueError(option, text, `${part} is not of the form NAME://host:port`);
     }
     return { name: (match[1] ?? '').toUpperCase(), host: match[2] ?? match[3] ?? '', port };
   });
@@ -100,7 +100,8 @@ export function parseListeners(raw: RawListenerConfig): ListenerConfig[] {
   );
   const seen = new Set<string>();
   const listeners = parseEndpoints('listeners', raw.listeners).map((endpoint): ListenerConfig => {
-    if (seen.has(endpoint.name)) throw invalid('listeners', raw.listeners, 'each listener must have a different name');
+    if (seen.has(endpoint.name))
+      throw invalidValueError('listeners', raw.listeners, 'each listener must have a different name');
     seen.add(endpoint.name);
     const type: ListenerType = controllerNames.includes(endpoint.name) ? 'controller' : 'broker';
     const securityProtocol = protocolOf(endpoint.name, protocols);
@@ -116,7 +117,7 @@ export function parseListeners(raw: RawListenerConfig): ListenerConfig[] {
   });
   for (const name of advertised.keys()) {
     if (!seen.has(name)) {
-      throw invalid(
+      throw invalidValueError(
         'advertised.listeners',
         raw.advertisedListeners ?? '',
         `listeners has no listener ${name}`,
@@ -141,10 +142,10 @@ function checkRoles({ roles, listeners: text }: RawListenerConfig, listeners: re
     const reason = hasBroker
       ? 'a node whose process.roles is controller can only have the listeners in controller.listener.names'
       : 'at least one listener must not be a controller listener';
-    throw invalid('listeners', text, reason, 'process.roles', 'controller.listener.names');
+    throw invalidValueError('listeners', text, reason, 'process.roles', 'controller.listener.names');
   }
   if (!roles.has('controller') && hasController) {
-    throw invalid(
+    throw invalidValueError(
       'listeners',
       text,
       'a node whose process.roles is broker cannot have a controller listener',

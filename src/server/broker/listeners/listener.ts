@@ -133,12 +133,12 @@ export interface ListenerOptions {
 }
 
 /** The minimum interval between scans for idle connections, unless `connections.max.idle.ms` is short. */
-const SWEEP_PAUSE_MS = 30_000;
+const MIN_IDLE_SWEEP_INTERVAL_MS = 30_000;
 /** Any HTTP server's response to a Kafka request. Tools recognise it, and do not retry. */
 const BAD_REQUEST = Buffer.from('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
 
 /** Java shows an IPv4 peer of a dual-stack socket by its IPv4 address; group descriptions contain this form. */
-function plainAddress(address: string | undefined): string {
+function unmapIpv4(address: string | undefined): string {
   if (address === undefined) return '';
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address;
 }
@@ -179,8 +179,8 @@ export class Listener {
    * @param others the other listeners of the broker. One on IPv4 and one on IPv6 may have the same port (KIP-797).
    */
   async bind(others: readonly Listener[] = []): Promise<void> {
-    const isOwnPort = others.some(({ port }) => port !== 0 && port === this.#options.port);
-    this.#port = await this.#bind(this.info.boundHost, isOwnPort).catch((error: NodeJS.ErrnoException) => {
+    const isPortShared = others.some(({ port }) => port !== 0 && port === this.#options.port);
+    this.#port = await this.#bind(this.info.boundHost, isPortShared).catch((error: NodeJS.ErrnoException) => {
       throw this.#bindError(error);
     });
   }
@@ -192,32 +192,32 @@ export class Listener {
     this.#scheduleSweep();
   }
 
-  async #bind(host: string, isOwnPort: boolean): Promise<number> {
+  async #bind(host: string, isPortShared: boolean): Promise<number> {
     const { port } = this.#options;
     if (host === 'localhost') {
-      const bound = await this.#listen('127.0.0.1', port, isOwnPort);
+      const bound = await this.#listen('127.0.0.1', port, isPortShared);
       // IPv6 may be missing, or an outgoing connection may have the port there. Then the listener serves 127.0.0.1 only.
       await this.#listen('::1', bound, true).catch(() => undefined);
       return bound;
     }
-    if (host !== '') return this.#listen(host, port, isOwnPort);
-    return this.#listen('::', port, isOwnPort).catch((error: NodeJS.ErrnoException) => {
+    if (host !== '') return this.#listen(host, port, isPortShared);
+    return this.#listen('::', port, isPortShared).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL') throw error;
-      return this.#listen('0.0.0.0', port, isOwnPort);
+      return this.#listen('0.0.0.0', port, isPortShared);
     });
   }
 
-  async #listen(host: string, port: number, isOwnPort: boolean): Promise<number> {
+  async #listen(host: string, port: number, isPortShared: boolean): Promise<number> {
     const { listen, quotas, logger } = this.#options;
     const server = await listen({
       listenerName: this.info.name,
       host,
       port,
-      isOwnPort,
+      isPortShared,
       backlog: quotas.limits.backlog,
       onStream: (socket) => {
         if (this.#pending === undefined) this.#onSocket(socket);
-        else this.#hold(socket);
+        else this.#holdUntilOpen(socket);
       },
       onError: (error) => logger.warn(`listener ${this.info.name}: ${error.message}`),
     });
@@ -240,7 +240,7 @@ export class Listener {
     return tagWithSettings(failure, 'listeners');
   }
 
-  #hold(socket: AcceptedStream): void {
+  #holdUntilOpen(socket: AcceptedStream): void {
     if (this.#pending === undefined || this.#pending.length >= this.#options.quotas.limits.backlog) {
       socket.destroy();
       return;
@@ -260,7 +260,7 @@ export class Listener {
   #onSocket(socket: AcceptedStream): void {
     const { throttle } = this.#options;
     if (throttle === undefined) this.#accept(socket);
-    else throttle.admit(socket, plainAddress(socket.remoteAddress), () => this.#accept(socket));
+    else throttle.admit(socket, unmapIpv4(socket.remoteAddress), () => this.#accept(socket));
   }
 
   #accept(socket: AcceptedStream): void {
@@ -270,7 +270,7 @@ export class Listener {
       this.#waitForSlot(socket);
       return;
     }
-    const address = plainAddress(socket.remoteAddress);
+    const address = unmapIpv4(socket.remoteAddress);
     const rejection = this.#isClosed ? 'the broker is stopping' : quotas.admit(address);
     if (rejection !== undefined) {
       if (!this.#isClosed) this.#recordRejection(address, rejection);
@@ -322,10 +322,10 @@ export class Listener {
     this.#connections.add(connection);
   }
 
-  readonly #rejectFrame: FrameHandler = (_frame, { id }, sink, link) => {
+  readonly #rejectFrame: FrameHandler = (_frame, { id }, sink, channel) => {
     this.#options.logger.warn(`closing the connection ${id}: this port serves only HTTP`);
     sink.send([BAD_REQUEST]);
-    link.closeWhenSent?.();
+    channel.closeWhenSent?.();
   };
 
   #waitForSlot(socket: AcceptedStream): void {
@@ -341,7 +341,7 @@ export class Listener {
 
   #connectionInfo(socket: AcceptedStream, remoteAddress: string): ConnectionInfo {
     const { sasl, clock } = this.#options;
-    const localAddress = plainAddress(socket.localAddress);
+    const localAddress = unmapIpv4(socket.localAddress);
     const localPort = socket.localPort ?? this.#port;
     const remotePort = socket.remotePort ?? 0;
     return {
@@ -357,7 +357,7 @@ export class Listener {
       requestCount: 0,
       isPastBootstrap: false,
       lastFetchMs: -1,
-      fetched: [],
+      fetchedPartitions: [],
       fetchHistories: undefined,
       closedMs: undefined,
       groupId: undefined,
@@ -372,7 +372,7 @@ export class Listener {
   #scheduleSweep(longestIdleMs = 0): void {
     const { maxIdleMs } = this.#options.quotas.limits;
     if (maxIdleMs < 0 || this.#isClosed) return;
-    const pauseMs = Math.min(SWEEP_PAUSE_MS, Math.max(10, maxIdleMs / 4));
+    const pauseMs = Math.min(MIN_IDLE_SWEEP_INTERVAL_MS, Math.max(10, maxIdleMs / 4));
     this.#sweepTimer = this.#options.clock.schedule(Math.max(pauseMs, Math.ceil(maxIdleMs - longestIdleMs) + 1), () =>
       this.#scheduleSweep(this.#closeIdle(maxIdleMs)),
     );

@@ -121,8 +121,8 @@ export class Listeners {
     this.scheduler = scheduler;
     const problems = new ClientProblems(clock);
     this.problems = problems;
-    const handleFrame: FrameHandler = (frame, connection, sink, link) =>
-      this.handleFrame(frame, connection, sink, link);
+    const handleFrame: FrameHandler = (frame, connection, sink, channel) =>
+      this.handleFrame(frame, connection, sink, channel);
     const clientQuotas = new ClientQuotas(...quotaWindows(config));
     this.clientQuotas = clientQuotas;
     const rates = { broker: new SampledRate(clientQuotas.windows), controller: new SampledRate(clientQuotas.windows) };
@@ -191,10 +191,10 @@ export class Listeners {
   observe(observer: RequestObserver): () => void {
     if (this.#observers.size === 0) {
       const handle = this.handleFrame;
-      this.handleFrame = (frame, connection, sink, link) => {
+      this.handleFrame = (frame, connection, sink, channel) => {
         const { observed, report } = this.#wrapSink(frame, connection, sink);
         try {
-          handle(frame, connection, observed, link);
+          handle(frame, connection, observed, channel);
         } catch (error) {
           report(undefined, messageOf(error));
           throw error;

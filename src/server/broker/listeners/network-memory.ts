@@ -45,7 +45,7 @@ export class MemoryAccount {
   add(bytes: number): void {
     const before = this.#heldBytes;
     this.#heldBytes += bytes;
-    this.#memory.changed(before, this.#heldBytes);
+    this.#memory.onHeldBytesChanged(before, this.#heldBytes);
   }
 
   /** True when memory is low, and reading more of an incomplete request requires the single receive permit. */
@@ -87,7 +87,7 @@ export class NetworkMemory {
   readonly #accounts = new Set<MemoryAccount>();
   #usedBytes = 0;
   /** The number of connections that hold more than the smallest share. */
-  #largeCount = 0;
+  #largeAccountCount = 0;
   readonly #waiting = new Set<MemoryAccount>();
   /** The one connection that may read beyond its share, and the bytes that it held at the last check. */
   #permit: { readonly account: MemoryAccount; heldBytes: number } | undefined;
@@ -105,12 +105,12 @@ export class NetworkMemory {
 
   /** The per-connection memory share: the bytes that one more connection may hold. */
   get fairShareBytes(): number {
-    return Math.max(MIN_SHARE_BYTES, Math.floor(this.limitBytes / 8 / (this.#largeCount + 1)));
+    return Math.max(MIN_SHARE_BYTES, Math.floor(this.limitBytes / 8 / (this.#largeAccountCount + 1)));
   }
 
   /** True when many connections have large requests or responses. */
   get isContended(): boolean {
-    return this.#largeCount >= CONTENTION_THRESHOLD;
+    return this.#largeAccountCount >= CONTENTION_THRESHOLD;
   }
 
   get #isLow(): boolean {
@@ -125,9 +125,9 @@ export class NetworkMemory {
 
   // ---- called by MemoryAccount only ----
 
-  changed(before: number, after: number): void {
+  onHeldBytesChanged(before: number, after: number): void {
     this.#usedBytes += after - before;
-    if (before > MIN_SHARE_BYTES !== after > MIN_SHARE_BYTES) this.#largeCount += after > before ? 1 : -1;
+    if (before > MIN_SHARE_BYTES !== after > MIN_SHARE_BYTES) this.#largeAccountCount += after > before ? 1 : -1;
     if (after < before) this.#resumeWaiting();
     else if (this.#usedBytes > this.limitBytes && !this.#isEvictionScheduled) {
       // Waits for the next event loop iteration, because the OS may accept a response at once, which frees its memory.
@@ -145,7 +145,7 @@ export class NetworkMemory {
     this.#permit ??= { account, heldBytes: account.heldBytes };
     if (this.#permit.account === account) return true;
     this.#waiting.add(account);
-    this.#checkTimer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#check(), true);
+    this.#checkTimer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#closeStalledConnections(), true);
     return false;
   }
 
@@ -179,7 +179,7 @@ export class NetworkMemory {
     }
   }
 
-  #check(): void {
+  #closeStalledConnections(): void {
     this.#checkTimer = undefined;
     if (this.#waiting.size === 0) return;
     const permit = this.#permit;
@@ -195,7 +195,7 @@ export class NetworkMemory {
       owner.close(`it left ${owner.unreadBytes} response bytes unread, and other connections are waiting for memory`);
     }
     if (this.#waiting.size > 0) {
-      this.#checkTimer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#check(), true);
+      this.#checkTimer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#closeStalledConnections(), true);
     }
   }
 

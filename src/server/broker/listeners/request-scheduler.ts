@@ -45,9 +45,9 @@ export class RequestScheduler {
   }
 
   /** True when work with this expected duration has to wait. */
-  mustWait(expectedMs: number): boolean {
-    if (this.isBudgetExhausted || (expectedMs >= MEDIUM_TASK_MS && this.hasQueuedTasks)) return true;
-    return expectedMs >= LONG_TASK_MS && this.#cooldownMs > 0;
+  mustWait(estimatedMs: number): boolean {
+    if (this.isBudgetExhausted || (estimatedMs >= MEDIUM_TASK_MS && this.hasQueuedTasks)) return true;
+    return estimatedMs >= LONG_TASK_MS && this.#cooldownMs > 0;
   }
 
   get #cooldownMs(): number {
@@ -81,8 +81,8 @@ export class RequestScheduler {
   }
 
   /** Runs `task` in a later tick. It must not throw. */
-  enqueue(task: () => void, expectedMs = 0): void {
-    const queue = expectedMs < MEDIUM_TASK_MS ? this.#short : expectedMs < LONG_TASK_MS ? this.#medium : this.#long;
+  enqueue(task: () => void, estimatedMs = 0): void {
+    const queue = estimatedMs < MEDIUM_TASK_MS ? this.#short : estimatedMs < LONG_TASK_MS ? this.#medium : this.#long;
     queue.push(task);
     this.#schedule();
   }

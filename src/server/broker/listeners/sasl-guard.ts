@@ -49,17 +49,17 @@ export class SaslGuard {
   /** Takes over a new connection, before it has received anything. */
   watch(connection: ServerConnection): void {
     this.#connection = connection;
-    connection.limitRequests(this.#settings.maxRequestBytes);
+    connection.limitRequestSize(this.#settings.maxRequestBytes);
     this.#startTimeout(connection);
     connection.onClose(() => this.#timer?.cancel());
   }
 
-  readonly handleFrame: FrameHandler = (frame, info, sink, link) => {
+  readonly handleFrame: FrameHandler = (frame, info, sink, channel) => {
     const session = this.#session;
     const apiKey = frame.length < 2 ? -1 : frame.readInt16BE(0);
     if (session.state === 'complete') {
       if (session.hasExpired && !(apiKey === SASL_HANDSHAKE && session.mayReauthenticate)) return this.#expire();
-      if (apiKey !== SASL_HANDSHAKE) return this.#options.handleFrame(frame, info, sink, link);
+      if (apiKey !== SASL_HANDSHAKE) return this.#options.handleFrame(frame, info, sink, channel);
     }
     if (this.#connection !== undefined && session.state !== 'failed')
       this.#handleAuthentication(this.#connection, frame, apiKey, sink);
@@ -92,7 +92,7 @@ export class SaslGuard {
       const reason = `does not authenticate, but this listener requires SASL; set security.protocol=${info.listener.securityProtocol}, sasl.mechanism=${session.mechanismNames.join(' or ')} and sasl.jaas.config in the client`;
       session.fail({ kind: 'missing-login', reason });
       if (state !== 'token' || frame.length > MAX_REJECTED_REQUEST_BYTES) {
-        this.#report(connection);
+        this.#reportFailure(connection);
         connection.close();
         return;
       }
@@ -105,7 +105,7 @@ export class SaslGuard {
     if (!connection.isConnected()) return;
     const { state, principal } = this.#session;
     if (state === 'failed') {
-      this.#report(connection);
+      this.#reportFailure(connection);
       this.#timer?.cancel();
       this.#timer = this.#options.clock.schedule(this.#settings.failureDelayMs, () => {
         this.#startTimeout(connection);
@@ -117,7 +117,7 @@ export class SaslGuard {
     if (state === 'complete' && principal !== undefined) {
       this.#timer?.cancel();
       connection.info.principal = principal;
-      connection.limitRequests(-1);
+      connection.limitRequestSize(-1);
     }
     sink.send(chunks);
   }
@@ -135,7 +135,7 @@ export class SaslGuard {
   }
 
   // Clients retry, so only the first of identical failures is logged as a warning.
-  #report({ info }: ServerConnection): void {
+  #reportFailure({ info }: ServerConnection): void {
     const problem = this.#session.problem;
     if (problem === undefined) return;
     const { problems, logger } = this.#options;

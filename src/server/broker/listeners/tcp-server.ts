@@ -8,9 +8,9 @@ import { receiveBuffer } from './frame-reader.ts';
 /** Receives the bytes of a stream. */
 export interface ByteReader {
   /** The buffer for the next bytes, never empty. Called once before each read. */
-  target(): Buffer;
+  nextReadBuffer(): Buffer;
   /** Handles `count` new bytes at the start of the last read buffer. Must not throw. */
-  received(count: number): void;
+  onBytesRead(count: number): void;
 }
 
 /** An accepted connection: a socket, or a simulated one. */
@@ -38,7 +38,7 @@ export interface ListenOptions {
   /** The port to listen on; 0 takes a free one. */
   readonly port: number;
   /** True when this broker listens on the port already, on another address. */
-  readonly isOwnPort?: boolean;
+  readonly isPortShared?: boolean;
   readonly backlog: number;
   readonly onStream: (stream: AcceptedStream) => void;
   /** Called when the server fails after it was bound; it may still continue to work. */
@@ -73,9 +73,9 @@ export function directSocket(socket: Socket): (AcceptedStream & Socket) | undefi
   if (!isNode || typeof handle !== 'object' || handle === null || !('useUserBuffer' in handle)) return undefined;
   let reader: ByteReader | undefined;
   const onread: HandleOptions['onread'] = {
-    buffer: () => reader?.target() ?? receiveBuffer,
+    buffer: () => reader?.nextReadBuffer() ?? receiveBuffer,
     callback: (count) => {
-      reader?.received(count);
+      reader?.onBytesRead(count);
       return true;
     },
   };
@@ -107,7 +107,7 @@ async function listen(options: ListenOptions, isBackground: boolean): Promise<Li
   });
   if (isBackground) server.unref();
   const bind = (chosen: number) => bindServer(server, { host, port: chosen, backlog });
-  const bound = await (options.isOwnPort ? bind(port) : bindUnused({ host, port }, bind));
+  const bound = await (options.isPortShared ? bind(port) : bindUnused({ host, port }, bind));
   server.on('error', onError);
   return bound;
 }

@@ -3,7 +3,7 @@ import { type SecureContext, TLSSocket } from 'node:tls';
 import type { Clock } from '../../../common/base/clock.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { writeInSlices } from '../../../common/network/sliced-writing.ts';
-import { tlsReason } from '../../../common/network/tls/context.ts';
+import { openSslReason } from '../../../common/network/tls/context.ts';
 import { UNTRUSTED_CERT_CODES } from '../../../common/network/tls/handshake.ts';
 import type { PrincipalMapping } from '../../../common/security/certificate-users/principal-mapping.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
@@ -39,7 +39,7 @@ export interface TlsAcceptorOptions {
 interface Handshake {
   readonly info: ConnectionInfo;
   /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
-  finish(secure?: AcceptedStream): void;
+  finish(tlsSocket?: AcceptedStream): void;
   /** Logs a failure and records it for `ottla doctor`. `reason` is appended to the client's name. */
   reportFailure(reason: string): void;
 }
@@ -58,16 +58,16 @@ export class TlsAcceptor {
     socket: AcceptedStream,
     info: ConnectionInfo,
     problems: ClientProblems,
-    done: (secure: AcceptedStream | undefined) => void,
+    done: (tlsSocket: AcceptedStream | undefined) => void,
   ): void {
     const { clock, logger } = this.#options;
     const handshake: Handshake = {
       info,
-      finish: (secure) => {
+      finish: (tlsSocket) => {
         if (!this.#handshakes.delete(handshake)) return;
         timer.cancel();
-        if (secure === undefined) socket.destroy();
-        done(secure);
+        if (tlsSocket === undefined) socket.destroy();
+        done(tlsSocket);
       },
       reportFailure: (reason) => {
         const { count, message } = problems.record('tls-client', info, '', () => reason, { tlsFailure: reason });
@@ -97,7 +97,7 @@ export class TlsAcceptor {
     const isProbe = isProbeStart(firstBytes);
     socket.pause();
     socket.unshift(firstBytes);
-    const secure: TLSSocket & AcceptedStream = new TLSSocket(socket, {
+    const tlsSocket: TLSSocket & AcceptedStream = new TLSSocket(socket, {
       isServer: true,
       secureContext: context(),
       requestCert: clientAuth !== 'none',
@@ -105,30 +105,30 @@ export class TlsAcceptor {
     });
     const fail = (error: NodeJS.ErrnoException): void => {
       if (!isProbe && this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_'))
-        handshake.reportFailure(explain(error));
-      secure.destroy();
+        handshake.reportFailure(describeTlsError(error));
+      tlsSocket.destroy();
     };
-    writeInSlices(secure);
-    secure.on('error', fail);
+    writeInSlices(tlsSocket);
+    tlsSocket.on('error', fail);
     // A TLSSocket that no tls.Server has made reports broken records only with this event.
-    secure.on('_tlsError', fail);
-    secure.once('secure', () => {
-      const rejection = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
+    tlsSocket.on('_tlsError', fail);
+    tlsSocket.once('secure', () => {
+      const rejection = clientAuth === 'none' ? undefined : this.#authenticate(tlsSocket, handshake.info);
       // ottla's own protocol probe has no certificate, so a rejected one is always reported.
       if (rejection !== undefined && !(isProbe && rejection === NO_CERTIFICATE)) handshake.reportFailure(rejection);
-      if (rejection !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
-      else handshake.finish(secure);
+      if (rejection !== undefined || !this.#handshakes.has(handshake)) tlsSocket.destroy();
+      else handshake.finish(tlsSocket);
     });
   }
 
   /** Sets the principal of a connection from its certificate. Returns the reason when the client is rejected. */
-  #identify(secure: TLSSocket, info: ConnectionInfo): string | undefined {
+  #authenticate(tlsSocket: TLSSocket, info: ConnectionInfo): string | undefined {
     const { clientAuth, principalMapping } = this.#options;
-    const certificate = secure.getPeerX509Certificate();
+    const certificate = tlsSocket.getPeerX509Certificate();
     if (certificate === undefined) return clientAuth === 'required' ? NO_CERTIFICATE : undefined;
     const subject = readableSubject(certificate);
     if (subject === undefined) return 'presents a certificate whose subject cannot be read';
-    const problem = certificateProblem(secure);
+    const problem = certificateProblem(tlsSocket);
     if (problem !== undefined) return `presents the certificate ${quoteName(subject)}, ${problem}`;
     // On a SASL_SSL listener the principal comes from SASL.
     if (info.listener.securityProtocol !== 'SSL') return undefined;
@@ -142,13 +142,13 @@ export class TlsAcceptor {
 
 function readFirstBytes(socket: AcceptedStream, done: (bytes: Buffer) => void): void {
   let isFirst = true;
-  const received = (count: number): void => {
+  const onBytesRead = (count: number): void => {
     if (!isFirst) return;
     isFirst = false;
     done(Buffer.from(receiveBuffer.subarray(0, count)));
   };
   if (socket.readInto === undefined) socket.once('data', done);
-  else socket.readInto({ target: () => receiveBuffer, received });
+  else socket.readInto({ nextReadBuffer: () => receiveBuffer, onBytesRead });
   socket.resume();
 }
 
@@ -172,8 +172,8 @@ const NO_CERTIFICATE =
  * Matches OpenSSL's error messages, because Node sets no error code on handshake failures that it detects during a
  * write.
  */
-function explain(error: Error): string {
-  const reason = tlsReason(error);
+function describeTlsError(error: Error): string {
+  const reason = openSslReason(error);
   if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;
   if (/alert (?:unknown ca|certificate unknown|bad certificate)/.test(reason)) {
     return `rejects the certificate of this listener (${reason}); check the client's trust store, and the host name that it connects to`;
@@ -195,8 +195,8 @@ function readableSubject(certificate: X509Certificate): string | undefined {
  * OpenSSL's verification error for the client certificate. Node.js leaves it to the server to check, as its own
  * tls.Server does.
  */
-function certificateProblem(secure: TLSSocket): string | undefined {
-  const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(secure, '_handle');
+function certificateProblem(tlsSocket: TLSSocket): string | undefined {
+  const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(tlsSocket, '_handle');
   if (handle?.verifyError === undefined)
     return 'which this runtime cannot check; client certificates need Node.js or Deno';
   const error = handle.verifyError();

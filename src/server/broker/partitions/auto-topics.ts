@@ -7,8 +7,8 @@ import {
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import { unifyCollisionCharacters } from '../../metadata/topic-name.ts';
-import type { FromNode } from '../config/node-context.ts';
-import type { PeerLink } from '../listeners/connection-info.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
+import type { PeerChannel } from '../listeners/connection-info.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { type CreatableTopic, createTopics } from '../peers/topic-creation.ts';
 import type { Purgatory } from './purgatory.ts';
@@ -65,15 +65,15 @@ export interface TopicCreationFailure {
   readonly retryAtMs: number;
 }
 
-export interface AutoTopicsOptions extends FromNode<'clock' | 'logger' | 'config' | 'image'> {
+export interface AutoTopicCreationOptions extends PickNodeContext<'clock' | 'logger' | 'config' | 'image'> {
   /** Requests wait here for topic creation, with the metadata image as their key. */
   readonly purgatory: Purgatory;
   readonly channel: Pick<ControllerChannel, 'createTopics'>;
 }
 
 /** Creates topics on first use: topics that clients request, and the broker's internal topics. */
-export class AutoTopics {
-  readonly #options: AutoTopicsOptions;
+export class AutoTopicCreationManager {
+  readonly #options: AutoTopicCreationOptions;
   readonly #inFlight = new Set<string>();
   /** The newest rejections by topic. */
   readonly #failures = new Map<string, TopicCreationFailure>();
@@ -83,7 +83,7 @@ export class AutoTopics {
   /** The ids of the last topics that were created here, by their names. */
   readonly #created = new Map<string, string>();
 
-  constructor(options: AutoTopicsOptions) {
+  constructor(options: AutoTopicCreationOptions) {
     this.#options = options;
   }
 
@@ -91,12 +91,12 @@ export class AutoTopics {
    * Creates the missing topics. Calls `done` when each topic exists or cannot be created, but at the latest after half
    * a second. `done` is not called if the connection closes before that.
    */
-  create(names: readonly string[], link: PeerLink, done: () => void): void {
+  create(names: readonly string[], peer: PeerChannel, done: () => void): void {
     this.createMissing(names);
     const { image, purgatory } = this.#options;
     const isSettled = (name: string): boolean => image.topic(name) !== undefined || !this.#inFlight.has(name);
     const isReady = (): boolean => names.every(isSettled);
-    purgatory.waitOrComplete({ isReady, complete: done }, [image], MAX_WAIT_MS, link);
+    purgatory.tryCompleteElseWatch({ isReady, complete: done }, [image], MAX_WAIT_MS, peer);
   }
 
   /** Starts to create the missing topics. */
@@ -105,7 +105,7 @@ export class AutoTopics {
   }
 
   /** Starts to create topics that an application has defined. Returns those that were rejected in the last `retryMs`. */
-  createDefined(topics: readonly CreatableTopic[], retryMs: number): TopicCreationFailure[] {
+  createFromDefinitions(topics: readonly CreatableTopic[], retryMs: number): TopicCreationFailure[] {
     const { clock } = this.#options;
     const failures = topics
       .flatMap(({ name = '' }) => this.#failures.get(name) ?? [])
@@ -132,7 +132,7 @@ export class AutoTopics {
   }
 
   /** True when the topic is among those that this broker auto-created most recently. */
-  hasCreated(name: string): boolean {
+  wasAutoCreated(name: string): boolean {
     return this.#created.has(name) && this.#created.get(name) === this.#options.image.topic(name)?.id;
   }
 
@@ -161,7 +161,7 @@ export class AutoTopics {
     const settle = (): void => {
       for (const name of missing) this.#inFlight.delete(name);
       this.#recordUnstorable(invalidNames);
-      purgatory.touch(image);
+      purgatory.checkAndComplete(image);
     };
     createTopics(channel, topics, (response) => {
       if (response instanceof KafkaError) {
@@ -186,7 +186,7 @@ export class AutoTopics {
         this.#recordCreated(missing.filter((name) => !failed.has(name)));
         settle();
       };
-      purgatory.waitOrComplete({ isReady, complete }, [image], MAX_WAIT_MS);
+      purgatory.tryCompleteElseWatch({ isReady, complete }, [image], MAX_WAIT_MS);
     });
   }
 

@@ -10,7 +10,7 @@ import type {
   CoordinatorState,
   VerifiedProducer,
 } from '../../coordinator-common/types.ts';
-import type { DamageRegistry } from '../../log/recovery/damage-registry.ts';
+import type { CorruptionRegistry } from '../../log/recovery/damage-registry.ts';
 import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaManager } from './replica-manager.ts';
@@ -18,7 +18,7 @@ import type { ReplicaManager } from './replica-manager.ts';
 /** The bytes per read when a partition is loaded. Loading yields to the event loop after BYTES_PER_TICK. */
 const READ_BYTES = 1024 * 1024;
 const BYTES_PER_TICK = 4 * READ_BYTES;
-const RELOAD_MS = 1000;
+const LOAD_RETRY_MS = 1000;
 /**
  * A coordinator waits this long for the repair of corrupt records. Then it skips them, so that the others are
  * available.
@@ -35,7 +35,7 @@ export interface CoordinatorHostOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly replicaManager: ReplicaManager;
-  readonly damage: DamageRegistry;
+  readonly corruptionRegistry: CorruptionRegistry;
   readonly coordinatorPartitions: Pick<CoordinatorPartitions, 'countOf'>;
 }
 
@@ -65,8 +65,8 @@ export class CoordinatorHost {
   readonly #options: CoordinatorHostOptions;
   readonly #runtimes = new Map<string, HostedRuntime>();
   readonly #loadOptions = new Map<string, LoadOptions>();
-  readonly #unconfirmed = new Map<Partition, PendingAppend[]>();
-  readonly #confirming = new Set<Partition>();
+  readonly #pendingAppends = new Map<Partition, PendingAppend[]>();
+  readonly #completing = new Set<Partition>();
   readonly #stopWatching = new Map<Partition, () => void>();
   #isShutDown = false;
 
@@ -120,7 +120,7 @@ export class CoordinatorHost {
   }
 
   #awaitReplicas(partition: Partition, requiredOffset: number, onCommitted: (error?: KafkaError) => void): void {
-    const waiting = this.#unconfirmed.get(partition);
+    const waiting = this.#pendingAppends.get(partition);
     if (waiting === undefined && partition.log.highWatermark >= requiredOffset) {
       onCommitted();
       return;
@@ -129,10 +129,10 @@ export class CoordinatorHost {
       waiting.push({ requiredOffset, onCommitted });
       return;
     }
-    this.#unconfirmed.set(partition, [{ requiredOffset, onCommitted }]);
+    this.#pendingAppends.set(partition, [{ requiredOffset, onCommitted }]);
     this.#stopWatching.set(
       partition,
-      this.#options.replicaManager.watch(partition, () => this.#confirm(partition)),
+      this.#options.replicaManager.watch(partition, () => this.#completePending(partition)),
     );
   }
 
@@ -141,24 +141,24 @@ export class CoordinatorHost {
     this.#runtimes.get(topic)?.onTransactionMarker(partition, producerId, isCommit);
   }
 
-  #confirm(partition: Partition): void {
-    const waiting = this.#unconfirmed.get(partition);
+  #completePending(partition: Partition): void {
+    const waiting = this.#pendingAppends.get(partition);
     // A response may start the next request of its connection. If that request appends records, the outer call
     // completes them.
-    if (waiting === undefined || this.#confirming.has(partition)) return;
-    this.#confirming.add(partition);
+    if (waiting === undefined || this.#completing.has(partition)) return;
+    this.#completing.add(partition);
     try {
-      this.#confirmAll(partition, waiting);
+      this.#completeCommitted(partition, waiting);
     } finally {
-      this.#confirming.delete(partition);
+      this.#completing.delete(partition);
     }
     if (waiting.length > 0) return;
-    this.#unconfirmed.delete(partition);
+    this.#pendingAppends.delete(partition);
     this.#stopWatching.get(partition)?.();
     this.#stopWatching.delete(partition);
   }
 
-  #confirmAll(partition: Partition, waiting: PendingAppend[]): void {
+  #completeCommitted(partition: Partition, waiting: PendingAppend[]): void {
     let next = waiting[0];
     while (next !== undefined) {
       if (partition.isLeader && partition.log.highWatermark < next.requiredOffset) return;
@@ -174,7 +174,7 @@ export class CoordinatorHost {
   leadershipChanged(partition: Partition, isLeader: boolean): void {
     const runtime = this.#runtimes.get(partition.topic);
     if (runtime === undefined) return;
-    if (this.#unconfirmed.has(partition)) this.#confirm(partition);
+    if (this.#pendingAppends.has(partition)) this.#completePending(partition);
     if (isLeader) this.#load(partition, runtime.onElection(partition.partition));
     else runtime.onResignation(partition.partition);
   }
@@ -185,22 +185,27 @@ export class CoordinatorHost {
       if (error === undefined) loader.finish();
     };
     const { clock } = this.#options;
-    const skipsDamageAtMs = clock.monotonicMs() + REPAIR_WAIT_MS;
+    const skipCorruptionAtMs = clock.monotonicMs() + REPAIR_WAIT_MS;
     let offset = partition.log.logStartOffset;
     let firstOffset: number | undefined;
     const onSkipped = (skippedOffset: number, message: string): void => {
       firstOffset ??= skippedOffset;
-      this.#options.damage.record(partition, { kind: 'skipped', firstOffset, nextOffset: skippedOffset + 1, message });
+      this.#options.corruptionRegistry.record(partition, {
+        kind: 'skipped',
+        firstOffset,
+        nextOffset: skippedOffset + 1,
+        message,
+      });
     };
     const loadChunk = (): void => {
       try {
         for (let bytes = 0; bytes < BYTES_PER_TICK && loader.isActive; ) {
           const { log } = partition;
           offset = Math.max(offset, log.logStartOffset);
-          const read = log.readAcrossDamage(offset, readBytes);
+          const read = log.readSkippingCorruption(offset, readBytes);
           // Without one of its records, a coordinator could abort a committed transaction or deliver accepted records again.
-          if (mayBeRepaired(partition, offset) && clock.monotonicMs() < skipsDamageAtMs) {
-            clock.schedule(RELOAD_MS, loadChunk, true);
+          if (mayBeRepaired(partition, offset) && clock.monotonicMs() < skipCorruptionAtMs) {
+            clock.schedule(LOAD_RETRY_MS, loadChunk, true);
             return;
           }
           if (read.sizeBytes === 0) {
@@ -208,8 +213,12 @@ export class CoordinatorHost {
             else finish();
             return;
           }
-          if (log.damage.some((it) => !it.mayBeCompacted && it.nextOffset > offset && it.firstOffset < read.baseOffset))
-            loader.skipDamage();
+          if (
+            log.corruptions.some(
+              (it) => !it.mayBeCompacted && it.nextOffset > offset && it.firstOffset < read.baseOffset,
+            )
+          )
+            loader.skipCorruptRange();
           for (const chunk of read.chunks) loader.replayBatches(chunk, onSkipped);
           bytes += read.sizeBytes;
           offset = read.nextOffset;
@@ -218,8 +227,8 @@ export class CoordinatorHost {
       } catch (error) {
         this.#options.logger.error(`${partition} cannot be loaded by its coordinator`, error);
         const isDiskError = error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR';
-        const isDamage = error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE';
-        if (isDiskError || (isDamage && mayBeRepaired(partition, offset))) this.#loadLater(partition, loader);
+        const isCorruption = error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE';
+        if (isDiskError || (isCorruption && mayBeRepaired(partition, offset))) this.#loadLater(partition, loader);
         else loader.fail(error);
       }
     };
@@ -229,7 +238,7 @@ export class CoordinatorHost {
   // Retries after a read error, or corruption that another replica may repair. If the whole disk has failed, this
   // broker loses the partition anyway.
   #loadLater(partition: Partition, loader: PartitionLoader): void {
-    this.#options.clock.schedule(RELOAD_MS, () => {
+    this.#options.clock.schedule(LOAD_RETRY_MS, () => {
       if (loader.isActive) this.leadershipChanged(partition, partition.isLeader);
     });
   }
@@ -242,5 +251,5 @@ export class CoordinatorHost {
 
 /** True when the log has a corrupt range from `offset` on, and another replica may have those records. */
 function mayBeRepaired({ log, registration }: Partition, offset: number): boolean {
-  return registration.replicas.length > 1 && log.damage.some(({ nextOffset }) => nextOffset > offset);
+  return registration.replicas.length > 1 && log.corruptions.some(({ nextOffset }) => nextOffset > offset);
 }

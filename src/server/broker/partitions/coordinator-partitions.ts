@@ -1,6 +1,6 @@
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
 interface PinnedCount {
   readonly topicId: Uuid;
@@ -15,10 +15,10 @@ interface PinnedCount {
  * TransactionStateManager and ShareCoordinatorService, each in `startup`).
  */
 export class CoordinatorPartitions {
-  readonly #options: FromNode<'image' | 'logger'>;
+  readonly #options: PickNodeContext<'image' | 'logger'>;
   readonly #pinned = new Map<string, PinnedCount>();
 
-  constructor(options: FromNode<'image' | 'logger'>) {
+  constructor(options: PickNodeContext<'image' | 'logger'>) {
     this.#options = options;
   }
 

@@ -22,7 +22,7 @@ export class DeletedPartitions {
   }
 
   /** Removes some partitions now, and the others in later event loop iterations. */
-  removeSome(): void {
+  removeBatch(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     let count = 0;
@@ -30,7 +30,7 @@ export class DeletedPartitions {
       this.removeNow(name);
       if (++count === MAX_PER_TICK) break;
     }
-    if (this.#waiting.size > 0) this.#timer = this.#clock.schedule(0, () => this.removeSome());
+    if (this.#waiting.size > 0) this.#timer = this.#clock.schedule(0, () => this.removeBatch());
   }
 
   /** Frees the name `topic-partition` for a new log. */
@@ -42,6 +42,6 @@ export class DeletedPartitions {
   }
 
   removeAll(): void {
-    while (this.#waiting.size > 0) this.removeSome();
+    while (this.#waiting.size > 0) this.removeBatch();
   }
 }

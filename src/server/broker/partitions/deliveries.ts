@@ -79,7 +79,7 @@ export class Deliveries {
   recordFetch(recipient: FetchRecipient, offset: number): void {
     const delivery = this.#lastOf(recipient);
     if (delivery === undefined || offset < delivery.firstOffset || offset > delivery.endOffset) {
-      this.#begin(recipient, offset);
+      this.#startDelivery(recipient, offset);
       return;
     }
     if (offset !== delivery.nextOffset) delivery.responseOffset = offset;
@@ -122,7 +122,7 @@ export class Deliveries {
     return undefined;
   }
 
-  #begin(recipient: FetchRecipient, offset: number): void {
+  #startDelivery(recipient: FetchRecipient, offset: number): void {
     const { clock, replicaCount } = this.#environment;
     const nowMs = clock.nowMs();
     if (nowMs < this.completeSinceMs) return;

@@ -1,8 +1,8 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { isDiskFull } from '../../../common/base/system/files/disk-error.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
-export interface FullDiskHandlerOptions extends FromNode<'clock' | 'logger' | 'fileSystem'> {
+export interface FullDiskHandlerOptions extends PickNodeContext<'clock' | 'logger' | 'fileSystem'> {
   /** The data dirs without a failure. */
   directories(): Iterable<string>;
   /** True when another broker could lead a partition that this one leads. */

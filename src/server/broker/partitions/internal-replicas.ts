@@ -7,35 +7,36 @@ import { usableBrokers } from '../../metadata/controller/topics/replica-placemen
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import { RESOURCE_TOPIC, type TopicImage } from '../../metadata/metadata-image.ts';
 import { isActive } from '../../metadata/registrations.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 
-export interface InternalReplicasOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
+export interface InternalTopicExpanderOptions
+  extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly channel: Pick<ControllerChannel, 'alterPartitionReassignments' | 'incrementalAlterConfigs'>;
 }
 
 const MIN_ISR = 'min.insync.replicas';
-const SET = 0;
+const OP_SET = 0;
 const TIMEOUT_MS = 30_000;
 /** The pause after a request, so that its metadata records can arrive. */
-const PAUSE_MS = 200;
+const METADATA_WAIT_MS = 200;
 
 /**
  * Raises the replication factor of the internal topics up to three, unless it is configured. A client can connect
  * before all brokers have started, so a topic is created on the registered brokers, and gets more replicas when others
  * join.
  */
-export class InternalReplicas {
-  readonly #options: InternalReplicasOptions;
+export class InternalTopicExpander {
+  readonly #options: InternalTopicExpanderOptions;
   /** The topics to check until they are fully replicated. The value is true when replicas had to be added. */
   readonly #pending = new Map<string, boolean>();
   /** The ids of the brokers that were registered when this one started, or have been active since. */
   #knownBrokers: Set<number> | undefined;
-  #isBusy = false;
+  #isRequestInFlight = false;
   #timer: Timer | undefined;
   #isClosed = false;
 
-  constructor(options: InternalReplicasOptions) {
+  constructor(options: InternalTopicExpanderOptions) {
     this.#options = options;
   }
 
@@ -56,7 +57,7 @@ export class InternalReplicas {
       if (!known.has(id) && known.size < MAX_INTERNAL_REPLICAS) this.#watch(SCHEMAS_TOPIC);
       known.add(id);
     }
-    this.#step();
+    this.#reconcile();
   }
 
   // The schemas topic has no replication factor config, and its creator may have chosen its replicas. It is only
@@ -66,13 +67,13 @@ export class InternalReplicas {
     if (this.#options.config.hasLocalDefault(factor) && !this.#pending.has(name)) this.#pending.set(name, false);
   }
 
-  #step(): void {
+  #reconcile(): void {
     const { nodeId, image } = this.#options;
     for (const [name, hasGrown] of this.#pending) {
       const topic = image.topic(name);
       const partitions = topic === undefined ? [] : this.#missingReplicas(topic);
       // Only the leader of partition 0 sends the requests.
-      const mayAct = topic?.partitions[0]?.leader === nodeId && !this.#isBusy && !this.#isClosed;
+      const mayAct = topic?.partitions[0]?.leader === nodeId && !this.#isRequestInFlight && !this.#isClosed;
       if (partitions.length > 0) {
         this.#pending.set(name, true);
         this.#watch(SCHEMAS_TOPIC);
@@ -109,7 +110,7 @@ export class InternalReplicas {
 
   #addReplicas(name: string, partitions: { partitionIndex: number; replicas: number[] }[]): void {
     const { channel, logger } = this.#options;
-    this.#isBusy = true;
+    this.#isRequestInFlight = true;
     logger.info(`topic ${name} gets more replicas, because the cluster has more brokers`);
     const request = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: true, topics: [{ name, partitions }] };
     channel.alterPartitionReassignments(request, (response) =>
@@ -118,8 +119,8 @@ export class InternalReplicas {
   }
 
   #setMinIsr(name: string, minIsr: number): void {
-    this.#isBusy = true;
-    const configs = [{ name: MIN_ISR, configOperation: SET, value: String(minIsr) }];
+    this.#isRequestInFlight = true;
+    const configs = [{ name: MIN_ISR, configOperation: OP_SET, value: String(minIsr) }];
     const request = { resources: [{ resourceType: RESOURCE_TOPIC, resourceName: name, configs }], validateOnly: false };
     this.#options.channel.incrementalAlterConfigs(request, (response) =>
       this.#onResponse(name, response instanceof KafkaError ? response : (response.responses ?? [])),
@@ -139,9 +140,9 @@ export class InternalReplicas {
       logger.warn(`topic ${name} cannot get the replicas and the ${MIN_ISR} of a larger cluster: ${error}`);
       this.#pending.delete(name);
     }
-    this.#timer = clock.schedule(PAUSE_MS, () => {
-      this.#isBusy = false;
-      this.#step();
+    this.#timer = clock.schedule(METADATA_WAIT_MS, () => {
+      this.#isRequestInFlight = false;
+      this.#reconcile();
     });
   }
 

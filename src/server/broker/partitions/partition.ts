@@ -35,9 +35,9 @@ export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnv
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
-  changed(partition: Partition): void;
+  onPartitionChanged(partition: Partition): void;
   /** Called when a leader with followers has appended records with acks=0 or acks=1. */
-  acknowledgedEarly(partition: Partition): void;
+  onEarlyAck(partition: Partition): void;
 }
 
 export interface PartitionRead {
@@ -133,7 +133,7 @@ export class Partition {
     if (registration.partitionEpoch < this.partitionEpoch) return false;
     const leadership = this.#leadership ?? new Leadership(this, this.#environment);
     const isNewEpoch = leadership.applyRegistration(registration);
-    this.#register(registration);
+    this.#setRegistration(registration);
     this.#leadership = leadership;
     this.onOffsetsChanged();
     return isNewEpoch;
@@ -143,15 +143,15 @@ export class Partition {
   becomeFollower(registration: PartitionRegistration): boolean {
     if (registration.partitionEpoch < this.partitionEpoch) return false;
     const isNewEpoch = this.isLeader || registration.leaderEpoch > this.#registration.leaderEpoch;
-    this.#register(registration);
+    this.#setRegistration(registration);
     this.#leadership?.end();
     this.#leadership = undefined;
-    this.#truncateToDamage();
+    this.#truncateAtCorruption();
     this.onOffsetsChanged();
     return isNewEpoch;
   }
 
-  #register(registration: PartitionRegistration): void {
+  #setRegistration(registration: PartitionRegistration): void {
     if (this.#registration.replicas.some((id) => !registration.replicas.includes(id))) this.deliveries.replicaRemoved();
     this.#registration = registration;
   }
@@ -159,11 +159,11 @@ export class Partition {
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
   // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR keeps its
   // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
-  #truncateToDamage(): void {
+  #truncateAtCorruption(): void {
     const { leader, isr } = this.#registration;
     if (leader < 0 || isr.includes(this.#environment.nodeId)) return;
-    const { damage, highWatermark } = this.log;
-    const first = damage.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
+    const { corruptions, highWatermark } = this.log;
+    const first = corruptions.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
     if (first !== undefined) this.log.truncateTo(first.firstOffset);
   }
 
@@ -180,14 +180,14 @@ export class Partition {
   onOffsetsChanged(): void {
     this.idleConsumerFetches.wakeAll();
     this.#leadership?.wakeFollowers();
-    this.#environment.changed(this);
+    this.#environment.onPartitionChanged(this);
   }
 
   /**
    * Returns the log if this broker may serve a request with the leader epoch `currentLeaderEpoch` (-1 = none). Throws
    * FENCED_LEADER_EPOCH when that epoch is older than ours, UNKNOWN_LEADER_EPOCH when it is newer, and NOT_LEADER_OR_FOLLOWER.
    */
-  logFor(currentLeaderEpoch: number, requireLeader: boolean): PartitionLog {
+  localLogOrThrow(currentLeaderEpoch: number, requireLeader: boolean): PartitionLog {
     const { leaderEpoch } = this;
     if (currentLeaderEpoch !== NO_EPOCH && currentLeaderEpoch !== leaderEpoch) {
       const name = currentLeaderEpoch < leaderEpoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH';
@@ -228,7 +228,7 @@ export class Partition {
       const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
       this.#environment.recentTraffic.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
     }
-    if (acks !== -1 && leadership.followers.size > 0) this.#environment.acknowledgedEarly(this);
+    if (acks !== -1 && leadership.followers.size > 0) this.#environment.onEarlyAck(this);
     leadership.advanceHighWatermark();
     this.onOffsetsChanged();
     return result;
@@ -249,8 +249,12 @@ export class Partition {
    * The result for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
    * NONE or an error.
    */
-  acknowledgement(offset: number): 'NONE' | 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {
-    return this.#leadership === undefined ? 'NOT_LEADER_OR_FOLLOWER' : this.#leadership.acknowledgement(offset);
+  checkEnoughReplicasReachOffset(
+    offset: number,
+  ): 'NONE' | 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {
+    return this.#leadership === undefined
+      ? 'NOT_LEADER_OR_FOLLOWER'
+      : this.#leadership.checkEnoughReplicasReachOffset(offset);
   }
 
   endOffset(isolation: FetchIsolation): number {
@@ -259,7 +263,7 @@ export class Partition {
   }
 
   /**
-   * Reads records for a fetch. The leader epoch must be checked before with {@link logFor}. `lastFetchedEpoch` -1 =
+   * Reads records for a fetch. The leader epoch must be checked before with {@link localLogOrThrow}. `lastFetchedEpoch` -1 =
    * none. Throws OFFSET_OUT_OF_RANGE.
    */
   read(
@@ -325,7 +329,7 @@ export class Partition {
     currentLeaderEpoch: number,
     requireLeader: boolean,
   ): TimestampAndOffset | undefined {
-    const log = this.logFor(currentLeaderEpoch, requireLeader);
+    const log = this.localLogOrThrow(currentLeaderEpoch, requireLeader);
     const lastFetchable = this.endOffset(isolation ?? 'logEnd');
     const epochStart = this.#leadership?.epochStartOffset;
     const isLagging = isolation !== undefined && epochStart !== undefined && epochStart > log.highWatermark;

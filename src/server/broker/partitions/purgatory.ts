@@ -1,6 +1,6 @@
 import { type Clock, scheduleMicrotask, type Timer } from '../../../common/base/clock.ts';
 import type { Logger } from '../../../common/base/logger.ts';
-import type { PeerLink } from '../listeners/connection-info.ts';
+import type { PeerChannel } from '../listeners/connection-info.ts';
 
 /** Completions that take longer are split over several event loop iterations. */
 const TICK_BUDGET_MS = 10;
@@ -10,7 +10,7 @@ export interface DelayedOperation {
    * True when the operation can complete: its condition is met, or never will be. Must have no side effects except
    * caching. `changedKey` is undefined at the first check.
    */
-  isReady(touched?: object): boolean;
+  isReady(changedKey?: object): boolean;
   /** True for the fetch of a client, which may be completed early at any time. */
   readonly isClientFetch?: boolean;
   /** Sends the response. Called once: when the request is ready, or when it expires. */
@@ -21,7 +21,7 @@ class Entry {
   readonly request: DelayedOperation;
   readonly keys: object[] = [];
   timer: Timer | undefined;
-  stopWatchingLink: (() => void) | undefined;
+  removeCloseListener: (() => void) | undefined;
   isDone = false;
 
   constructor(request: DelayedOperation) {
@@ -40,7 +40,7 @@ export class Purgatory {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #watched = new Map<object, Set<Entry>>();
-  #touched = new Set<object>();
+  #changedKeys = new Set<object>();
   #isScheduled = false;
   #size = 0;
 
@@ -57,11 +57,11 @@ export class Purgatory {
    * Holds a request until it is ready or `timeoutMs` have passed. A request that is already ready is completed at once.
    * The request is dropped when its connection closes. While it waits, the returned function adds a key.
    */
-  waitOrComplete(
+  tryCompleteElseWatch(
     request: DelayedOperation,
     keys: readonly object[],
     timeoutMs: number,
-    link?: PeerLink,
+    channel?: PeerChannel,
   ): ((key: object) => void) | undefined {
     if (request.isReady()) {
       request.complete(false);
@@ -71,7 +71,7 @@ export class Purgatory {
     for (const key of keys) this.#watch(entry, key);
     this.#size++;
     entry.timer = this.#clock.schedule(timeoutMs, () => this.#finish(entry, true));
-    entry.stopWatchingLink = link?.onClose(() => this.#remove(entry));
+    entry.removeCloseListener = channel?.onClose(() => this.#remove(entry));
     return (key) => this.#watch(entry, key);
   }
 
@@ -84,28 +84,28 @@ export class Purgatory {
   }
 
   /** Schedules a check of the requests that watch `key`. */
-  touch(key: object): void {
+  checkAndComplete(key: object): void {
     if (!this.#watched.has(key)) return;
-    this.#touched.add(key);
+    this.#changedKeys.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    scheduleMicrotask(() => this.#checkTouched());
+    scheduleMicrotask(() => this.#checkChangedKeys());
   }
 
-  #checkTouched(): void {
+  #checkChangedKeys(): void {
     this.#isScheduled = false;
-    const touched = this.#touched;
-    this.#touched = new Set();
+    const changedKeys = this.#changedKeys;
+    this.#changedKeys = new Set();
     const endMs = this.#clock.monotonicMs() + TICK_BUDGET_MS;
-    for (const key of touched) {
-      if (this.#completeReady(key, endMs)) touched.delete(key);
+    for (const key of changedKeys) {
+      if (this.#completeReady(key, endMs)) changedKeys.delete(key);
       else break;
     }
-    if (touched.size === 0) return;
+    if (changedKeys.size === 0) return;
     // Thousands of requests may wait for one key, so other work may run in between.
-    for (const key of touched) this.#touched.add(key);
+    for (const key of changedKeys) this.#changedKeys.add(key);
     this.#isScheduled = true;
-    this.#clock.schedule(0, () => this.#checkTouched());
+    this.#clock.schedule(0, () => this.#checkChangedKeys());
   }
 
   /** Completes the ready requests of a key; false when the time budget ran out first. */
@@ -140,7 +140,7 @@ export class Purgatory {
     if (entry.isDone) return;
     entry.isDone = true;
     entry.timer?.cancel();
-    entry.stopWatchingLink?.();
+    entry.removeCloseListener?.();
     this.#size--;
     for (const key of entry.keys) {
       const entries = this.#watched.get(key);

@@ -10,8 +10,8 @@ import { topicPartitionOfDirectory } from '../../log/segments/log-files.ts';
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
-import type { FromNode } from '../config/node-context.ts';
-import type { PeerLink } from '../listeners/connection-info.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
+import type { PeerChannel } from '../listeners/connection-info.ts';
 import { DeletedPartitions } from './deleted-partitions.ts';
 import { DiskErrorLog } from './disk-errors.ts';
 import { FullDiskHandler } from './full-disk.ts';
@@ -34,7 +34,7 @@ const STORAGE_BACKOFF_MS = 5000;
 /** The delay when the directory of a deleted log with the same name has not been renamed yet. */
 const RENAME_BACKOFF_MS = 10;
 
-export interface ReplicaManagerOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'fileSystem' | 'image'> {
+export interface ReplicaManagerOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'fileSystem' | 'image'> {
   readonly logManager: LogManager;
   readonly replication: Replication;
   readonly replicaLagTimeMaxMs: number;
@@ -71,14 +71,14 @@ export class ReplicaManager {
   #creationTimer: Timer | undefined;
   #isShutDown = false;
   #isStarting = true;
-  #admissionEpoch = 0;
+  #fetchValidationEpoch = 0;
   #replicaCount = 0;
 
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
     this.#options = options;
     this.recentTraffic = new RecentTraffic(clock);
-    this.#deleted = new DeletedPartitions(clock, (partition) => this.#stop(partition, true));
+    this.#deleted = new DeletedPartitions(clock, (partition) => this.#stopReplica(partition, true));
     this.#fullDisk = new FullDiskHandler({
       clock,
       logger,
@@ -90,7 +90,8 @@ export class ReplicaManager {
     this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.onWriteError(error));
     this.purgatory = new Purgatory(clock, logger);
     this.replication = options.replication;
-    this.replication.lostReplicas.onReleased = ({ topicId, partition }) => this.#applyCurrent(topicId, partition);
+    this.replication.lostReplicas.onLeadershipUnblocked = ({ topicId, partition }) =>
+      this.#applyCurrentMetadata(topicId, partition);
     this.#environment = {
       nodeId,
       clock,
@@ -104,20 +105,20 @@ export class ReplicaManager {
       broker: (id) => options.image.brokers.get(id),
       alterIsr: ({ topicId, partition }, update, done) =>
         options.replication.alterPartitions.submit(topicId, partition, update, done),
-      changed: (partition) => this.#changed(partition),
-      acknowledgedEarly: (partition) => options.replication.dataLoss.acknowledgedEarly(partition),
+      onPartitionChanged: (partition) => this.#onPartitionChanged(partition),
+      onEarlyAck: (partition) => options.replication.dataLoss.recordEarlyAck(partition),
     };
   }
 
   /** Increases whenever the ACLs or the brokers change, so that fetch sessions validate their partitions again. */
-  get admissionEpoch(): number {
-    return this.#admissionEpoch;
+  get fetchValidationEpoch(): number {
+    return this.#fetchValidationEpoch;
   }
 
-  #changed(partition: Partition): void {
+  #onPartitionChanged(partition: Partition): void {
     this.recentTraffic.updateLogOffsets(partition.recentOffsets, partition.log);
     partition.deliveries.logChanged();
-    this.purgatory.touch(partition);
+    this.purgatory.checkAndComplete(partition);
     this.replication.partitionChanged(partition);
     const listeners = this.#highWatermarkListeners.get(partition);
     if (listeners !== undefined) for (const listener of [...listeners]) listener(partition);
@@ -135,7 +136,7 @@ export class ReplicaManager {
   }
 
   /** Calls `listener` when this broker becomes or is no longer the leader of a partition. */
-  onLeadership(listener: (partition: Partition, isLeader: boolean) => void): void {
+  onLeadershipChange(listener: (partition: Partition, isLeader: boolean) => void): void {
     this.#leadershipListeners.push(listener);
   }
 
@@ -193,22 +194,22 @@ export class ReplicaManager {
    * the metadata that is current at that time.
    */
   applyChanges(changes: MetadataDelta): void {
-    if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#admissionEpoch++;
+    if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#fetchValidationEpoch++;
     if (changes.partitions.size > 0) this.recentTraffic.metadataChanged(this.#options.image, changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
-    if (changes.deletedTopics.size > 0) this.#deleted.removeSome();
+    if (changes.deletedTopics.size > 0) this.#deleted.removeBatch();
     const waitingCount = this.#missingLogs.length;
     let createdCount = 0;
     for (const [topicId, partitions] of changes.partitions) {
       for (const index of partitions.keys()) {
         if (createdCount >= MAX_LOGS_PER_TICK && this.#isLogMissing(topicId, index))
           this.#missingLogs.push({ topicId, index });
-        else if (this.#applyCurrent(topicId, index)) createdCount++;
+        else if (this.#applyCurrentMetadata(topicId, index)) createdCount++;
       }
     }
     if (waitingCount > LARGE_BACKLOG && this.#missingLogs.length - waitingCount <= LARGE_BACKLOG)
       this.#missingLogs.unshift(...this.#missingLogs.splice(waitingCount));
-    if (this.#missingLogs.length > 0) this.#createMoreLater();
+    if (this.#missingLogs.length > 0) this.#scheduleLogCreation();
     this.replication.fetchers.closeIdle();
     if (changes.configs.size > 0) this.replication.configsChanged();
   }
@@ -237,15 +238,15 @@ export class ReplicaManager {
 
   /** Removes the partitions of a data dir whose disk has failed. */
   directoryFailed({ path, directoryId, logs }: FailedDirectory): void {
-    const { moves } = this.replication;
-    moves.directoryFailed(path);
+    const { directoryMoves } = this.replication;
+    directoryMoves.directoryFailed(path);
     for (const { topic, partition: index } of logs) {
       const partition = this.get(topic, index);
       if (partition === undefined) continue;
       this.#partitions.get(topic)?.splice(index, 1, undefined);
       this.#offline.add(`${partition.topicId}-${index}`);
-      const wasMoving = moves.targetOf(partition) !== undefined;
-      this.#stop(partition, false);
+      const wasMoving = directoryMoves.targetOf(partition) !== undefined;
+      this.#stopReplica(partition, false);
       // The controller may not know yet that the partition was in this directory.
       const { directories, replicas } = partition.registration;
       if (!wasMoving && directories[replicas.indexOf(this.#options.nodeId)] === directoryId) continue;
@@ -254,7 +255,7 @@ export class ReplicaManager {
   }
 
   // Applies the current metadata to a partition. True when its log had to be created.
-  #applyCurrent(topicId: Uuid, index: number): boolean {
+  #applyCurrentMetadata(topicId: Uuid, index: number): boolean {
     const topic = this.#options.image.topicById(topicId);
     const registration = topic?.partitions[index];
     if (topic === undefined || registration === undefined) return false;
@@ -268,28 +269,28 @@ export class ReplicaManager {
     const retry = (): void => {
       if (this.#isShutDown || !this.#isLogMissing(topicId, index)) return;
       this.#missingLogs.push({ topicId, index });
-      this.#createMoreLater();
+      this.#scheduleLogCreation();
     };
     this.#options.clock.schedule(delayMs, retry, true);
   }
 
-  #createMoreLater(): void {
+  #scheduleLogCreation(): void {
     this.#creationTimer ??= this.#options.clock.schedule(0, () => {
       this.#creationTimer = undefined;
       for (const { topicId, index } of this.#missingLogs.splice(0, MAX_LOGS_PER_TICK)) {
-        if (this.#isLogMissing(topicId, index)) this.#applyCurrent(topicId, index);
+        if (this.#isLogMissing(topicId, index)) this.#applyCurrentMetadata(topicId, index);
       }
-      if (this.#missingLogs.length > 0) this.#createMoreLater();
+      if (this.#missingLogs.length > 0) this.#scheduleLogCreation();
       this.replication.fetchers.closeIdle();
-      this.purgatory.touch(this.#missingLogs);
+      this.purgatory.checkAndComplete(this.#missingLogs);
     });
   }
 
   /** Calls `done`, now or later, when no log of a topic waits to be created, or after `timeoutMs`. */
-  awaitLogs(topic: string, timeoutMs: number, link: PeerLink, done: () => void): void {
+  awaitLogs(topic: string, timeoutMs: number, channel: PeerChannel, done: () => void): void {
     const id = this.#options.image.topic(topic)?.id;
     const isReady = (): boolean => !this.#missingLogs.some(({ topicId }) => topicId === id);
-    this.purgatory.waitOrComplete({ isReady, complete: done }, [this.#missingLogs], timeoutMs, link);
+    this.purgatory.tryCompleteElseWatch({ isReady, complete: done }, [this.#missingLogs], timeoutMs, channel);
   }
 
   /** Starts all partitions of this broker that are in the metadata. */
@@ -305,7 +306,7 @@ export class ReplicaManager {
       const { topic = '', partition = -1 } = topicPartitionOfDirectory(name) ?? {};
       if (image.topic(topic)?.partitions[partition]?.replicas.includes(nodeId) !== true) logManager.clearDataLoss(name);
     }
-    this.replication.startShrinking(this.#options.replicaLagTimeMaxMs / 2);
+    this.replication.scheduleIsrShrink(this.#options.replicaLagTimeMaxMs / 2);
   }
 
   #deleteTopic(topic: string): void {
@@ -325,7 +326,7 @@ export class ReplicaManager {
       this.#offline.delete(`${topicId}-${index}`);
       if (partition === undefined) return;
       this.#partitions.get(topic)?.splice(index, 1, undefined);
-      this.#stop(partition, true);
+      this.#stopReplica(partition, true);
       return;
     }
     if (partition === undefined) {
@@ -333,7 +334,7 @@ export class ReplicaManager {
       try {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
-        const isRenamePending = this.#options.logManager.dataDirectories.renames.isWaiting(partitionName(topic, index));
+        const isRenamePending = this.#options.logManager.dataDirectories.renames.isPending(partitionName(topic, index));
         if (!isRenamePending) this.#reportOpenFailure(topicImage, index, error);
         this.#retryLater(topicId, index, isRenamePending ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
@@ -346,14 +347,14 @@ export class ReplicaManager {
     } catch (error) {
       logger.error(`${partition} could not change its leader`, error);
     }
-    this.replication.moves.report(partition);
+    this.replication.directoryMoves.reportDirectory(partition);
     this.replication.repair.maybeRepair(partition);
-    this.replication.lostReplicas.advance(partition);
+    this.replication.lostReplicas.advanceRecovery(partition);
   }
 
   #reportOpenFailure({ name: topic, id: topicId }: TopicImage, partition: number, error: unknown): void {
     this.diskErrors.report(`the log of ${topic}-${partition} cannot be opened, trying again later`, error);
-    this.#options.logManager.damage.record(
+    this.#options.logManager.corruptionRegistry.record(
       { topic, partition, topicId },
       { kind: 'unopened', firstOffset: 0, message: messageOf(error) },
     );
@@ -381,7 +382,7 @@ export class ReplicaManager {
     const { nodeId, logManager, logger } = this.#options;
     this.#deleted.removeNow(partitionName(topic, index));
     const assigned = registration.directories[registration.replicas.indexOf(nodeId)];
-    const assignedDirectory = this.replication.moves.pathForNewLog(partitionName(topic, index), assigned);
+    const assignedDirectory = this.replication.directoryMoves.pathForNewLog(partitionName(topic, index), assigned);
     const found = logManager.get(topic, index);
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
     const isEmptied = found?.sizeBytes === 0 && logManager.lostLogs.endOffsetOf(found.topicPartition) !== undefined;
@@ -394,9 +395,9 @@ export class ReplicaManager {
     }
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);
     log.detectMissingRanges(logManager.cleaner.checkpointOf(log));
-    logManager.damage.remove(log, ({ kind }) => kind === 'unopened');
+    logManager.corruptionRegistry.remove(log, ({ kind }) => kind === 'unopened');
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
-    log.onDamage = () => this.replication.repair.maybeRepair(partition);
+    log.onCorruption = () => this.replication.repair.maybeRepair(partition);
     log.onLogStartAdvanced = () => partition.onOffsetsChanged();
     const topicPartitions = this.#partitions.get(topic) ?? [];
     this.#partitions.set(topic, topicPartitions);
@@ -404,16 +405,16 @@ export class ReplicaManager {
     topicPartitions[index] = partition;
     this.#replicaCount++;
     this.replication.lostReplicas.detectLoss(partition, found === undefined, this.#isStarting);
-    this.replication.moves.resume(partition);
+    this.replication.directoryMoves.resume(partition);
     return partition;
   }
 
-  #stop(partition: Partition, deleteLog: boolean): void {
+  #stopReplica(partition: Partition, deleteLog: boolean): void {
     this.#replicaCount--;
     this.replication.fetchers.unfollow(partition);
     this.replication.repair.remove(partition);
     this.replication.lostReplicas.remove(partition);
-    this.replication.moves.remove(partition);
+    this.replication.directoryMoves.remove(partition);
     this.#resign(partition);
     this.#highWatermarkListeners.delete(partition);
     if (!deleteLog) return;

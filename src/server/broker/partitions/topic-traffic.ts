@@ -15,7 +15,7 @@ export interface Traffic {
   isrExpands: number;
 }
 
-function noTraffic(): Traffic {
+function zeroCounters(): Traffic {
   return {
     appends: 0,
     failedAppends: 0,
@@ -36,10 +36,10 @@ function add(sum: Traffic, part: Traffic): void {
 /** The traffic of all topics. The partitions of a topic share one object, so that they count without a lookup. */
 export class TopicTraffic {
   readonly #topics = new Map<string, Traffic>();
-  readonly #deleted = noTraffic();
+  readonly #deleted = zeroCounters();
 
   of(topic: string): Traffic {
-    return getOrInsert(this.#topics, topic, noTraffic);
+    return getOrInsert(this.#topics, topic, zeroCounters);
   }
 
   /** Removes a deleted topic, but keeps its counts in the total. */

@@ -2,26 +2,26 @@ import type { Callback } from '../../../common/base/callback.ts';
 import { type Clock, scheduleMicrotask } from '../../../common/base/clock.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NodeLink, NodeListenerAddress, NodeNetwork } from '../../../common/network/node-network.ts';
+import type { NodeChannel, NodeListenerAddress, NodeNetwork } from '../../../common/network/node-network.ts';
 import { encodeRequest, readResponseHeader } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../common/protocol/schema.ts';
 import { THIS_NODE } from '../../../common/security/principal.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
-import type { FromNode } from '../config/node-context.ts';
-import type { ConnectionInfo, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
+import type { ConnectionInfo, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 
-export interface BrokerChannelOptions extends FromNode<'nodeId' | 'clock' | 'image'> {
-  readonly network: Pick<NodeNetwork, 'link'>;
+export interface BrokerChannelOptions extends PickNodeContext<'nodeId' | 'clock' | 'image'> {
+  readonly network: Pick<NodeNetwork, 'brokerChannel'>;
   readonly interBrokerListenerName: string;
   /** The timeout of a request to another broker. */
   readonly requestTimeoutMs: number;
   /** Handles a request to this broker. */
-  handleFrame(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void;
+  handleFrame(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, channel: PeerChannel): void;
 }
 
-const SIZE_BYTES = 4;
-const ALWAYS_CONNECTED: PeerLink = { isConnected: () => true, onClose: () => () => {} };
+const SIZE_PREFIX_BYTES = 4;
+const ALWAYS_CONNECTED: PeerChannel = { isConnected: () => true, onClose: () => () => {} };
 
 /**
  * Sends requests from this broker to any broker of the cluster. A request to this broker uses no socket, because a
@@ -33,7 +33,7 @@ const ALWAYS_CONNECTED: PeerLink = { isConnected: () => true, onClose: () => () 
 export class BrokerChannel {
   readonly #clientId: string;
   readonly #options: BrokerChannelOptions;
-  readonly #links = new Map<number, NodeLink>();
+  readonly #nodeChannels = new Map<number, NodeChannel>();
   readonly #inProcessConnection: ConnectionInfo;
   #isClosed = false;
 
@@ -66,10 +66,10 @@ export class BrokerChannel {
       this.#defer(() => this.#sendToSelf(request, response, body, (result) => this.#defer(() => done(result))));
       return;
     }
-    const link = getOrInsert(this.#links, brokerId, () =>
-      network.link(this.#clientId, () => brokerAddress(image, brokerId, interBrokerListenerName)),
+    const channel = getOrInsert(this.#nodeChannels, brokerId, () =>
+      network.brokerChannel(this.#clientId, () => brokerAddress(image, brokerId, interBrokerListenerName)),
     );
-    link.send(request, response, body, requestTimeoutMs, (result) => {
+    channel.send(request, response, body, requestTimeoutMs, (result) => {
       if (!this.#isClosed) done(result.error === undefined ? result.response : result.error);
     });
   }
@@ -89,13 +89,13 @@ export class BrokerChannel {
     const version = request.versions.max;
     const disconnect = (reason: string): void => done(new KafkaError('BROKER_NOT_AVAILABLE', reason));
     const send = (chunks: Uint8Array[]): void => {
-      const reader = new Reader(Buffer.concat(chunks).subarray(SIZE_BYTES));
+      const reader = new Reader(Buffer.concat(chunks).subarray(SIZE_PREFIX_BYTES));
       readResponseHeader(response, version, reader);
       done(response.decode(reader, version));
     };
     const sink = { send, disconnect, noResponse: () => disconnect('the request has no response') };
     try {
-      const frame = Buffer.concat(encodeRequest(request, version, 0, this.#clientId, body)).subarray(SIZE_BYTES);
+      const frame = Buffer.concat(encodeRequest(request, version, 0, this.#clientId, body)).subarray(SIZE_PREFIX_BYTES);
       this.#options.handleFrame(frame, this.#inProcessConnection, sink, ALWAYS_CONNECTED);
     } catch (error) {
       disconnect(String(error));
@@ -104,7 +104,7 @@ export class BrokerChannel {
 
   close(): void {
     this.#isClosed = true;
-    for (const link of this.#links.values()) link.close();
+    for (const channel of this.#nodeChannels.values()) channel.close();
   }
 }
 
@@ -149,7 +149,7 @@ export function inProcessConnection(clientId: string, clock: Clock, interBrokerL
     requestCount: 0,
     isPastBootstrap: true,
     lastFetchMs: -1,
-    fetched: [],
+    fetchedPartitions: [],
     connectedMs: clock.nowMs(),
     principal: THIS_NODE,
   };

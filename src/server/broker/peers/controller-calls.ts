@@ -1,6 +1,6 @@
 import type { Callback } from '../../../common/base/callback.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NodeLink } from '../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../common/network/node-network.ts';
 import type { PeerResult } from '../../../common/network/peer-connection.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../common/protocol/messages/19-create-topics.ts';
@@ -39,7 +39,7 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 /** A request to the active controller: it is called directly in this process, or sent to another node. */
 export interface ControllerCall<Q, P> {
   local(controller: ControllerApi, request: Q, reply: Callback<P>): void;
-  remote(link: NodeLink, request: Q, timeoutMs: number, reply: Callback<P>): void;
+  remote(channel: NodeChannel, request: Q, timeoutMs: number, reply: Callback<P>): void;
 }
 
 const ALTER_PARTITION_VERSION = 3;
@@ -65,8 +65,8 @@ export function controllerCall<Q extends Fields, P extends Fields>(
 ): ControllerCall<DecodedFields<Q>, InputFields<P>> {
   return {
     local,
-    remote: (link, body, timeoutMs, reply) =>
-      link.send(request, response, body as InputFields<Q>, timeoutMs, (result) =>
+    remote: (channel, body, timeoutMs, reply) =>
+      channel.send(request, response, body as InputFields<Q>, timeoutMs, (result) =>
         controllerReply(reply, errorCodeOf)(result as PeerResult<InputFields<P>>),
       ),
   };

@@ -1,7 +1,7 @@
 import type { Callback } from '../../../common/base/callback.ts';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NodeLink, NodeNetwork } from '../../../common/network/node-network.ts';
+import type { NodeChannel, NodeNetwork } from '../../../common/network/node-network.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { RaftDestination } from '../../raft/raft-types.ts';
 import * as calls from './controller-calls.ts';
@@ -17,7 +17,7 @@ export interface ControllerChannelOptions {
 }
 
 /** The delay between two attempts while the active controller is unknown. */
-const RETRY_MS = 20;
+const RETRY_BACKOFF_MS = 20;
 /** A request without a response is sent again after this time: the default of Kafka's request.timeout.ms. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -39,35 +39,35 @@ interface Call {
  */
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
-  readonly #links: NodeLink[] = [];
+  readonly #channels: NodeChannel[] = [];
   readonly #waiting = new Set<Call>();
   #retryTimer: Timer | undefined;
   #isClosed = false;
 
-  readonly registerBroker = this.#method(calls.registerBroker);
-  readonly heartbeat = this.#method(calls.heartbeat);
-  readonly registerController = this.#method(calls.registerController);
+  readonly registerBroker = this.#defineMethod(calls.registerBroker);
+  readonly heartbeat = this.#defineMethod(calls.heartbeat);
+  readonly registerController = this.#defineMethod(calls.registerController);
   /** Sends version 3: the ISR is in newIsrWithEpochs, and newIsr is empty. */
-  readonly alterPartition = this.#method(calls.alterPartition);
-  readonly allocateProducerIds = this.#method(calls.allocateProducerIds);
-  readonly assignReplicasToDirs = this.#method(calls.assignReplicasToDirs);
+  readonly alterPartition = this.#defineMethod(calls.alterPartition);
+  readonly allocateProducerIds = this.#defineMethod(calls.allocateProducerIds);
+  readonly assignReplicasToDirs = this.#defineMethod(calls.assignReplicasToDirs);
   /** Creates internal topics, and topics that clients create with a metadata request. */
-  readonly createTopics = this.#method(calls.createTopics);
-  readonly alterPartitionReassignments = this.#method(calls.alterPartitionReassignments);
-  readonly incrementalAlterConfigs = this.#method(calls.incrementalAlterConfigs);
+  readonly createTopics = this.#defineMethod(calls.createTopics);
+  readonly alterPartitionReassignments = this.#defineMethod(calls.alterPartitionReassignments);
+  readonly incrementalAlterConfigs = this.#defineMethod(calls.incrementalAlterConfigs);
 
   constructor(options: ControllerChannelOptions) {
     this.#options = options;
   }
 
-  #method<Q, P extends object>(call: calls.ControllerCall<Q, P>) {
-    let link: NodeLink | undefined;
+  #defineMethod<Q, P extends object>(call: calls.ControllerCall<Q, P>) {
+    let channel: NodeChannel | undefined;
     return (request: Q, reply: Callback<P>, timeoutMs?: number): void => {
       this.send({
         local: (controller, onResult) => call.local(controller, request, onResult),
         remote: (onResult, requestTimeoutMs) => {
-          link ??= this.link();
-          call.remote(link, request, requestTimeoutMs, onResult);
+          channel ??= this.openChannel();
+          call.remote(channel, request, requestTimeoutMs, onResult);
         },
         reply,
         timeoutMs,
@@ -81,11 +81,11 @@ export class ControllerChannel {
   }
 
   /** Opens a separate connection that always leads to the active controller. */
-  link(): NodeLink {
+  openChannel(): NodeChannel {
     const { nodeId, network, leader } = this.#options;
-    const link = network.controllerLink(String(nodeId), leader);
-    this.#links.push(link);
-    return link;
+    const channel = network.controllerChannel(String(nodeId), leader);
+    this.#channels.push(channel);
+    return channel;
   }
 
   /** Sends a request to the active controller, in this process or on another node, with retries. */
@@ -129,7 +129,7 @@ export class ControllerChannel {
       if (hasResult) return;
       hasResult = true;
       if (!(result instanceof KafkaError)) settle(() => request.reply(result));
-      else if (RETRIABLE_ERRORS.has(result.errorName)) this.#wait(call);
+      else if (RETRIABLE_ERRORS.has(result.errorName)) this.#scheduleRetry(call);
       else call.fail(result);
     };
     if (controller.isActive) {
@@ -137,13 +137,13 @@ export class ControllerChannel {
       return;
     }
     const destination = leader();
-    if (destination === undefined || destination.id === nodeId) this.#wait(call);
+    if (destination === undefined || destination.id === nodeId) this.#scheduleRetry(call);
     else request.remote(onResult, Math.min(REQUEST_TIMEOUT_MS, deadlineMs - clock.monotonicMs()));
   }
 
-  #wait(call: Call): void {
+  #scheduleRetry(call: Call): void {
     this.#waiting.add(call);
-    this.#retryTimer ??= this.#options.clock.schedule(RETRY_MS, () => this.#retry());
+    this.#retryTimer ??= this.#options.clock.schedule(RETRY_BACKOFF_MS, () => this.#retry());
   }
 
   #retry(): void {
@@ -157,14 +157,14 @@ export class ControllerChannel {
   /** Called when the quorum has a new leader, or when its leader has become active. Sends the waiting requests again. */
   leaderChanged(): void {
     // The previous leader may be frozen or partitioned away, and never respond to its pending requests.
-    for (const link of this.#links) link.disconnectIfMoved();
+    for (const channel of this.#channels) channel.disconnectIfMoved();
     if (this.#waiting.size > 0) this.#retry();
   }
 
   close(): void {
     this.#isClosed = true;
     this.#retryTimer?.cancel();
-    for (const link of this.#links) link.close();
+    for (const channel of this.#channels) channel.close();
     for (const call of [...this.#waiting]) call.attempt();
   }
 }

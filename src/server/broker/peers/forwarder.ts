@@ -1,7 +1,7 @@
 import type { Callback } from '../../../common/base/callback.ts';
 import { addressBytes } from '../../../common/base/java/host-address.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NodeLink } from '../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../common/network/node-network.ts';
 import type { PeerResult } from '../../../common/network/peer-connection.ts';
 import { defaultPrincipalData } from '../../../common/protocol/control-records.ts';
 import { ErrorCode, errorNameOf } from '../../../common/protocol/error-codes.ts';
@@ -19,7 +19,7 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { ControllerChannel, ControllerRequest } from './controller-channel.ts';
 
-const SIZE_BYTES = 4;
+const SIZE_PREFIX_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
 
 /** Encodes a principal like Kafka's brokers do in an Envelope. */
@@ -72,13 +72,13 @@ export interface ForwardedRequest<Q extends Fields, P extends Fields, R extends 
  */
 export class Forwarder {
   readonly #channel: ControllerChannel;
-  readonly #link: NodeLink;
+  readonly #envelopeChannel: NodeChannel;
   readonly #timeoutMs: number;
 
   /** @param timeoutMs `request.timeout.ms` */
   constructor(channel: ControllerChannel, timeoutMs: number) {
     this.#channel = channel;
-    this.#link = channel.link();
+    this.#envelopeChannel = channel.openChannel();
     this.#timeoutMs = timeoutMs;
   }
 
@@ -98,7 +98,7 @@ export class Forwarder {
         requestPrincipal: encodePrincipal(sender.principal),
         clientHostAddress: addressBytes(sender.connection.remoteAddress),
       };
-      this.#link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, (result) => {
+      this.#envelopeChannel.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, (result) => {
         const bytes = unwrap(result);
         try {
           onResult(bytes instanceof KafkaError ? bytes : decode(bytes));
@@ -122,7 +122,9 @@ export class Forwarder {
       return;
     }
     const { apiVersion, correlationId, clientId } = context.header;
-    const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(SIZE_BYTES);
+    const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(
+      SIZE_PREFIX_BYTES,
+    );
     this.forward(frame, context, forwarded, (bytes) => {
       const reader = new Reader(bytes);
       readResponseHeader(response, apiVersion, reader);

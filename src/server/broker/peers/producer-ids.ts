@@ -9,7 +9,7 @@ export interface ProducerIdBlock {
 }
 
 // The same as in Kafka.
-const PREFETCH_AT = 0.9;
+const PREFETCH_THRESHOLD = 0.9;
 const MAX_WAITING = 10_000;
 /** After this timeout the client gets an error and retries. */
 const ALLOCATION_TIMEOUT_MS = 5000;
@@ -52,7 +52,7 @@ export class ProducerIds {
       this.#nextBlock = undefined;
       this.#nextId = firstId;
       this.#endId = firstId + size;
-      this.#prefetchAt = firstId + Math.floor(size * PREFETCH_AT);
+      this.#prefetchAt = firstId + Math.floor(size * PREFETCH_THRESHOLD);
     }
     if (this.#nextId === this.#endId) return undefined;
     const id = this.#nextId++;

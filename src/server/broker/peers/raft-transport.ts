@@ -1,4 +1,4 @@
-import type { NodeLink, NodeNetwork } from '../../../common/network/node-network.ts';
+import type { NodeChannel, NodeNetwork } from '../../../common/network/node-network.ts';
 import type { PeerResult } from '../../../common/network/peer-connection.ts';
 import { fetchRequest, fetchResponse } from '../../../common/protocol/messages/01-fetch.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../common/protocol/messages/18-api-versions.ts';
@@ -28,7 +28,7 @@ import type { RaftApi, RaftApis, RaftDestination, RaftResult, RaftTransport } fr
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 type Send<A extends RaftApi> = (
-  link: NodeLink,
+  channel: NodeChannel,
   request: RaftApis[A]['request'],
   timeoutMs: number,
   done: (result: RaftResult<A>) => void,
@@ -40,11 +40,11 @@ function sender<Q extends Fields, S extends Fields>(
   minVersion = 0,
 ) {
   return (
-    link: NodeLink,
+    channel: NodeChannel,
     body: InputFields<Q>,
     timeoutMs: number,
     done: (result: PeerResult<DecodedFields<S>>) => void,
-  ): void => link.send(request, response, body, timeoutMs, done, minVersion);
+  ): void => channel.send(request, response, body, timeoutMs, done, minVersion);
 }
 
 const SENDERS: { readonly [A in RaftApi]: Send<A> } = {
@@ -61,21 +61,21 @@ const SENDERS: { readonly [A in RaftApi]: Send<A> } = {
 
 interface Destination {
   address: RaftDestination;
-  readonly link: NodeLink;
+  readonly channel: NodeChannel;
 }
 
 /** Sends the quorum's requests to other nodes. Each node has one channel, with the client id `raft-client-<id>`. */
 export class NetworkRaftTransport implements RaftTransport {
   readonly #nodeId: number;
   readonly #network: NodeNetwork;
-  readonly #locate: (known: RaftDestination) => RaftDestination;
+  readonly #resolveAddress: (known: RaftDestination) => RaftDestination;
   readonly #destinations = new Map<number, Destination>();
 
-  /** @param locate returns the current address of a node that may have moved */
-  constructor(nodeId: number, network: NodeNetwork, locate: (known: RaftDestination) => RaftDestination) {
+  /** @param resolveAddress returns the current address of a node that may have moved */
+  constructor(nodeId: number, network: NodeNetwork, resolveAddress: (known: RaftDestination) => RaftDestination) {
     this.#nodeId = nodeId;
     this.#network = network;
-    this.#locate = locate;
+    this.#resolveAddress = resolveAddress;
   }
 
   send<A extends RaftApi>(
@@ -85,20 +85,20 @@ export class NetworkRaftTransport implements RaftTransport {
     timeoutMs: number,
     done: (result: RaftResult<A>) => void,
   ): void {
-    SENDERS[api](this.#linkTo(this.#locate(destination)), request, timeoutMs, done);
+    SENDERS[api](this.#channelTo(this.#resolveAddress(destination)), request, timeoutMs, done);
   }
 
-  #linkTo(address: RaftDestination): NodeLink {
+  #channelTo(address: RaftDestination): NodeChannel {
     const known = this.#destinations.get(address.id);
     if (known !== undefined) {
       known.address = address;
-      return known.link;
+      return known.channel;
     }
     const destination: Destination = {
       address,
-      link: this.#network.controllerLink(`raft-client-${this.#nodeId}`, () => destination.address),
+      channel: this.#network.controllerChannel(`raft-client-${this.#nodeId}`, () => destination.address),
     };
     this.#destinations.set(address.id, destination);
-    return destination.link;
+    return destination.channel;
   }
 }

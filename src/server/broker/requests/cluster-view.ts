@@ -56,20 +56,20 @@ export class ClusterView {
   }
 
   /** True when a broker is registered, fenced or not, and has the request's listener. */
-  reachable(id: number, context: RequestContext): boolean {
+  hasListener(id: number, context: RequestContext): boolean {
     return this.#image.brokers.get(id)?.listeners.some(({ name }) => name === context.listener.name) ?? false;
   }
 
   /** Filters `ids`: keeps the unfenced brokers that have the request's listener. */
-  aliveOnly(ids: readonly number[], context: RequestContext): number[] {
-    return ids.filter((id) => this.isAlive(id) && this.reachable(id, context));
+  filterAlive(ids: readonly number[], context: RequestContext): number[] {
+    return ids.filter((id) => this.isAlive(id) && this.hasListener(id, context));
   }
 
   /** The replicas that are down, fenced, without the request's listener, or in a failed directory. */
   offlineReplicas(partition: PartitionRegistration, context: RequestContext): number[] {
     return partition.replicas.filter((id, i) => {
       const broker = this.#image.brokers.get(id);
-      if (broker === undefined || broker.fenced || !this.reachable(id, context)) return true;
+      if (broker === undefined || broker.fenced || !this.hasListener(id, context)) return true;
       return !hasOnlineDirectory(broker, partition.directories[i] ?? UNASSIGNED_DIRECTORY);
     });
   }

@@ -7,7 +7,7 @@ import { includesVersion } from '../../../common/protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../../common/security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { RequestMeter } from '../../../common/security/quotas/request-meter.ts';
-import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
+import type { ConnectionInfo, ListenerType, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
 import { Access } from './permissions.ts';
@@ -16,7 +16,7 @@ import { TrackingResponseSink } from './rejections/tracking-response-sink.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
 import type { AdvertisedApi, BrokerServices } from './services.ts';
-import { meterOf } from './throttling.ts';
+import { quotaMeterOf } from './throttling.ts';
 
 const API_VERSIONS_KEY = 18;
 
@@ -86,7 +86,12 @@ export class Dispatcher {
    * request. Like in Kafka, the connection is then closed without a response. An unknown version of ApiVersions is the
    * exception: its response contains the supported versions (KIP-511).
    */
-  readonly handleFrame = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void => {
+  readonly handleFrame = (
+    frame: Buffer,
+    connection: ConnectionInfo,
+    sink: ResponseSink,
+    channel: PeerChannel,
+  ): void => {
     const reader = requestReader(this.#services, frame);
     const header = readRequestHeader(reader);
     const { rejections } = this.#services.monitoring;
@@ -127,7 +132,7 @@ export class Dispatcher {
       connection,
       frame.length,
       this.#services.clock.monotonicMs(),
-      link,
+      channel,
     );
     const trackingSink = new TrackingResponseSink(this.#services, handler.response, context, sink);
     try {
@@ -138,7 +143,7 @@ export class Dispatcher {
       if (error instanceof KafkaError) rejections.recordDisconnect(handler.name, context.clientId, connection, error);
       throw error;
     }
-    context.meter?.pause();
+    context.quotaMeter?.pause();
   };
 
   /**
@@ -156,7 +161,7 @@ export class Dispatcher {
       throw new KafkaError('UNSUPPORTED_VERSION', `${handler.name} has no version ${header.apiVersion}`);
     }
     if (handler.isFlexible(header.apiVersion)) skipTags(reader);
-    const { connection, receivedAtMs, link } = envelope;
+    const { connection, receivedAtMs, channel } = envelope;
     const context = new DispatchContext(
       this.#services,
       handler,
@@ -164,11 +169,11 @@ export class Dispatcher {
       connection,
       frame.length,
       receivedAtMs,
-      link,
+      channel,
       client,
     );
     handler.serve(this.#services, reader, context, sink);
-    context.meter?.pause();
+    context.quotaMeter?.pause();
   };
 }
 
@@ -191,9 +196,9 @@ class DispatchContext implements RequestContext {
   readonly connection: ConnectionInfo;
   readonly requestSizeBytes: number;
   readonly receivedAtMs: number;
-  readonly link: PeerLink;
+  readonly channel: PeerChannel;
   readonly access: Access;
-  readonly meter: RequestMeter | undefined;
+  readonly quotaMeter: RequestMeter | undefined;
   body: object | undefined;
   readonly #client: ForwardedClient | undefined;
 
@@ -204,7 +209,7 @@ class DispatchContext implements RequestContext {
     connection: ConnectionInfo,
     requestSizeBytes: number,
     receivedAtMs: number,
-    link: PeerLink,
+    channel: PeerChannel,
     client?: ForwardedClient,
   ) {
     this.#client = client;
@@ -212,8 +217,8 @@ class DispatchContext implements RequestContext {
     this.connection = connection;
     this.requestSizeBytes = requestSizeBytes;
     this.receivedAtMs = receivedAtMs;
-    this.link = link;
-    this.meter = meterOf(services, this);
+    this.channel = channel;
+    this.quotaMeter = quotaMeterOf(services, this);
     const { authorizer } = services.security;
     this.access =
       authorizer === undefined

@@ -15,7 +15,7 @@ const NO_SESSION = 0;
 const INITIAL_EPOCH = 0;
 const FINAL_EPOCH = -1;
 // Kafka's MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS.
-const EVICTION_MS = 120_000;
+const MIN_EVICTION_AGE_MS = 120_000;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 /** The fields of a partition's fetch result that a session needs. */
@@ -83,7 +83,7 @@ class FetchSession {
   touch(nowMs: number): void {
     this.lastUsedMs = nowMs;
     this.size = this.partitions.size;
-    this.canBeEvictedByAll = nowMs - this.createdMs > EVICTION_MS;
+    this.canBeEvictedByAll = nowMs - this.createdMs > MIN_EVICTION_AGE_MS;
     this.canBeEvictedByPrivileged = !this.isPrivileged || this.canBeEvictedByAll;
   }
 }
@@ -130,20 +130,20 @@ export class FetchSessionCache {
       const partitions = new CachedPartitions();
       partitions.lastFetchMs = this.#clock.nowMs();
       mergeRequest(partitions, request, usesTopicIds, topicNameOf);
-      if (request.sessionEpoch === FINAL_EPOCH) return sessionless(partitions);
-      return this.#full(partitions, sender);
+      if (request.sessionEpoch === FINAL_EPOCH) return sessionlessContext(partitions);
+      return this.#fullContext(partitions, sender);
     }
     const session = this.#sessions.get(request.sessionId);
-    if (session === undefined) return failed('FETCH_SESSION_ID_NOT_FOUND');
-    if (session.epoch !== request.sessionEpoch) return failed('INVALID_FETCH_SESSION_EPOCH');
-    if (session.usesTopicIds !== usesTopicIds) return failed('FETCH_SESSION_TOPIC_ID_ERROR');
+    if (session === undefined) return errorContext('FETCH_SESSION_ID_NOT_FOUND');
+    if (session.epoch !== request.sessionEpoch) return errorContext('INVALID_FETCH_SESSION_EPOCH');
+    if (session.usesTopicIds !== usesTopicIds) return errorContext('FETCH_SESSION_TOPIC_ID_ERROR');
     session.partitions.onWake = undefined;
     if (!isSameFingerprint(session.fingerprint, sender.fingerprint)) session.partitions.wakeAll();
     session.fingerprint = sender.fingerprint;
-    return this.#incremental(session, request, sender, topicNameOf);
+    return this.#incrementalContext(session, request, sender, topicNameOf);
   }
 
-  #full<A extends FetchPartitionResult>(partitions: CachedPartitions, sender: FetchSender): FetchContext<A> {
+  #fullContext<A extends FetchPartitionResult>(partitions: CachedPartitions, sender: FetchSender): FetchContext<A> {
     return {
       error: undefined,
       partitions,
@@ -157,7 +157,7 @@ export class FetchSessionCache {
     };
   }
 
-  #incremental<A extends FetchPartitionResult>(
+  #incrementalContext<A extends FetchPartitionResult>(
     session: FetchSession,
     request: FetchRequest,
     sender: FetchSender,
@@ -171,7 +171,7 @@ export class FetchSessionCache {
     }
     if (partitions.size === 0) {
       this.#close(session.id);
-      return sessionless(partitions);
+      return sessionlessContext(partitions);
     }
     // Must come after all wake-ups: only the partitions that are still idle count as fetched again.
     partitions.lastFetchMs = this.#clock.nowMs();
@@ -233,26 +233,28 @@ export class FetchSessionCache {
   // before a follower's, and then the one with fewer partitions.
   #evictFor(size: number, isPrivileged: boolean, nowMs: number): boolean {
     let oldest: FetchSession | undefined;
-    let cheapest: FetchSession | undefined;
+    let lowestPriority: FetchSession | undefined;
     for (const session of this.#sessions.values()) {
       if (oldest === undefined || session.lastUsedMs < oldest.lastUsedMs) oldest = session;
       const isEvictable = isPrivileged ? session.canBeEvictedByPrivileged : session.canBeEvictedByAll;
-      if (isEvictable && (cheapest === undefined || compareValue(session, cheapest) < 0)) cheapest = session;
+      if (isEvictable && (lowestPriority === undefined || comparePriority(session, lowestPriority) < 0))
+        lowestPriority = session;
     }
     if (oldest === undefined) return false;
-    if (nowMs - oldest.lastUsedMs > EVICTION_MS) return this.#close(oldest.id);
-    if (cheapest === undefined || compareValue({ isPrivileged, size, id: 0 }, cheapest) < 0) return false;
-    return this.#close(cheapest.id);
+    if (nowMs - oldest.lastUsedMs > MIN_EVICTION_AGE_MS) return this.#close(oldest.id);
+    if (lowestPriority === undefined || comparePriority({ isPrivileged, size, id: 0 }, lowestPriority) < 0)
+      return false;
+    return this.#close(lowestPriority.id);
   }
 }
 
-interface SessionValue {
+interface EvictionKey {
   readonly isPrivileged: boolean;
   readonly size: number;
   readonly id: number;
 }
 
-function compareValue(a: SessionValue, b: SessionValue): number {
+function comparePriority(a: EvictionKey, b: EvictionKey): number {
   if (a.isPrivileged !== b.isPrivileged) return a.isPrivileged ? 1 : -1;
   return a.size - b.size || a.id - b.id;
 }
@@ -275,7 +277,7 @@ function isSameFingerprint(a: FetchFingerprint, b: FetchFingerprint): boolean {
   return a !== undefined && b !== undefined && a.every((value, i) => value === b[i]);
 }
 
-function sessionless<A extends FetchPartitionResult>(partitions: CachedPartitions): FetchContext<A> {
+function sessionlessContext<A extends FetchPartitionResult>(partitions: CachedPartitions): FetchContext<A> {
   return {
     error: undefined,
     partitions,
@@ -284,7 +286,7 @@ function sessionless<A extends FetchPartitionResult>(partitions: CachedPartition
   };
 }
 
-function failed<A extends FetchPartitionResult>(error: ErrorName): FetchContext<A> {
+function errorContext<A extends FetchPartitionResult>(error: ErrorName): FetchContext<A> {
   const partitions = new CachedPartitions();
   return { error, partitions, active: [], respond: () => ({ error, sessionId: NO_SESSION, results: [] }) };
 }

@@ -11,7 +11,7 @@ import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 import { throttleForwarded } from './throttling.ts';
 
-const SIZE_BYTES = 4;
+const SIZE_PREFIX_BYTES = 4;
 
 /** Sends a response, sends none, or disconnects. */
 type ResponseAction = (sink: ResponseSink) => void;
@@ -34,13 +34,13 @@ export function forwardToController(
   const reply: Callback<ResponseAction> = (action) =>
     action instanceof KafkaError ? request.reject(services, action, sink) : action(sink);
   services.kraft.forwarder.forward(frame, context, { local, reply }, (responseData): ResponseAction => {
-    const chunks = throttleForwarded(services, context, handler.response, responseData) ?? withSize(responseData);
+    const chunks = throttleForwarded(services, context, handler.response, responseData) ?? withSizePrefix(responseData);
     return (client) => client.send(chunks);
   });
 }
 
-function withSize(responseData: Buffer): Buffer[] {
-  const size = Buffer.alloc(SIZE_BYTES);
+function withSizePrefix(responseData: Buffer): Buffer[] {
+  const size = Buffer.alloc(SIZE_PREFIX_BYTES);
   size.writeInt32BE(responseData.length);
   return [size, responseData];
 }

@@ -79,7 +79,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
    * The expected processing time, for APIs where a short request can cause much work. A request of 1 ms or more may be
    * queued.
    */
-  expectedMs?(services: BrokerServices, request: DecodedFields<Q>, context: RequestContext): number;
+  estimatedProcessingMs?(services: BrokerServices, request: DecodedFields<Q>, context: RequestContext): number;
   /**
    * Handles the request. Must not be async: nothing else may run between reading and changing state. A request that has to
    * wait is stored as an object, and `reply` is called later. A KafkaError that is thrown here becomes an errorResponse.
@@ -185,17 +185,17 @@ function run<Q extends Fields, P extends Fields>(
       reply.fail(error);
     }
   };
-  const expectedMs = handler.expectedMs?.(services, request, context) ?? 0;
-  if (expectedMs < 1 || !services.listeners.scheduler.mustWait(expectedMs)) {
+  const estimatedMs = handler.estimatedProcessingMs?.(services, request, context) ?? 0;
+  if (estimatedMs < 1 || !services.listeners.scheduler.mustWait(estimatedMs)) {
     handle();
     return;
   }
   services.listeners.scheduler.enqueue(() => {
-    if (!context.link.isConnected()) return;
-    context.meter?.resume();
+    if (!context.channel.isConnected()) return;
+    context.quotaMeter?.resume();
     handle();
-    context.meter?.pause();
-  }, expectedMs);
+    context.quotaMeter?.pause();
+  }, estimatedMs);
 }
 
 function requirePermissions<Request>(
@@ -217,14 +217,14 @@ function makeReply<Q extends Fields, P extends Fields>(
   sink: ResponseSink,
 ): Reply<P> {
   let isDone = false;
-  const { meter } = context;
+  const { quotaMeter } = context;
   let throttleTimeMs: number | undefined;
   const encode = (response: InputFields<P>, error?: unknown): Encoded => {
-    if (meter === undefined) return encodeTruncating(handler.response, context, response);
-    throttleTimeMs ??= throttle(services, context, meter, error);
+    if (quotaMeter === undefined) return encodeTruncating(handler.response, context, response);
+    throttleTimeMs ??= throttle(services, context, quotaMeter, error);
     const body = throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response;
     const encoded = encodeTruncating(handler.response, context, body);
-    meter.finish(encoded.chunks);
+    quotaMeter.finish(encoded.chunks);
     return encoded;
   };
   const encodeErrorResponse = (cause: unknown): Encoded => {
@@ -272,13 +272,13 @@ function makeReply<Q extends Fields, P extends Fields>(
   const noResponse = (): void => {
     if (isDone) return;
     isDone = true;
-    if (meter !== undefined) throttleWithoutResponse(services, context, meter);
+    if (quotaMeter !== undefined) throttleWithoutResponse(services, context, quotaMeter);
     sink.noResponse();
   };
   const disconnect = (reason: string, body?: InputFields<P>): void => {
     if (isDone) return;
     isDone = true;
-    if (meter !== undefined) throttleWithoutResponse(services, context, meter);
+    if (quotaMeter !== undefined) throttleWithoutResponse(services, context, quotaMeter);
     sink.disconnect(reason, body === undefined ? invalidRequest(reason) : { body, hasErrors: true });
   };
   reply.fail = fail;

@@ -1,4 +1,4 @@
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import { type ClientProblems, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { RequestContext } from './request-context.ts';
@@ -14,7 +14,7 @@ const MAX_PENDING = 100;
 
 type Client = Pick<RequestContext, 'connection' | 'clientId'>;
 
-export interface LeniencyTrackerOptions extends FromNode<'image'> {
+export interface LeniencyTrackerOptions extends PickNodeContext<'image'> {
   readonly problems: ClientProblems;
   readonly replicaManager: Pick<ReplicaManager, 'get'>;
 }

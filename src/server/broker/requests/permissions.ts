@@ -82,7 +82,7 @@ export class Access {
 
   /** Checks a permission without logging a denial: to filter a list, or when another permission is enough. */
   has(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
-    return (this.#permissions.on(resourceType, name) & this.#bit(operation, resourceType)) !== 0;
+    return (this.#permissions.authorizedOperations(resourceType, name) & this.#bit(operation, resourceType)) !== 0;
   }
 
   /** CREATE on the cluster allows to create any topic. */
@@ -101,14 +101,14 @@ export class Access {
   }
 
   /** The value of a field `authorizedOperations`. */
-  operationsOn(resourceType: ResourceType, name = CLUSTER_NAME): number {
+  authorizedOperations(resourceType: ResourceType, name = CLUSTER_NAME): number {
     const supported = OPERATIONS_BY_RESOURCE[resourceType].reduce((bits, next) => bits | operationBit(next), 0);
-    return this.#permissions.on(resourceType, name) & supported;
+    return this.#permissions.authorizedOperations(resourceType, name) & supported;
   }
 
   /** The value of a field `clusterAuthorizedOperations`. */
-  operationsOnCluster(): number {
-    return this.has('DESCRIBE', 'CLUSTER') ? this.operationsOn('CLUSTER') : 0;
+  clusterAuthorizedOperations(): number {
+    return this.has('DESCRIBE', 'CLUSTER') ? this.authorizedOperations('CLUSTER') : 0;
   }
 
   #bit(operation: Operation, resourceType: ResourceType): number {

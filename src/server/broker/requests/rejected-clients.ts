@@ -1,6 +1,6 @@
 import type { Operation, ResourceType } from '../../../common/protocol/acls.ts';
 import type { RequestHeader } from '../../../common/protocol/header.ts';
-import { principalText } from '../../../common/security/principal.ts';
+import { formatPrincipal } from '../../../common/security/principal.ts';
 import { type ClientProblems, formatDenial } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { RegisteredHandler } from './handler.ts';
@@ -52,7 +52,7 @@ export function reportDenial(
   name: string,
 ): void {
   const { connection, clientId, principal, clientHost } = context;
-  const denied = { principal: principalText(principal), operation, resourceType, name };
+  const denied = { principal: formatPrincipal(principal), operation, resourceType, name };
   context.denials ??= new Map();
   context.denials.set(name, formatDenial(denied));
   const client = { ...connection, remoteAddress: clientHost.slice(1) };

@@ -1,7 +1,7 @@
 import type { RequestHeader } from '../../../common/protocol/header.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { RequestMeter } from '../../../common/security/quotas/request-meter.ts';
-import type { ConnectionInfo, ListenerInfo, PeerLink } from '../listeners/connection-info.ts';
+import type { ConnectionInfo, ListenerInfo, PeerChannel } from '../listeners/connection-info.ts';
 import type { Access } from './permissions.ts';
 
 /** The client that sent a forwarded request. */
@@ -26,14 +26,14 @@ export interface RequestContext {
   /** The permissions of the principal. */
   readonly access: Access;
   /** Charges the request to the quotas of its client; undefined while there are none. */
-  readonly meter?: RequestMeter | undefined;
+  readonly quotaMeter?: RequestMeter | undefined;
   /** True when a broker forwarded the request in an Envelope; `connection` is then the broker's connection. */
   readonly isForwarded: boolean;
   readonly requestSizeBytes: number;
   /** The monotonic time at which the request was read. */
   readonly receivedAtMs: number;
   /** The client's channel, to detect a disconnect or to mute it. */
-  readonly link: PeerLink;
+  readonly channel: PeerChannel;
   /** The decoded request, for the count of rejected requests. */
   body?: object | undefined;
   /** Descriptions of the permissions that the request lacks, by resource name. */

@@ -7,10 +7,10 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
-import type { AutoTopics } from '../partitions/auto-topics.ts';
+import type { AutoTopicCreationManager } from '../partitions/auto-topics.ts';
 import type { CoordinatorPartitions } from '../partitions/coordinator-partitions.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { Forwarder } from '../peers/forwarder.ts';
@@ -33,7 +33,8 @@ export interface AdvertisedApi {
 }
 
 /** The broker components that request handlers may use: first those that many need, then one group for each feature. */
-export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image'> {
+export interface BrokerServices
+  extends PickNodeContext<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image'> {
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
@@ -54,7 +55,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
     metadataOffset(): number;
     readonly coordinatorPartitions: CoordinatorPartitions;
   };
-  readonly security: FromNode<'addressOfHost'> & {
+  readonly security: PickNodeContext<'addressOfHost'> & {
     /** Undefined when authorization is disabled. Handlers use `context.access` instead. */
     readonly authorizer: Authorizer | undefined;
     /** Handlers use `context.quotaMeter` instead. */
@@ -62,18 +63,18 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
     /** Throws KafkaError when a TLS listener could not work with these configs. `names` are the altered ones. */
     checkKeyStores(changed: BrokerConfig, names: readonly string[]): void;
   };
-  readonly storage: FromNode<'diskSpace'> & {
+  readonly storage: PickNodeContext<'diskSpace'> & {
     readonly logManager: LogManager;
     /** The absolute paths of `log.dirs`. */
     readonly logDirs: readonly string[];
   };
-  readonly fetch: FromNode<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
-  readonly autoTopics: AutoTopics;
+  readonly fetch: PickNodeContext<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
+  readonly autoTopics: AutoTopicCreationManager;
   readonly leniencies: Leniencies;
   readonly groups: GroupCoordinator;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
   readonly transactions: Transactions & { readonly producerIds: ProducerIds };
-  readonly monitoring: FromNode<'loggers'> & {
+  readonly monitoring: PickNodeContext<'loggers'> & {
     readonly telemetry: ClientTelemetry;
     readonly leniencyTracker: LeniencyTracker;
     readonly rejections: RejectionTracker;

@@ -23,9 +23,9 @@ const SASL_HANDSHAKE = 17;
 const EXEMPT_KEYS: ReadonlySet<number> = new Set([27, 52, 53, 54, 55, 56, 58, 59, 80, 81, 82]);
 
 /** The meter of a request; undefined when no quota can apply to it. */
-export function meterOf({ security, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
+export function quotaMeterOf({ security, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
   const { quotas } = security;
-  if (!quotas.limitsRequests) return undefined;
+  if (!quotas.quotasEnabled) return undefined;
   const { principal, listener, header, connection } = context;
   const { saslSession } = connection;
   // All clients are ANONYMOUS until they authenticate, so one could otherwise throttle the authentication of all
@@ -48,7 +48,7 @@ export function throttle(services: BrokerServices, context: RequestContext, mete
   const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
   recordThrottledClient(services.listeners.problems, services.logger, client, context.clientId, delay);
   // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
-  if (!context.isForwarded) context.link.mute?.(delay.timeMs);
+  if (!context.isForwarded) context.channel.mute?.(delay.timeMs);
   return delay.timeMs;
 }
 
@@ -68,21 +68,22 @@ export function throttleForwarded(
   schema: MessageSchema,
   responseData: Buffer,
 ): Uint8Array[] | undefined {
-  const { meter, apiVersion, header, link } = context;
-  if (meter === undefined) return undefined;
+  const { quotaMeter, apiVersion, header, channel } = context;
+  if (quotaMeter === undefined) return undefined;
   const reader = new Reader(responseData);
   readResponseHeader(schema, apiVersion, reader);
   const response: object = decodeFully(schema, apiVersion, reader);
   const controllerTimeMs = 'throttleTimeMs' in response ? Number(response.throttleTimeMs) : 0;
-  const throttleTimeMs = throttle(services, context, meter);
+  const throttleTimeMs = throttle(services, context, quotaMeter);
   if (throttleTimeMs > controllerTimeMs) {
     return encodeResponse(schema, apiVersion, header.correlationId, Object.assign({}, response, { throttleTimeMs }));
   }
-  if (controllerTimeMs > 0) link.mute?.(controllerTimeMs);
+  if (controllerTimeMs > 0) channel.mute?.(controllerTimeMs);
   return undefined;
 }
 
 /** Charges the partitions that a request creates or deletes. Older versions do not know THROTTLING_QUOTA_EXCEEDED. */
-export function mutationQuota({ meter, apiVersion }: RequestContext, firstVersionWithError: number) {
-  return (partitionCount: number): void => meter?.recordMutation(partitionCount, apiVersion >= firstVersionWithError);
+export function mutationQuotaRecorder({ quotaMeter, apiVersion }: RequestContext, firstVersionWithError: number) {
+  return (partitionCount: number): void =>
+    quotaMeter?.recordMutation(partitionCount, apiVersion >= firstVersionWithError);
 }

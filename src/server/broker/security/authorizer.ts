@@ -15,14 +15,14 @@ import type { AuthorizerConfig } from '../config/node-config.ts';
  * from a certificate or a token.
  */
 export function notSuperUserWarning(
-  { superUsers, allowsWithoutAcl }: AuthorizerConfig,
+  { superUsers, allowIfNoAclFound }: AuthorizerConfig,
   controllerProtocol: string,
   saslSettings: SettingsReader | undefined,
 ): string | undefined {
   const jaasConfig = saslSettings?.string('sasl.jaas.config');
   const username = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;
   const name = controllerProtocol === 'PLAINTEXT' ? 'ANONYMOUS' : username;
-  if (name === undefined || allowsWithoutAcl || superUsers.has(`User:${name}`)) return undefined;
+  if (name === undefined || allowIfNoAclFound || superUsers.has(`User:${name}`)) return undefined;
   const hint =
     name === 'ANONYMOUS'
       ? 'enable authentication on that listener, and add its user to super.users'

@@ -3,9 +3,9 @@
  * JAAS config, which kafka-configs cannot change. With `ottla_follows_scram` it is valid only while both SCRAM credentials match it.
  */
 import { withOrigins } from '../../../common/base/setting-origins.ts';
-import type { NodeRoutes } from '../../../common/network/node-network.ts';
+import type { InterNodeConnectOptions } from '../../../common/network/node-network.ts';
 import type { NodeConfig } from '../config/node-config.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import { notSuperUserWarning } from './authorizer.ts';
 import { type NodeSasl, openSasl, type SaslContext } from './sasl.ts';
 import type { NodeTls } from './tls.ts';
@@ -16,11 +16,11 @@ export interface NodeSecurityContext {
   readonly tls: NodeTls | undefined;
   readonly saslByListener: NodeSasl['byListener'];
   /** The TLS and SASL settings of this node's connections to brokers and to controllers. */
-  readonly routes: NodeRoutes;
+  readonly connectOptions: InterNodeConnectOptions;
 }
 
 /** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
-export async function openSecurity(options: SaslContext & FromNode<'loggers'>): Promise<NodeSecurityContext> {
+export async function openSecurity(options: SaslContext & PickNodeContext<'loggers'>): Promise<NodeSecurityContext> {
   const { node, config, clock, logger, loggers, origins } = options;
   const names = tlsListenersOf(node);
   const tlsOptions = { node, config, clock, origins, logger: loggers.of('listeners') };
@@ -28,11 +28,11 @@ export async function openSecurity(options: SaslContext & FromNode<'loggers'>): 
   const { byListener, interBrokerSettings, controllerSettings } = await openSasl(options);
   const warning = node.authorizer && notSuperUserWarning(node.authorizer, node.controllerProtocol, controllerSettings);
   if (warning !== undefined) logger.warn(withOrigins(warning, ['super.users'], origins));
-  const routes = {
-    broker: { ...tls?.routeTo(node.interBrokerListenerName), saslConfig: interBrokerSettings },
-    controller: { ...tls?.routeTo(node.controllerListenerName), saslConfig: controllerSettings },
+  const connectOptions = {
+    broker: { ...tls?.connectOptionsFor(node.interBrokerListenerName), saslConfig: interBrokerSettings },
+    controller: { ...tls?.connectOptionsFor(node.controllerListenerName), saslConfig: controllerSettings },
   };
-  return { tls, saslByListener: byListener, routes };
+  return { tls, saslByListener: byListener, connectOptions };
 }
 
 /** The names of the listeners with TLS that this node has or connects to. */

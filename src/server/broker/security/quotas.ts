@@ -1,13 +1,13 @@
 import { isIP } from 'node:net';
-import { addressBytes, addressText } from '../../../common/base/java/host-address.ts';
+import { addressBytes, formatIpAddress } from '../../../common/base/java/host-address.ts';
 import type { ClientQuotas } from '../../../common/security/quotas/client-quotas.ts';
 import type { EntityName, Quota } from '../../../common/security/quotas/quota-table.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
 /** Keeps the quotas of a node equal to those in the committed metadata. */
 export function addQuotaPublisher(
   quotas: ClientQuotas,
-  { loader, addressOfHost }: FromNode<'loader' | 'addressOfHost'>,
+  { loader, addressOfHost }: PickNodeContext<'loader' | 'addressOfHost'>,
 ): void {
   /** The addresses of the host names in quotas; undefined while a name has none. */
   let addresses = new Map<string, string | undefined>();
@@ -39,7 +39,7 @@ export function addQuotaPublisher(
       const nameOf = (type: string): EntityName => stored.entity.find((part) => part.entityType === type)?.entityName;
       const entity = { user: nameOf('user'), clientId: nameOf('client-id'), ip: nameOf('ip') };
       const found = typeof entity.ip === 'string' ? addressOf(entity.ip) : undefined;
-      const address = found && addressText(addressBytes(found));
+      const address = found && formatIpAddress(addressBytes(found));
       for (const [key, limit] of stored.quotas) if (quotas.isKey(key)) all.push({ key, entity, address, limit });
     }
     addresses = usedAddresses;

@@ -23,10 +23,10 @@ import { ScramMechanism, type ScramUsers } from '../../../common/security/sasl/s
 import type { EnabledMechanism } from '../../../common/security/sasl/server-authenticator.ts';
 import { unsecuredToken, unsecuredValidator } from '../../../common/security/sasl/unsecured-tokens.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { ListenerSasl } from '../listeners/listener-sasl.ts';
 
-export interface SaslContext extends FromNode<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
+export interface SaslContext extends PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
   readonly javaOptions: string | undefined;
   readonly users: () => ScramUsers;
 }
@@ -39,8 +39,8 @@ export interface NodeSasl {
   readonly controllerSettings: SettingsReader | undefined;
 }
 
-const SECURITY = 'org.apache.kafka.common.security';
-const SIGNED_TOKEN_HANDLER = `${SECURITY}.oauthbearer.OAuthBearerValidatorCallbackHandler`;
+const SECURITY_PACKAGE = 'org.apache.kafka.common.security';
+const SIGNED_TOKEN_HANDLER = `${SECURITY_PACKAGE}.oauthbearer.OAuthBearerValidatorCallbackHandler`;
 const SERVER_HANDLER = 'sasl.server.callback.handler.class';
 const SERVER_SECTION = 'KafkaServer';
 
@@ -55,7 +55,7 @@ const KNOWN_CLASSES: Readonly<Record<string, RegExp>> = {
 };
 
 /** Kafka lists the mechanisms in the order of a Java HashSet. These are their buckets. */
-const BUCKETS: Readonly<Record<MechanismName, number>> = {
+const HASH_SET_BUCKETS: Readonly<Record<MechanismName, number>> = {
   PLAIN: 0,
   'SCRAM-SHA-512': 0,
   'SCRAM-SHA-256': 6,
@@ -123,7 +123,7 @@ async function openListenerSasl(context: SaslContext, listenerName: string): Pro
   if (names.length === 0) throw configError(`${option} must name a mechanism for listener ${listenerName}`, option);
   const stop = new AbortController();
   const mechanisms = new Map<string, EnabledMechanism>();
-  for (const name of names.sort((one, other) => BUCKETS[one] - BUCKETS[other])) {
+  for (const name of names.sort((one, other) => HASH_SET_BUCKETS[one] - HASH_SET_BUCKETS[other])) {
     const configs = new MechanismConfigs(context, listenerName, name);
     const maxSessionMs = Number(configs.string('connections.max.reauth.ms'));
     mechanisms.set(name, { mechanism: await openMechanism(context, configs, stop.signal), maxSessionMs });
@@ -149,7 +149,7 @@ async function openMechanism(
     const tokenSecretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
     return new ScramMechanism(mechanism, { users, tokenSecretKey, clock, random });
   }
-  if (configs.prefixed(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
+  if (configs.mechanismOverride(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
     const { createSignedTokenValidator } = await import('./signed-token-config.ts');
     return oauthBearerMechanism(await createSignedTokenValidator(configs, context, signal));
   }
@@ -203,7 +203,7 @@ class MechanismConfigs implements SettingsReader {
     for (const { className } of this.modules) checkModule(className, listenerName);
     for (const [name, known] of Object.entries(KNOWN_CLASSES)) {
       const className = this.string(name);
-      if (className === '' || (className.startsWith(SECURITY) && known.test(className))) continue;
+      if (className === '' || (className.startsWith(SECURITY_PACKAGE) && known.test(className))) continue;
       throw configError(
         `${name} for listener ${listenerName} names the Java class ${className}, and ottla cannot load Java classes`,
         name,
@@ -213,17 +213,19 @@ class MechanismConfigs implements SettingsReader {
 
   /** True when the node's own token comes from `sasl.oauthbearer.token.endpoint.url`. */
   get usesTokenEndpoint(): boolean {
-    return this.prefixed('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+    return (
+      this.mechanismOverride('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true
+    );
   }
 
   /** The raw value of a config that is set with the mechanism's prefix. */
-  prefixed(name: string): string | undefined {
+  mechanismOverride(name: string): string | undefined {
     return this.#properties.get(this.prefix + name)?.trim();
   }
 
   string(name: string): string {
     const definition = BROKER_TABLE.get(name);
-    const text = this.prefixed(name);
+    const text = this.mechanismOverride(name);
     if (definition === undefined) return text ?? this.#properties.get(name) ?? '';
     if (text === undefined) return this.#listenerSettings.string(name);
     return definition.type === 'CLASS'
@@ -237,7 +239,7 @@ class MechanismConfigs implements SettingsReader {
 
   #readModules(listenerName: string, javaOptions: string | undefined): readonly LoginModule[] {
     const name = 'sasl.jaas.config';
-    const text = this.prefixed(name);
+    const text = this.mechanismOverride(name);
     if (text !== undefined)
       return [tagErrorsWithSettings([this.prefix + name], () => parseJaasConfig(text, this.prefix + name))];
     const file = readJaasFile(javaOptions);

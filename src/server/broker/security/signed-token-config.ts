@@ -21,10 +21,10 @@ export async function createSignedTokenValidator(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<TokenValidator> {
-  const required = (name: string, purpose: string, exemption?: string): string => {
+  const required = (name: string, purpose: string, optOutConfig?: string): string => {
     const value = settings.string(name);
-    if (value !== '' || (exemption !== undefined && settings.string(exemption) === 'true')) return value;
-    const orElse = exemption === undefined ? '' : `; set it, or set ${exemption} to true`;
+    if (value !== '' || (optOutConfig !== undefined && settings.string(optOutConfig) === 'true')) return value;
+    const orElse = optOutConfig === undefined ? '' : `; set it, or set ${optOutConfig} to true`;
     throw configError(`signed bearer tokens need ${name} to check their ${purpose}${orElse}`, name);
   };
   const url = providerUrl(JWKS_URL, required(JWKS_URL, 'signature'));

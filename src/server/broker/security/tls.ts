@@ -3,7 +3,7 @@ import { messageOf } from '../../../common/base/errors.ts';
 import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
 import { settingsOfError, withOrigins } from '../../../common/base/setting-origins.ts';
 import { KEY_STORE_CONFIGS } from '../../../common/configs/config-tables.ts';
-import type { NodeRoute } from '../../../common/network/node-network.ts';
+import type { NodeConnectOptions } from '../../../common/network/node-network.ts';
 import type { SettingsReader } from '../../../common/network/settings.ts';
 import { TlsConnector } from '../../../common/network/tls/connector.ts';
 import { tlsContext } from '../../../common/network/tls/context.ts';
@@ -11,13 +11,13 @@ import { clientOptions } from '../../../common/network/tls/handshake.ts';
 import { principalMapping } from '../../../common/security/certificate-users/principal-mapping.ts';
 import { alternativeNames, trustFailureReason } from '../../../common/security/certificate-users/trust.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
-import { StoreReader, type Stores, storeWarnings } from '../../../common/security/key-stores/stores.ts';
+import { StoreReader, storeWarnings, type TlsStores } from '../../../common/security/key-stores/stores.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import { TlsAcceptor } from '../listeners/tls-acceptor.ts';
 
-type NodeTlsOptions = FromNode<'origins' | 'node' | 'config' | 'clock' | 'logger'>;
+type NodeTlsOptions = PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'logger'>;
 
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
@@ -35,7 +35,7 @@ export class NodeTls {
       try {
         const listener = new ListenerTls(name, reader, options);
         this.#listeners.set(name, listener);
-        if (listener.isServed) this.acceptors.set(name, listener.makeAcceptor());
+        if (listener.acceptsConnections) this.acceptors.set(name, listener.makeAcceptor());
       } catch (error) {
         throw configError(`listener ${name}: ${messageOf(error)}`, ...settingsOfError(error));
       }
@@ -43,7 +43,7 @@ export class NodeTls {
   }
 
   /** The TLS of connections to this listener of other nodes; empty when the listener has none. */
-  routeTo(listenerName: string): NodeRoute {
+  connectOptionsFor(listenerName: string): NodeConnectOptions {
     const listener = this.#listeners.get(listenerName);
     if (listener === undefined) return {};
     const connector = new TlsConnector(
@@ -92,14 +92,14 @@ export class NodeTls {
 }
 
 /** The stores of a listener, ready for use. */
-interface LoadedStores extends Stores {
+interface LoadedStores extends TlsStores {
   readonly server: SecureContext;
   readonly client: SecureContext;
 }
 
 class ListenerTls {
   /** False for the controller listener on a node that is only a broker. */
-  readonly isServed: boolean;
+  readonly acceptsConnections: boolean;
   readonly #name: string;
   readonly #reader: StoreReader;
   readonly #options: NodeTlsOptions;
@@ -111,7 +111,7 @@ class ListenerTls {
   constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
     const { config, node, logger } = options;
     const protocol = node.listeners.find((listener) => listener.name === name)?.securityProtocol;
-    this.isServed = protocol !== undefined;
+    this.acceptsConnections = protocol !== undefined;
     this.#name = name;
     this.#reader = reader;
     this.#options = options;
@@ -153,7 +153,7 @@ class ListenerTls {
     return clientOptions(this.#loaded.client, this.#settings);
   }
 
-  #sourceOf(config: BrokerConfig): string {
+  #storeConfigKey(config: BrokerConfig): string {
     const settings = listenerSettings(config, this.#name);
     return JSON.stringify([...KEY_STORE_CONFIGS].map((name) => settings.string(name)));
   }
@@ -161,12 +161,12 @@ class ListenerTls {
   /** True when a change concerns the stores. Setting the same path again asks for the new content of the file. */
   isAffectedBy(changed: BrokerConfig, alteredNames: readonly string[]): boolean {
     const isNamed = [...KEY_STORE_CONFIGS].some((name) => alteredNames.includes(this.#prefix + name));
-    return isNamed || this.#sourceOf(changed) !== this.#sourceOf(this.#options.config);
+    return isNamed || this.#storeConfigKey(changed) !== this.#storeConfigKey(this.#options.config);
   }
 
   load(config: BrokerConfig): LoadedStores {
-    const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#sourceOf(config));
-    if (this.isServed && stores.identity === undefined) {
+    const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#storeConfigKey(config));
+    if (this.acceptsConnections && stores.identity === undefined) {
       throw configError(
         'TLS needs a key store; set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',
       );
@@ -181,7 +181,7 @@ class ListenerTls {
   /** Returns true when the certificates have changed. */
   reload(config: BrokerConfig, shouldValidate: boolean): boolean {
     const next = this.load(config);
-    const certificates = ({ identity, trusted }: Stores): string => `${identity?.chain}|${trusted}`;
+    const certificates = ({ identity, trusted }: TlsStores): string => `${identity?.chain}|${trusted}`;
     if (certificates(next) === certificates(this.#loaded)) return false;
     if (shouldValidate) this.validateReplacement(next);
     this.#loaded = next;
@@ -189,7 +189,7 @@ class ListenerTls {
   }
 
   /** Throws when `next` may not replace the present stores (Kafka's SslFactory.createNewSslEngineFactory). */
-  validateReplacement(next: Stores): void {
+  validateReplacement(next: TlsStores): void {
     const current = this.#loaded;
     if (current.trusted === undefined && next.trusted !== undefined) {
       throw configError('a trust store cannot be added to a listener that started without one');
@@ -214,7 +214,7 @@ class ListenerTls {
   }
 
   /** Throws when a broker with the stores `verifier` would reject one with the stores `presenter`. */
-  #checkInterBrokerTrust(presenter: Stores, verifier: Stores, nowMs = this.#options.clock.nowMs()): void {
+  #checkInterBrokerTrust(presenter: TlsStores, verifier: TlsStores, nowMs = this.#options.clock.nowMs()): void {
     const { identity } = presenter;
     if (this.#name !== this.#options.node.interBrokerListenerName || identity === undefined) return;
     const reason =

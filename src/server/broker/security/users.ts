@@ -23,15 +23,15 @@ import { passwordResetText } from '../../../common/security/setup/security-optio
 import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import { type ControllerCall, controllerCall } from '../peers/controller-calls.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { encodePrincipal } from '../peers/forwarder.ts';
 
-const POLL_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** The changes are sent again when they have not arrived in this time. */
-const RETRY_MS = 5000;
-const SIZE_BYTES = 4;
+const RESEND_INTERVAL_MS = 5000;
+const SIZE_PREFIX_BYTES = 4;
 const LOOPBACK = Buffer.from([127, 0, 0, 1]);
 
 const alterCredentials = controllerCall(
@@ -50,14 +50,14 @@ const expireToken: ControllerCall<{ hmac: Buffer; owner: string }, object> = {
       parseTokenPrincipal(owner),
       reply,
     ),
-  remote(link, { hmac, owner }, timeoutMs, reply) {
+  remote(nodeChannel, { hmac, owner }, timeoutMs, reply) {
     const frame = encodeRequest(expireDelegationTokenRequest, 2, 0, null, { hmac, expiryTimePeriodMs: -1 });
     const envelope = {
-      requestData: Buffer.concat(frame).subarray(SIZE_BYTES),
+      requestData: Buffer.concat(frame).subarray(SIZE_PREFIX_BYTES),
       requestPrincipal: encodePrincipal(parseTokenPrincipal(owner)),
       clientHostAddress: LOOPBACK,
     };
-    link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, ({ response, error }) =>
+    nodeChannel.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, ({ response, error }) =>
       reply(error ?? response),
     );
   },
@@ -70,7 +70,7 @@ function hasCredential(storedUsers: ScramUsers, name: string): boolean {
 /** Resolves when this node's metadata has the changes, or when `isStopped` returns true. Throws KafkaError. */
 export async function storeUserChanges(
   changes: UserChanges,
-  { loader, clock, random, logger, config }: FromNode<'loader' | 'clock' | 'random' | 'logger' | 'config'>,
+  { loader, clock, random, logger, config }: PickNodeContext<'loader' | 'clock' | 'random' | 'logger' | 'config'>,
   { channel, raft }: { readonly channel: ControllerChannel; readonly raft: RaftNode },
   isStopped: () => boolean,
 ): Promise<void> {
@@ -78,23 +78,29 @@ export async function storeUserChanges(
   const isOutdated = outdatedPasswordCheck(storedUsers);
   // The last password for a credential counts.
   const users = [
-    ...new Map(changes.users.flatMap(byMechanism).map((user) => [`${user.mechanism} ${user.name}`, user])).values(),
+    ...new Map(
+      changes.users.flatMap(expandMechanisms).map((user) => [`${user.mechanism} ${user.name}`, user]),
+    ).values(),
   ];
   const secretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
-  const link = channel.link();
+  const nodeChannel = channel.openChannel();
   const send = <Q, P extends object>(call: ControllerCall<Q, P>, request: Q): Promise<P> =>
     new Promise((resolve, reject) => {
       const reply: Callback<P> = (result) => (result instanceof KafkaError ? reject(result) : resolve(result));
       channel.send<P>({
         local: (controller, onResult) => call.local(controller, request, onResult),
-        remote: (onResult, timeoutMs) => call.remote(link, request, timeoutMs, onResult),
+        remote: (onResult, timeoutMs) => call.remote(nodeChannel, request, timeoutMs, onResult),
         reply,
         timeoutMs: undefined,
       });
     });
   const warned = new Set<string>();
   try {
-    for (let sendAtMs = 0; !isStopped(); await new Promise<void>((done) => void clock.schedule(POLL_MS, done))) {
+    for (
+      let sendAtMs = 0;
+      !isStopped();
+      await new Promise<void>((done) => void clock.schedule(POLL_INTERVAL_MS, done))
+    ) {
       // A node that is only a controller has not waited for the metadata yet.
       if (raft.highWatermark === undefined || loader.lastAppliedOffset + 1 < raft.highWatermark) continue;
       const outdated = users.filter(({ name, password, mechanism }) => isOutdated(name, password, mechanism));
@@ -124,7 +130,7 @@ export async function storeUserChanges(
       // Another node may have just expired a token. The next iteration handles the remaining ones.
       for (const { tokenId, owner } of tokens)
         await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});
-      sendAtMs = clock.monotonicMs() + RETRY_MS;
+      sendAtMs = clock.monotonicMs() + RESEND_INTERVAL_MS;
     }
     const { clientUser: user } = changes;
     if (user && !isStopped() && isOutdated(user.name, user.password, CLIENT_MECHANISM))
@@ -134,10 +140,10 @@ export async function storeUserChanges(
   } catch (error) {
     if (!isStopped()) throw error;
   } finally {
-    link.close();
+    nodeChannel.close();
   }
 }
 
-function byMechanism(user: ScramUser): ScramUser[] {
+function expandMechanisms(user: ScramUser): ScramUser[] {
   return user.mechanism === undefined ? Object.keys(SCRAM_HASHES).map((mechanism) => ({ ...user, mechanism })) : [user];
 }

@@ -5,13 +5,13 @@ import { produceRequest, produceResponse } from '../../../common/protocol/messag
 import { RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { DeadLetterBatchBuilder, type DeadLetterRange } from '../../share/partition/dead-letters.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { createInitialTopics } from '../peers/topic-creation.ts';
 
-export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config' | 'image'> {
+export interface DeadLetterOptions extends PickNodeContext<'clock' | 'logger' | 'config' | 'image'> {
   readonly channel: Pick<ControllerChannel, 'createTopics'>;
   /** The channel to the leaders of the dead letter topics. */
   readonly leaders: BrokerChannel;
@@ -21,11 +21,11 @@ export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config
 interface SendTask {
   readonly topic: string;
   readonly deadLetters: DeadLetterBatchBuilder;
-  readonly end: (problem?: Problem) => void;
+  readonly end: (problem?: DropReason) => void;
 }
 
 /** The reason why dead letters were dropped. */
-interface Problem {
+interface DropReason {
   readonly text: string;
   /**
    * True when the topic, its `errors.deadletterqueue.group.enable` or the group's config is missing. Clients can detect
@@ -34,8 +34,8 @@ interface Problem {
   readonly isMissingConfig?: true;
 }
 
-const ENABLE = 'errors.deadletterqueue.group.enable';
-const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
+const ENABLE_CONFIG = 'errors.deadletterqueue.group.enable';
+const AUTO_CREATE_CONFIG = 'errors.deadletterqueue.auto.create.topics.enable';
 const PRODUCE_TIMEOUT_MS = 30_000;
 /** The pauses between the attempts for one batch. Together they outlast the election of a new leader. */
 const BACKOFFS_MS = [50, 250, 1000, 2000, 4000, 8000, 15_000];
@@ -52,7 +52,7 @@ export class DeadLetterSender {
   readonly #waiting: { readonly records: readonly DeadLetterRange[]; readonly done: () => void }[] = [];
   /** The timer of the next step. It stays set until nothing is left to send. */
   #timer: Timer | undefined;
-  #lastProblem: Problem | undefined;
+  #lastDropReason: DropReason | undefined;
   #isClosed = false;
 
   constructor(options: DeadLetterOptions, groupId: string, partition: Partition, settings: () => DeliverySettings) {
@@ -63,8 +63,8 @@ export class DeadLetterSender {
   }
 
   /** The reason why the last dead letters were dropped; undefined when they were written. */
-  get lastProblem(): Problem | undefined {
-    return this.#lastProblem;
+  get lastDropReason(): DropReason | undefined {
+    return this.#lastDropReason;
   }
 
   send(records: readonly DeadLetterRange[], done: () => void): void {
@@ -79,13 +79,13 @@ export class DeadLetterSender {
   #flush(): void {
     const pending = this.#waiting.splice(0);
     const { deadLetterTopic: topic = '', copiesRecords } = this.#settings();
-    const end = (problem?: Problem): void => {
+    const end = (problem?: DropReason): void => {
       if (this.#isClosed) return;
-      if (problem !== undefined && problem.text !== this.#lastProblem?.text) {
+      if (problem !== undefined && problem.text !== this.#lastDropReason?.text) {
         const group = JSON.stringify(this.#groupId);
         this.#options.logger.warn(`share group ${group} drops dead letters of ${this.#partition}: ${problem.text}`);
       }
-      this.#lastProblem = problem;
+      this.#lastDropReason = problem;
       this.#timer = undefined;
       if (this.#waiting.length > 0) this.#schedule(0, () => this.#flush());
       for (const { done } of pending) done();
@@ -114,27 +114,27 @@ export class DeadLetterSender {
     );
   }
 
-  #validateTopic(topic: string): Problem | undefined {
+  #validateTopic(topic: string): DropReason | undefined {
     const { config, image } = this.#options;
     const prefix = config.string('errors.deadletterqueue.topic.name.prefix');
     const subject = `topic ${JSON.stringify(topic)}`;
-    const missing = (text: string): Problem => ({ text, isMissingConfig: true });
+    const missing = (text: string): DropReason => ({ text, isMissingConfig: true });
     if (topic === '') return missing('the group no longer has a dead-letter topic');
     if (topic.startsWith('__')) return { text: `${subject} starts with "__"` };
     if (!topic.startsWith(prefix)) return { text: `${subject} does not start with ${JSON.stringify(prefix)}` };
     if (image.topic(topic) === undefined) {
-      return config.boolean(AUTO_CREATE)
+      return config.boolean(AUTO_CREATE_CONFIG)
         ? undefined
-        : missing(`${subject} does not exist, and ${AUTO_CREATE} is false`);
+        : missing(`${subject} does not exist, and ${AUTO_CREATE_CONFIG} is false`);
     }
-    const isEnabled = image.configs(RESOURCE_TOPIC, topic).get(ENABLE)?.trim().toLowerCase() === 'true';
-    return isEnabled ? undefined : missing(`${subject} does not have the config ${ENABLE}=true`);
+    const isEnabled = image.configs(RESOURCE_TOPIC, topic).get(ENABLE_CONFIG)?.trim().toLowerCase() === 'true';
+    return isEnabled ? undefined : missing(`${subject} does not have the config ${ENABLE_CONFIG}=true`);
   }
 
   #createTopic(task: SendTask): void {
     createInitialTopics(
       this.#options.channel,
-      [{ name: task.topic, configs: { [ENABLE]: 'true', 'message.timestamp.type': 'CreateTime' } }],
+      [{ name: task.topic, configs: { [ENABLE_CONFIG]: 'true', 'message.timestamp.type': 'CreateTime' } }],
       () => this.#schedule(0, () => this.#sendNext(task)),
       (error) => task.end({ text: `the topic was not created: ${JSON.stringify(String(error))}` }),
     );

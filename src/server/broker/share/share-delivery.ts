@@ -3,7 +3,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { SHARE_VERSION } from '../../../common/configs/features.ts';
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
-import type { PeerLink } from '../listeners/connection-info.ts';
+import type { PeerChannel } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { ShareConsumedRanges } from './consumed-ranges.ts';
@@ -53,21 +53,21 @@ export class ShareDelivery {
    * Opens a session that ends with its connection. It replaces the member's old session and keeps its locks. Returns
    * undefined when the broker has too many sessions.
    */
-  openSession(groupId: string, memberId: string, link: PeerLink): ShareSession | undefined {
+  openSession(groupId: string, memberId: string, channel: PeerChannel): ShareSession | undefined {
     this.#groups.get(groupId)?.sessions.get(memberId)?.close(false);
     if (this.#sessionCount >= this.#options.config.number('group.share.max.share.sessions')) return undefined;
     const group = this.#group(groupId);
-    let stopWatchingLink = (): void => {};
+    let removeCloseListener = (): void => {};
     const session = new ShareSession(memberId, (releasesRecords) => {
-      stopWatchingLink();
+      removeCloseListener();
       group.sessions.delete(memberId);
       this.#sessionCount--;
-      this.#options.purgatory.touch(session);
-      if (releasesRecords) this.#release(group, memberId);
+      this.#options.purgatory.checkAndComplete(session);
+      if (releasesRecords) this.#releaseAcquiredRecords(group, memberId);
     });
     group.sessions.set(memberId, session);
     this.#sessionCount++;
-    stopWatchingLink = link.onClose(() => session.close());
+    removeCloseListener = channel.onClose(() => session.close());
     return session;
   }
 
@@ -107,26 +107,26 @@ export class ShareDelivery {
         consumedRanges: this.consumedRanges,
         sessions: new Map(),
         leaders: new Map(),
-        changed: (leader) => this.#changed(group, leader),
+        onPartitionChanged: (leader) => this.#onPartitionChanged(group, leader),
       };
       return group;
     });
   }
 
-  #release(group: DeliveryGroup, memberId: string): void {
+  #releaseAcquiredRecords(group: DeliveryGroup, memberId: string): void {
     for (const leader of group.leaders.values()) {
-      leader.share?.releaseAll(memberId);
-      this.#changed(group, leader);
+      leader.sharePartition?.releaseAll(memberId);
+      this.#onPartitionChanged(group, leader);
     }
     this.#removeIfEmpty(group);
   }
 
-  #changed(group: DeliveryGroup, leader: ShareLeader): void {
-    this.#options.purgatory.touch(leader);
+  #onPartitionChanged(group: DeliveryGroup, leader: ShareLeader): void {
+    this.#options.purgatory.checkAndComplete(leader);
     if (leader.error !== undefined) {
       group.leaders.delete(leader.partition);
       this.#removeIfEmpty(group);
-    } else if (group.sessions.size === 0 && leader.share?.isSettled !== false) leader.close();
+    } else if (group.sessions.size === 0 && leader.sharePartition?.hasNoPendingWrites !== false) leader.close();
   }
 
   #removeIfEmpty({ groupId, sessions, leaders }: DeliveryGroup): void {
@@ -143,7 +143,7 @@ export class ShareDelivery {
     if (image.featureLevel(SHARE_VERSION) < 1) this.clear();
     for (const group of this.#groups.values()) {
       group.settings = deliverySettings(config, image, group.groupId);
-      for (const leader of group.leaders.values()) purgatory.touch(leader);
+      for (const leader of group.leaders.values()) purgatory.checkAndComplete(leader);
     }
   }
 

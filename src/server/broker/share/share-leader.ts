@@ -28,7 +28,7 @@ export interface ShareLeaderGroup {
   readonly settings: DeliverySettings;
   readonly consumedRanges: ShareConsumedRanges;
   /** Called when the share partition is loaded, has written its state, or is closed. */
-  changed(leader: ShareLeader): void;
+  onPartitionChanged(leader: ShareLeader): void;
 }
 
 export interface DeliveredRecords {
@@ -55,7 +55,7 @@ const FENCING_ERRORS = [
   'INVALID_REQUEST',
 ];
 const MIN_READ_BYTES = 4096;
-const READ_GROWTH = 4;
+const READ_GROWTH_FACTOR = 4;
 
 /**
  * A share partition that this broker leads. It connects the SharePartition state machine to the log, the coordinator
@@ -71,13 +71,13 @@ export class ShareLeader {
   #leaderEpoch: number;
   #stateEpoch = 0;
   #consumedRange: ShareConsumedRange | undefined;
-  #share: SharePartition | undefined;
+  #sharePartition: SharePartition | undefined;
   #error: KafkaError | undefined;
   /** True while the start offset depends on the time of loading, and only this broker knows it. */
-  #mustStoreStart = false;
+  #mustPersistStartOffset = false;
   /** The average sizes in the last read. */
-  #recordBytes = 0;
-  #batchBytes = 0;
+  #avgRecordBytes = 0;
+  #avgBatchBytes = 0;
 
   /** Starts to load the state. */
   constructor(options: ShareLeaderOptions, group: ShareLeaderGroup, partition: Partition) {
@@ -95,8 +95,8 @@ export class ShareLeader {
   }
 
   /** Undefined until the state is loaded, and after {@link close}. */
-  get share(): SharePartition | undefined {
-    return this.#share;
+  get sharePartition(): SharePartition | undefined {
+    return this.#sharePartition;
   }
 
   /** The reason why it is closed. */
@@ -116,7 +116,7 @@ export class ShareLeader {
       write: (state, done) => this.#write(state, done),
       sendDeadLetters: (records, done) => this.deadLetters.send(records, done),
       onDropped: (records) => this.#recordDrop(records),
-      onStateChanged: () => this.#changed(),
+      onStateChanged: () => this.#onStateChanged(),
     };
     try {
       this.#stateEpoch = stateEpoch;
@@ -129,21 +129,21 @@ export class ShareLeader {
         logStartOffset,
         isAutoReset: startOffset < 0,
       });
-      this.#share = new SharePartition(host, new InFlightWindow(offset, stateBatches));
-      this.#changed();
+      this.#sharePartition = new SharePartition(host, new InFlightWindow(offset, stateBatches));
+      this.#onStateChanged();
     } catch (error) {
       this.close(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
     }
   }
 
-  #changed(): void {
-    const window = this.#share?.window;
+  #onStateChanged(): void {
+    const window = this.#sharePartition?.window;
     if (window !== undefined)
       this.#options.recentTraffic.updateShareProgress(
         this.#progress,
         window.startOffset + window.deliveryCompleteCount,
       );
-    this.#group.changed(this);
+    this.#group.onPartitionChanged(this);
   }
 
   #recordDrop(records: InclusiveOffsetRange): void {
@@ -165,7 +165,7 @@ export class ShareLeader {
     const found = this.partition.offsetForTimestamp(timestamp, 'highWatermark', this.#leaderEpoch, true);
     // Kafka also fails until a record is young enough (ReplicaManagerPartitionMetadataProvider.offsetForTimestamp).
     if (found === undefined) throw new KafkaError('OFFSET_NOT_AVAILABLE');
-    this.#mustStoreStart = true;
+    this.#mustPersistStartOffset = true;
     return found.offset;
   }
 
@@ -186,24 +186,24 @@ export class ShareLeader {
 
   /** The offset to read from; undefined while nothing can be acquired, whatever the log has. */
   fetchOffset(): number | undefined {
-    this.#share?.followLogStart(this.partition.log.logStartOffset);
-    return this.#share?.fetchOffset;
+    this.#sharePartition?.syncLogStartOffset(this.partition.log.logStartOffset);
+    return this.#sharePartition?.fetchOffset;
   }
 
-  /** The number of bytes that a fetch could get, counted up to `enoughBytes`. Throws the errors of the log. */
-  availableBytes(enoughBytes: number): number {
+  /** The number of bytes that a fetch could get, counted up to `minBytes`. Throws the errors of the log. */
+  availableBytes(minBytes: number): number {
     const fetchOffset = this.fetchOffset();
     const { endOffset, partition } = this;
     if (fetchOffset === undefined || fetchOffset >= endOffset) return 0;
-    if (enoughBytes <= 1) return 1;
+    if (minBytes <= 1) return 1;
     const start = partition.log.positionOf(fetchOffset);
     const end = partition.log.positionOf(endOffset);
-    return start.segmentBaseOffset === end.segmentBaseOffset ? end.position - start.position : enoughBytes;
+    return start.segmentBaseOffset === end.segmentBaseOffset ? end.position - start.position : minBytes;
   }
 
   /** Reads records and locks them. Throws the errors of the log. */
   deliver(request: AcquireRequest, maxBytes: number, minOneBatch: boolean): DeliveredRecords | undefined {
-    const share = this.#share;
+    const share = this.#sharePartition;
     const fetchOffset = this.fetchOffset();
     if (share === undefined || fetchOffset === undefined) return undefined;
     const { settings } = this.#group;
@@ -216,9 +216,9 @@ export class ShareLeader {
       bytes,
       settings.readsCommitted ? log.abortedTransactions(baseOffset, nextOffset) : [],
     );
-    this.#recordBytes = bytes.length / sizeOf(batches);
-    this.#batchBytes = bytes.length / batches.count;
-    if (this.#mustStoreStart) this.#storeStart(share.window);
+    this.#avgRecordBytes = bytes.length / sizeOf(batches);
+    this.#avgBatchBytes = bytes.length / batches.count;
+    if (this.#mustPersistStartOffset) this.#persistStartOffset(share.window);
     const acquiredRecords = share.acquire(request, batches);
     const [first] = acquiredRecords;
     const last = acquiredRecords.at(-1);
@@ -242,8 +242,8 @@ export class ShareLeader {
     const { log, traffic } = this.partition;
     traffic.reads++;
     const endOffset = this.#group.settings.readsCommitted ? log.readCommittedEndOffset(fetchOffset) : log.highWatermark;
-    const estimate = Math.ceil((neededEnd - fetchOffset) * this.#recordBytes + this.#batchBytes);
-    for (let sizeBytes = Math.max(0, estimate) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH) {
+    const estimate = Math.ceil((neededEnd - fetchOffset) * this.#avgRecordBytes + this.#avgBatchBytes);
+    for (let sizeBytes = Math.max(0, estimate) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH_FACTOR) {
       const read = log.read(
         fetchOffset,
         Math.min(sizeBytes, maxBytes),
@@ -260,10 +260,10 @@ export class ShareLeader {
 
   // Kafka persists the start offset with the first acknowledgement. A new leader before that would skip the delivered
   // records.
-  #storeStart({ startOffset, deliveryCompleteCount }: InFlightWindow): void {
-    this.#mustStoreStart = false;
+  #persistStartOffset({ startOffset, deliveryCompleteCount }: InFlightWindow): void {
+    this.#mustPersistStartOffset = false;
     this.#write({ startOffset, deliveryCompleteCount, stateBatches: [] }, (error) => {
-      this.#mustStoreStart = error !== undefined;
+      this.#mustPersistStartOffset = error !== undefined;
     });
   }
 
@@ -272,11 +272,11 @@ export class ShareLeader {
     if (this.#error !== undefined) return;
     this.#error = error;
     if (this.#consumedRange !== undefined)
-      this.#consumedRange.endOffset = this.#share?.window.startOffset ?? this.#consumedRange.offset;
-    this.#share?.close();
-    this.#share = undefined;
+      this.#consumedRange.endOffset = this.#sharePartition?.window.startOffset ?? this.#consumedRange.offset;
+    this.#sharePartition?.close();
+    this.#sharePartition = undefined;
     this.deadLetters.close();
-    this.#group.changed(this);
+    this.#group.onPartitionChanged(this);
   }
 }
 

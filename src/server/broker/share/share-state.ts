@@ -6,16 +6,16 @@ import type { Persister, SharePartitionKey } from '../../share/persister.ts';
 import { RoutingPersister } from '../../share/state/routing-persister.ts';
 import { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { NodeContext } from '../config/node-context.ts';
-import type { AutoTopics } from '../partitions/auto-topics.ts';
+import type { AutoTopicCreationManager } from '../partitions/auto-topics.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
 import { remoteShareCoordinator } from './remote-share-coordinator.ts';
 
-const CREATION_INTERVAL_MS = 1000;
+const TOPIC_CREATION_RETRY_MS = 1000;
 
 export interface ShareStateDependencies {
   readonly coordinators: CoordinatorHost;
-  readonly autoTopics: AutoTopics;
+  readonly autoTopics: AutoTopicCreationManager;
   readonly channel: BrokerChannel;
 }
 
@@ -62,7 +62,7 @@ export class ShareState {
 
   metadataChanged({ createdTopics, deletedTopics, partitions }: MetadataDelta): void {
     if (deletedTopics.size > 0) this.coordinator.onTopicsDeleted();
-    if (createdTopics.size + partitions.size > 0) this.persister.leadersChanged();
+    if (createdTopics.size + partitions.size > 0) this.persister.onLeadersChanged();
   }
 
   #coordinatorOf(name: string): Persister | undefined {
@@ -71,7 +71,7 @@ export class ShareState {
     if (leader !== undefined)
       return getOrInsert(this.#coordinators, leader, () => remoteShareCoordinator(channel, leader));
     if (this.#clock.monotonicMs() >= this.#nextCreationMs) {
-      this.#nextCreationMs = this.#clock.monotonicMs() + CREATION_INTERVAL_MS;
+      this.#nextCreationMs = this.#clock.monotonicMs() + TOPIC_CREATION_RETRY_MS;
       autoTopics.createMissing([SHARE_STATE_TOPIC]);
     }
     return undefined;

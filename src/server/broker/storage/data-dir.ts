@@ -13,7 +13,7 @@ import { encodeMetadataRecord, metadataRecord } from '../../metadata/metadata-re
 import type { RaftEndpoint } from '../../raft/raft-types.ts';
 import { type BootstrapVoter, writeBootstrapCheckpoint } from '../../raft/storage/bootstrap-checkpoint.ts';
 import type { BrokerEnvironment } from '../config/environment.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 
 export const METADATA_DIRECTORY = '__cluster_metadata-0';
 const META_PROPERTIES = 'meta.properties';
@@ -88,7 +88,7 @@ export function writeMetaProperties(
   fileSystem.writeFileAtomically(join(directory, META_PROPERTIES), `${lines.join('\n')}\n`);
 }
 
-export interface OpenDataDirsOptions extends FromNode<'nodeId' | 'clock' | 'random' | 'logger' | 'fileSystem'> {
+export interface OpenDataDirsOptions extends PickNodeContext<'nodeId' | 'clock' | 'random' | 'logger' | 'fileSystem'> {
   /** All data dirs; the first holds the metadata log. */
   readonly directories: readonly string[];
   /** The cluster id. A new directory gets it (undefined = a random one), and an existing directory must have it. */
@@ -96,7 +96,7 @@ export interface OpenDataDirsOptions extends FromNode<'nodeId' | 'clock' | 'rand
   /** The directory id of the first directory. A new directory gets it, and an existing one must have it. Default: random. */
   readonly directoryId?: Uuid | undefined;
   /** How to format the metadata log of a new directory. */
-  readonly newQuorum: QuorumFormatMode;
+  readonly quorumFormat: QuorumFormatMode;
   /** The features of a new cluster. Default: all, at their latest levels. */
   readonly featureLevels?: ReadonlyMap<string, number> | undefined;
 }
@@ -167,11 +167,11 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
     const directoryId = attempt(directory, () => format(options, directory, clusterId, directory === first));
     if (directory === first) metadataDirectoryId = directoryId ?? '';
   }
-  const { kind } = options.newQuorum;
+  const { kind } = options.quorumFormat;
   // Kafka may format a directory with only this file, unless the node is a first voter of a dynamic quorum.
-  const needsNone =
+  const needsNoBootstrap =
     kind === 'none' || (kind !== 'standalone' && fileSystem.exists(join(first, 'bootstrap.checkpoint')));
-  const bootstrap = needsNone ? undefined : () => writeBootstrap(options, first, metadataDirectoryId);
+  const bootstrap = needsNoBootstrap ? undefined : () => writeBootstrap(options, first, metadataDirectoryId);
   return { clusterId, metadataDirectoryId, isNew: known === undefined, offline, bootstrap };
 }
 
@@ -268,11 +268,11 @@ function checkIdentity(
 }
 
 function format(options: OpenDataDirsOptions, directory: string, clusterId: string, holdsMetadata: boolean): Uuid {
-  const { fileSystem, clock, random, nodeId, newQuorum } = options;
+  const { fileSystem, clock, random, nodeId, quorumFormat } = options;
   const directoryId = (holdsMetadata ? requiredDirectoryId(options) : undefined) ?? randomUuid(random);
   const nowMs = clock.nowMs();
   try {
-    if (holdsMetadata && newQuorum.kind !== 'none') writeBootstrap(options, directory, directoryId);
+    if (holdsMetadata && quorumFormat.kind !== 'none') writeBootstrap(options, directory, directoryId);
     // This file is written last: after a crash during the format, the directory is formatted again.
     writeMetaProperties(fileSystem, directory, { clusterId, nodeId, directoryId }, nowMs);
   } catch (error) {
@@ -282,11 +282,11 @@ function format(options: OpenDataDirsOptions, directory: string, clusterId: stri
 }
 
 function writeBootstrap(options: OpenDataDirsOptions, directory: string, directoryId: Uuid): void {
-  const { fileSystem, clock, nodeId, newQuorum } = options;
+  const { fileSystem, clock, nodeId, quorumFormat } = options;
   writeBootstrapCheckpoint(fileSystem, {
     directory: join(directory, METADATA_DIRECTORY),
-    kraftVersion: newQuorum.kind === 'static' ? 0 : 1,
-    voters: votersOf(newQuorum, nodeId, directoryId),
+    kraftVersion: quorumFormat.kind === 'static' ? 0 : 1,
+    voters: votersOf(quorumFormat, nodeId, directoryId),
     values: [...(options.featureLevels ?? BOOTSTRAP_FEATURE_LEVELS)].map(([name, featureLevel]) =>
       encodeMetadataRecord(metadataRecord('FeatureLevelRecord', { name, featureLevel })),
     ),
@@ -295,20 +295,20 @@ function writeBootstrap(options: OpenDataDirsOptions, directory: string, directo
 }
 
 function votersOf(
-  newQuorum: QuorumFormatMode,
+  quorumFormat: QuorumFormatMode,
   nodeId: number,
   directoryId: Uuid,
 ): readonly BootstrapVoter[] | undefined {
-  if (newQuorum.kind === 'standalone') return [{ id: nodeId, directoryId, endpoints: [newQuorum.endpoint] }];
-  return newQuorum.kind === 'dynamic' ? newQuorum.voters : undefined;
+  if (quorumFormat.kind === 'standalone') return [{ id: nodeId, directoryId, endpoints: [quorumFormat.endpoint] }];
+  return quorumFormat.kind === 'dynamic' ? quorumFormat.voters : undefined;
 }
 
 /** The required directory id of a new metadata directory; undefined = any. Throws KafkaError INVALID_CONFIG. */
-function requiredDirectoryId({ nodeId, directoryId, newQuorum }: OpenDataDirsOptions): Uuid | undefined {
-  if (newQuorum.kind !== 'dynamic' || newQuorum.voters === undefined) return directoryId;
-  const localVoter = newQuorum.voters.find(({ id }) => id === nodeId);
+function requiredDirectoryId({ nodeId, directoryId, quorumFormat }: OpenDataDirsOptions): Uuid | undefined {
+  if (quorumFormat.kind !== 'dynamic' || quorumFormat.voters === undefined) return directoryId;
+  const localVoter = quorumFormat.voters.find(({ id }) => id === nodeId);
   if (localVoter === undefined) {
-    const ids = newQuorum.voters.map(({ id }) => id).join(', ');
+    const ids = quorumFormat.voters.map(({ id }) => id).join(', ');
     throw configError(`the initial controllers are ${ids}, but this node is ${nodeId}`, 'node.id', 'broker.id');
   }
   if (directoryId !== undefined && localVoter.directoryId !== directoryId) {

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { PartitionErrorLookup } from '../../transaction-coordinator/types.ts';
 
 /** A request takes no further item after this number of partitions. */
-const MAX_PARTITIONS = 2000;
+const MAX_PARTITIONS_PER_REQUEST = 2000;
 
 /** The error codes of a response: by the key of an item, by topic and by partition. */
 export class BatchErrors<K> {
@@ -70,7 +70,7 @@ export class BatchQueue<K, T extends { readonly topics: readonly NamedTopicParti
     const batch = new Map<K, Queued<K, T>>();
     let partitionCount = 0;
     for (const queued of queue) {
-      if (partitionCount >= MAX_PARTITIONS) break;
+      if (partitionCount >= MAX_PARTITIONS_PER_REQUEST) break;
       if (batch.has(queued.key)) continue;
       queue.delete(queued);
       batch.set(queued.key, queued);

@@ -9,7 +9,7 @@ import {
   isPrepared,
   type Transaction,
 } from '../../transaction-coordinator/transaction.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
 import {
   type PastTransaction,
@@ -18,7 +18,7 @@ import {
   type TransactionHistory,
 } from './transaction-history.ts';
 
-type Context = FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
+type Context = PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'>;
 
 /** The Prepare record of a transaction whose marker is lost, if it is known. */
 type Outcome = Transaction | 'unknown';
@@ -48,7 +48,7 @@ export class LostMarkers {
     const stateLogs = logs.filter(({ topic }) => topic === TRANSACTIONS_TOPIC);
     try {
       const histories = readHistories(stateLogs, new Set(ongoing.map(({ open }) => open.producerId)));
-      const isIntact = logManager.damage.all.length === 0 && logManager.lostLogs.names.length === 0;
+      const isIntact = logManager.corruptionRegistry.all.length === 0 && logManager.lostLogs.names.length === 0;
       if (isIntact && logManager.previousBrokerEpoch >= 0) return;
       for (const { log, open } of ongoing) {
         const outcome = this.#outcomeOf(log, open, histories.get(open.producerId));
@@ -68,15 +68,15 @@ export class LostMarkers {
     if (history === undefined) return this.#hasAllState ? 'unknown' : undefined;
     let candidates = history.transactions.filter((past) => isCandidate(past, log, open));
     // If the log is corrupt after its start, the open range may consist of several transactions.
-    const isUndamaged = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
+    const isUncorrupted = !log.corruptions.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
     const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(candidates);
-    const needsMarker = isUndamaged && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
+    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
     const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
     if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBy(past, markerMs));
     const [first] = candidates;
-    if (isUndamaged && first?.isComplete === true && isPrepared(first.record)) {
-      if (isCertain(first, open, history, markerMs)) return first.record;
+    if (isUncorrupted && first?.isComplete === true && isPrepared(first.record)) {
+      if (isCertainMatch(first, open, history, markerMs)) return first.record;
     }
     // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
     // another.
@@ -86,9 +86,9 @@ export class LostMarkers {
   }
 
   #hasLostTail(log: PartitionLog): boolean {
-    const { lostLogs, damage } = this.#logManager;
+    const { lostLogs, corruptionRegistry } = this.#logManager;
     if (lostLogs.endOffsetOf(log.topicPartition) !== undefined) return true;
-    return damage
+    return corruptionRegistry
       .entriesOf(log)
       .some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
   }
@@ -117,8 +117,8 @@ export class LostMarkers {
       const current = log.ongoingTransactions().find(({ producerId }) => producerId === open.producerId);
       if (current?.firstOffset !== open.firstOffset || current.nextOffset !== open.nextOffset) continue;
       try {
-        if (outcome === 'unknown') this.#endUndecided(partition, open);
-        else this.#rewrite(partition, open, outcome, logEndOffset);
+        if (outcome === 'unknown') this.#endInDoubt(partition, open);
+        else this.#rewriteMarker(partition, open, outcome, logEndOffset);
       } catch (error) {
         this.#context.logger.error(`a lost transaction marker cannot be written to ${partition}`, error);
         log.markUnknownOutcome(open);
@@ -127,7 +127,7 @@ export class LostMarkers {
     this.#lost.delete(log);
   }
 
-  #rewrite(
+  #rewriteMarker(
     partition: Partition,
     open: OngoingTransaction,
     { state, producerEpoch }: Transaction,
@@ -138,18 +138,18 @@ export class LostMarkers {
     this.#append(partition, { ...open, producerEpoch }, isCommit);
     const marker = `the ${isCommit ? 'commit' : 'abort'} marker of the transaction at offset ${open.firstOffset}`;
     const message = `${log.directory} has lost its end with ${marker}; the marker was written again`;
-    this.#logManager.damage.report(log, { kind: 'truncated', firstOffset: lostOffset, message }, 'warn');
+    this.#logManager.corruptionRegistry.report(log, { kind: 'truncated', firstOffset: lostOffset, message }, 'warn');
   }
 
   // The abort marker only frees the last stable offset: consumers get an error instead of the records. Other replicas would take it
   // for the outcome, so a replicated partition gets none.
-  #endUndecided(partition: Partition, open: OngoingTransaction): void {
+  #endInDoubt(partition: Partition, open: OngoingTransaction): void {
     const { log, registration } = partition;
     const isReplicated = registration.replicas.length > 1;
     // A corrupt range has its own in-doubt range, which a repair removes.
     const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
-    if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
-    if (this.#logManager.damage.save() && !isReplicated) this.#append(partition, open, false);
+    if (!log.corruptions.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
+    if (this.#logManager.corruptionRegistry.save() && !isReplicated) this.#append(partition, open, false);
   }
 
   #append(
@@ -179,7 +179,7 @@ function hasEndedBy({ record }: PastTransaction, timeMs: number): boolean {
 }
 
 /** True when the first candidate must be the open transaction. */
-function isCertain(
+function isCertainMatch(
   { record, producerEpoch }: PastTransaction,
   open: OngoingTransaction,
   { contiguousFrom }: TransactionHistory,

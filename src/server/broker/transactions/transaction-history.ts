@@ -100,7 +100,7 @@ export function previousMarkerMs(log: PartitionLog, producerId: number, firstOff
 
 function* batchesOf(log: PartitionLog, fromOffset: number, endOffset: number): Generator<Buffer> {
   for (let offset = fromOffset; offset < endOffset; ) {
-    const { chunks, nextOffset, sizeBytes } = log.readAcrossDamage(offset, READ_BYTES);
+    const { chunks, nextOffset, sizeBytes } = log.readSkippingCorruption(offset, READ_BYTES);
     if (sizeBytes === 0) return;
     for (const chunk of chunks)
       for (

@@ -9,14 +9,14 @@ import {
 } from '../../../common/protocol/messages/27-write-txn-markers.ts';
 import { buildEndTransactionMarker } from '../../../common/records/control-record.ts';
 import type { MarkerCallback, PendingTransactionMarker } from '../../transaction-coordinator/types.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
 import { BatchErrors, BatchQueue } from './batch-queue.ts';
 
-export interface TransactionMarkersOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface TransactionMarkersOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
   readonly replicaManager: ReplicaManager;
   readonly coordinators: CoordinatorHost;
@@ -76,10 +76,10 @@ export class TransactionMarkers {
       report(topic, index, errorCode);
       return;
     }
-    const isReady = (): boolean => partition.acknowledgement(requiredOffset) !== undefined;
+    const isReady = (): boolean => partition.checkEnoughReplicasReachOffset(requiredOffset) !== undefined;
     const complete = (): void =>
-      report(topic, index, ErrorCode[partition.acknowledgement(requiredOffset) ?? 'REQUEST_TIMED_OUT']);
-    replicaManager.purgatory.waitOrComplete({ isReady, complete }, [partition], requestTimeoutMs);
+      report(topic, index, ErrorCode[partition.checkEnoughReplicasReachOffset(requiredOffset) ?? 'REQUEST_TIMED_OUT']);
+    replicaManager.purgatory.tryCompleteElseWatch({ isReady, complete }, [partition], requestTimeoutMs);
   }
 
   #append(partition: Partition, marker: PendingTransactionMarker): number {

@@ -15,7 +15,7 @@ import {
   type TransactionCoordinator,
 } from '../../transaction-coordinator/transaction-coordinator.ts';
 import type { PartitionErrorLookup } from '../../transaction-coordinator/types.ts';
-import type { FromNode } from '../config/node-context.ts';
+import type { PickNodeContext } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
@@ -26,7 +26,7 @@ const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 /** The memory of a waiting request beside its own bytes, roughly. */
 const OVERHEAD_BYTES = 4096;
 
-export interface TransactionVerifierOptions extends FromNode<'nodeId' | 'clock' | 'config'> {
+export interface TransactionVerifierOptions extends PickNodeContext<'nodeId' | 'clock' | 'config'> {
   readonly coordinator: TransactionCoordinator;
   readonly purgatory: Purgatory;
   readonly channel: BrokerChannel;
@@ -70,7 +70,7 @@ export class TransactionVerifier {
     const { config, clock } = this.#options;
     const { transactionalId, producerId, producerEpoch, addsPartitions, supportsAbortable } = request;
     const isNeeded = addsPartitions || config.boolean('transaction.partition.verification.enable');
-    const guarded = isNeeded ? writes.filter((write) => takeGuard(request, write)) : [];
+    const guarded = isNeeded ? writes.filter((write) => startVerification(request, write)) : [];
     if (guarded.length === 0 || this.#waitingBytes > MAX_WAITING_BYTES) {
       for (const write of guarded) write.errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
       done();
@@ -110,7 +110,7 @@ export class TransactionVerifier {
   #afterBackoff(complete: () => void): void {
     const { purgatory, config } = this.#options;
     const backoffMs = config.number('add.partitions.to.txn.retry.backoff.ms');
-    purgatory.waitOrComplete({ isReady: () => false, complete }, [this], backoffMs);
+    purgatory.tryCompleteElseWatch({ isReady: () => false, complete }, [this], backoffMs);
   }
 
   #sendToCoordinator(transaction: PartitionsToAdd, done: (errors: PartitionErrorLookup) => void): void {
@@ -146,9 +146,12 @@ export class TransactionVerifier {
 }
 
 /** Returns false when the log can decide alone: the transaction is open there, or the write is rejected. */
-function takeGuard({ producerId, producerEpoch, addsPartitions }: TransactionalRequest, write: WriteToVerify): boolean {
+function startVerification(
+  { producerId, producerEpoch, addsPartitions }: TransactionalRequest,
+  write: WriteToVerify,
+): boolean {
   try {
-    const log = write.partition.logFor(-1, true);
+    const log = write.partition.localLogOrThrow(-1, true);
     write.guard = log.startTransactionVerification(producerId, write.firstSequence, producerEpoch, addsPartitions);
   } catch (error) {
     write.errorCode = errorCodeOf(error);

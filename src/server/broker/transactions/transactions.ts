@@ -54,7 +54,7 @@ export class Transactions {
     const sendNow: SendMarkers = (marker, topics, report) => this.markers.send(marker, topics, report);
     // The purgatory ends the wait when the broker stops.
     const sendLater: SendMarkers = (...send) =>
-      replicaManager.purgatory.waitOrComplete(
+      replicaManager.purgatory.tryCompleteElseWatch(
         { isReady: () => false, complete: () => sendNow(...send) },
         [this],
         MARKER_DELAY_MS,

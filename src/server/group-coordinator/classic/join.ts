@@ -49,7 +49,7 @@ export function joinClassicGroup(
 ): void {
   const { groupId, memberId } = request;
   const existingGroup = ctx.groups.get(groupId);
-  const conversion: CoordinatorRecord[] = [];
+  const conversionRecords: CoordinatorRecord[] = [];
   let group = existingGroup instanceof ClassicGroup ? existingGroup : undefined;
   if (existingGroup !== undefined && group === undefined) {
     // An empty group of another type becomes a classic group. Share groups stay, because they are not consumer groups.
@@ -57,7 +57,7 @@ export function joinClassicGroup(
       reply({ memberId: '', errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL });
       return;
     }
-    conversion.push(...existingGroup.tombstones());
+    conversionRecords.push(...existingGroup.tombstones());
   }
   if (group === undefined && memberId !== '') {
     reply({ memberId, errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
@@ -80,7 +80,7 @@ export function joinClassicGroup(
   group = new ClassicGroup(groupId, { currentStateTimestampMs: ctx.clock.nowMs() });
   ctx.groups.set(groupId, group);
   const result = admit(ctx, group, join);
-  ctx.write(result ?? createGroup(ctx, group, existingGroup, conversion, reply));
+  ctx.write(result ?? createGroup(ctx, group, existingGroup, conversionRecords, reply));
 }
 
 // Stores the group before its first rebalance, so that it still exists after a restart.
@@ -88,11 +88,11 @@ function createGroup(
   ctx: ShardContext,
   group: ClassicGroup,
   replaced: Group | undefined,
-  conversion: readonly CoordinatorRecord[],
+  conversionRecords: readonly CoordinatorRecord[],
   reply: CoordinatorReply<JoinGroupResponseInput>,
 ): CoordinatorResult {
   return {
-    records: [...conversion, newEmptyGroupRecord(group)],
+    records: [...conversionRecords, newEmptyGroupRecord(group)],
     applyRecords: false,
     onWritten: (error) => {
       if (error === undefined) return;
@@ -139,7 +139,7 @@ function acceptJoiningMember(ctx: ShardContext, group: ClassicGroup, memberId: s
 
 function joinNewMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt): CoordinatorResult {
   const { groupInstanceId, sessionTimeoutMs } = join.request;
-  const newMemberId = `${groupInstanceId ?? join.context.clientId}-${uuidText(ctx.random)}`;
+  const newMemberId = `${groupInstanceId ?? join.context.clientId}-${randomUuidString(ctx.random)}`;
   if (groupInstanceId !== null) {
     const currentMemberId = group.staticMembers.get(groupInstanceId);
     return currentMemberId === undefined
@@ -181,7 +181,7 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt, me
   // A new member cannot send heartbeats, because it does not know its id yet. The coordinator cannot tell whether the
   // client is still waiting, so the join times out, and a live client retries.
   rescheduleHeartbeat(ctx, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
-  ctx.events.joined(group.groupId, member, null, clientReason(request.reason));
+  ctx.events.recordJoin(group.groupId, member, null, clientReason(request.reason));
   return joinRebalance(ctx, group, memberId, `${memberId} joins`);
 }
 
@@ -259,7 +259,7 @@ function replaceStaticMember(
   const before = { ...member };
   const { request, reply, rebalanceTimeoutMs } = join;
   group.updateMember(member, join.protocols, rebalanceTimeoutMs, request.sessionTimeoutMs, reply);
-  ctx.events.joined(group.groupId, member, oldMemberId, clientReason(request.reason));
+  ctx.events.recordJoin(group.groupId, member, oldMemberId, clientReason(request.reason));
   const reason = `static member ${groupInstanceId} rejoins as ${newMemberId}`;
   if (group.state !== 'Stable' || group.selectProtocol() !== group.protocolName)
     return joinRebalance(ctx, group, newMemberId, reason);
@@ -306,7 +306,7 @@ function staticRejoinResponse(
 }
 
 /** Formats a random UUID (version 4) with dashes, for the end of a member id. */
-function uuidText(random: Random): string {
+function randomUuidString(random: Random): string {
   const bytes = random.bytes(16);
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;

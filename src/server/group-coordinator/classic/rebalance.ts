@@ -113,8 +113,8 @@ export function joinResponseFor(group: ClassicGroup, memberId: string) {
 function schedulePendingSync(ctx: ShardContext, group: ClassicGroup): void {
   const { generationId } = group;
   group.syncTimer.set(ctx.timers, group.rebalanceTimeoutMs, () => {
-    const isExpected = group.state === 'CompletingRebalance' || group.state === 'Stable';
-    if (group.generationId !== generationId || !isExpected || group.pendingSyncMembers.size === 0) return;
+    const isSyncExpected = group.state === 'CompletingRebalance' || group.state === 'Stable';
+    if (group.generationId !== generationId || !isSyncExpected || group.pendingSyncMembers.size === 0) return;
     const lateMemberIds = [...group.pendingSyncMembers];
     for (const memberId of lateMemberIds) {
       ctx.events.add(group.groupId, 'expired', 'is removed: it sent no SyncGroup in time', { memberId });

@@ -108,7 +108,7 @@ function applyAssignments(ctx: ShardContext, group: ClassicGroup, assignments: R
     member.assignment = assignments.get(member.memberId) ?? EMPTY_BUFFER;
     const { assignment } = member;
     if (group.usesConsumerProtocol) {
-      ctx.events.assigned(group.groupId, member, group.generationId, readAssignedPartitions(assignment));
+      ctx.events.recordAssignment(group.groupId, member, group.generationId, readAssignedPartitions(assignment));
     }
     if (group.completeSync(member, { protocolType, protocolName, assignment })) {
       // The session timer has no effect while a member waits, so start it again.

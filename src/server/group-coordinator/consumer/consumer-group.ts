@@ -4,7 +4,7 @@ import { TimerSlot } from '../../coordinator-common/timer-slot.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { Group } from '../group.ts';
-import { partitionOrder } from '../modern/hash-order.ts';
+import { partitionsInHashOrder } from '../modern/hash-order.ts';
 import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
@@ -25,8 +25,8 @@ import {
   type PartitionEpochs,
 } from './consumer-member.ts';
 import {
-  type ConsumerRecord,
-  ConsumerRecordType,
+  type ConsumerGroupRecord,
+  ConsumerGroupRecordType,
   commonRecords,
   groupTombstones,
   memberStateOf,
@@ -56,12 +56,12 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   comparedTopicChanges = -1;
   /** True when the log contains a partition metadata record, which brokers before 4.1 wrote. */
   hasPartitionMetadataRecord = false;
-  readonly byAssignor = countsBy(({ serverAssignor }) => (serverAssignor === null ? [] : [serverAssignor]));
-  readonly byRegex = countsBy(({ subscribedTopicRegex }) =>
+  readonly assignorCounts = countsBy(({ serverAssignor }) => (serverAssignor === null ? [] : [serverAssignor]));
+  readonly regexCounts = countsBy(({ subscribedTopicRegex }) =>
     subscribedTopicRegex === '' ? [] : [subscribedTopicRegex],
   );
-  readonly #byTopicName = countsBy((member) => member.subscribedTopicNames);
-  readonly #byClassicProtocol = countsBy(({ classicMemberMetadata: classic }) =>
+  readonly #topicNameCounts = countsBy((member) => member.subscribedTopicNames);
+  readonly #classicProtocolCounts = countsBy(({ classicMemberMetadata: classic }) =>
     classic === null ? [] : sortedNames(classic.supportedProtocols.map(({ name }) => name)),
   );
   #classicMemberCount = 0;
@@ -96,9 +96,9 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   }
 
   /** All topics that the members would subscribe to after a change. */
-  topicsAfter(leaving: readonly ConsumerGroupMember[], joining?: ConsumerGroupMember): ReadonlySet<string> {
-    const topics = new Set(this.#byTopicName.countsAfter(leaving, joining).keys());
-    for (const regex of this.byRegex.countsAfter(leaving, joining).keys()) {
+  subscribedTopicsAfter(leaving: readonly ConsumerGroupMember[], joining?: ConsumerGroupMember): ReadonlySet<string> {
+    const topics = new Set(this.#topicNameCounts.countsAfter(leaving, joining).keys());
+    for (const regex of this.regexCounts.countsAfter(leaving, joining).keys()) {
       for (const topic of this.regularExpressions.get(regex)?.topics ?? []) topics.add(topic);
     }
     return topics;
@@ -106,7 +106,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
 
   /** All topics that at least one member subscribes to. */
   get subscribedTopics(): ReadonlySet<string> {
-    this.#subscribedTopics ??= this.topicsAfter([]);
+    this.#subscribedTopics ??= this.subscribedTopicsAfter([]);
     return this.#subscribedTopics;
   }
 
@@ -138,7 +138,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   }
 
   countMembersWithRegex(regex: string): number {
-    return this.byRegex.counts.get(regex) ?? 0;
+    return this.regexCounts.counts.get(regex) ?? 0;
   }
 
   get classicMemberCount(): number {
@@ -148,11 +148,11 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   /** True when all members that use the classic protocol support one of these assignors. */
   supportsClassicProtocols(protocolType: string, names: readonly string[]): boolean {
     if (protocolType !== CONSUMER_PROTOCOL_TYPE) return false;
-    return names.some((name) => (this.#byClassicProtocol.counts.get(name) ?? 0) === this.#classicMemberCount);
+    return names.some((name) => (this.#classicProtocolCounts.counts.get(name) ?? 0) === this.#classicMemberCount);
   }
 
   /** True when the member waits for partitions that other members have not revoked yet. */
-  waitsForUnreleased({ memberId, state, assignedPartitions }: ConsumerGroupMember): boolean {
+  waitingOnUnreleasedPartition({ memberId, state, assignedPartitions }: ConsumerGroupMember): boolean {
     if (state !== 'unreleasedPartitions') return false;
     for (const [topicId, partitions] of this.targetAssignment(memberId)) {
       const assigned = assignedPartitions.get(topicId);
@@ -183,30 +183,30 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   }
 
   /** Applies a record of this group. */
-  replay(record: ConsumerRecord): void {
+  replay(record: ConsumerGroupRecord): void {
     this.#subscribedTopics = undefined;
     switch (record.type) {
-      case ConsumerRecordType.GroupMetadata:
+      case ConsumerGroupRecordType.GroupMetadata:
         this.groupEpoch = record.value?.epoch ?? this.groupEpoch;
         this.metadataHash = record.value?.metadataHash ?? NO_METADATA_HASH;
         break;
-      case ConsumerRecordType.PartitionMetadata:
+      case ConsumerGroupRecordType.PartitionMetadata:
         this.hasPartitionMetadataRecord = !record.isTombstone;
         break;
-      case ConsumerRecordType.MemberMetadata:
+      case ConsumerGroupRecordType.MemberMetadata:
         this.#replayMetadata(record.memberId, record.value);
         break;
-      case ConsumerRecordType.TargetAssignmentMetadata:
+      case ConsumerGroupRecordType.TargetAssignmentMetadata:
         this.replayAssignmentEpoch(record.value);
         break;
-      case ConsumerRecordType.TargetAssignmentMember:
+      case ConsumerGroupRecordType.TargetAssignmentMember:
         if (record.value === null) this.targetAssignments.delete(record.memberId);
         else this.targetAssignments.set(record.memberId, partitionsOfList(record.value.topicPartitions));
         break;
-      case ConsumerRecordType.CurrentMemberAssignment:
+      case ConsumerGroupRecordType.CurrentMemberAssignment:
         this.#replayCurrentAssignment(record.memberId, record.value);
         break;
-      case ConsumerRecordType.RegularExpression:
+      case ConsumerGroupRecordType.RegularExpression:
         if (record.value === null) this.regularExpressions.delete(record.regularExpression);
         else this.regularExpressions.set(record.regularExpression, record.value);
         break;
@@ -218,7 +218,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
     if (value === null) this.#remove(memberId);
     else this.#update({ ...this.#memberOrNew(memberId), ...metadataOf(value) });
     const after = this.members.get(memberId);
-    for (const counts of [this.byAssignor, this.byRegex, this.#byTopicName, this.#byClassicProtocol]) {
+    for (const counts of [this.assignorCounts, this.regexCounts, this.#topicNameCounts, this.#classicProtocolCounts]) {
       counts.replace(before, after);
     }
     if (before?.classicMemberMetadata) this.#classicMemberCount--;
@@ -322,7 +322,7 @@ function epochsOf(stored: readonly StoredPartitions[], memberEpoch: number): Par
   return new Map(
     stored.map(({ topicId, partitions, assignmentEpochs }) => {
       const epochs = new Map(partitions.map((partition, i) => [partition, assignmentEpochs?.[i] ?? memberEpoch]));
-      const inOrder = partitionOrder(partitions);
+      const inOrder = partitionsInHashOrder(partitions);
       return [topicId, new Map(inOrder.map((partition) => [partition, Math.max(epochs.get(partition) ?? 0, 0)]))];
     }),
   );

@@ -6,7 +6,7 @@ import { data, int32 } from '../../../common/protocol/schema.ts';
 import { decodeValue, encodeKey, encodeValue, tombstone } from '../../coordinator-common/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator-common/types.ts';
 import { commonRecordsOf } from '../modern/common-records.ts';
-import { topicIdOrder } from '../modern/hash-order.ts';
+import { topicIdsInHashOrder } from '../modern/hash-order.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import {
   consumerGroupCurrentMemberAssignmentKey,
@@ -25,7 +25,7 @@ import {
 import type { ConsumerGroupMember, MemberState, PartitionEpochs } from './consumer-member.ts';
 
 /** The record types of a consumer group. */
-export const ConsumerRecordType = {
+export const ConsumerGroupRecordType = {
   GroupMetadata: 3,
   PartitionMetadata: 4,
   MemberMetadata: 5,
@@ -110,7 +110,7 @@ export function newCurrentAssignmentRecord(groupId: string, member: ConsumerGrou
 }
 
 function withEpochs(partitions: PartitionEpochs) {
-  return topicIdOrder(partitions.keys()).map((topicId) => {
+  return topicIdsInHashOrder(partitions.keys()).map((topicId) => {
     const epochs = partitions.get(topicId) ?? new Map<number, number>();
     return { topicId, partitions: [...epochs.keys()], assignmentEpochs: [...epochs.values()] };
   });
@@ -150,13 +150,13 @@ export function groupTombstones(
   memberIds: readonly string[],
   regularExpressions: readonly string[],
 ): CoordinatorRecord[] {
-  const ofMembers = (schema: typeof consumerGroupMemberMetadataKey) =>
+  const tombstonesPerMember = (schema: typeof consumerGroupMemberMetadataKey) =>
     memberIds.map((memberId) => tombstone(schema, { groupId, memberId }));
   return [
-    ...ofMembers(consumerGroupCurrentMemberAssignmentKey),
-    ...ofMembers(consumerGroupTargetAssignmentMemberKey),
+    ...tombstonesPerMember(consumerGroupCurrentMemberAssignmentKey),
+    ...tombstonesPerMember(consumerGroupTargetAssignmentMemberKey),
     tombstone(consumerGroupTargetAssignmentMetadataKey, { groupId }),
-    ...ofMembers(consumerGroupMemberMetadataKey),
+    ...tombstonesPerMember(consumerGroupMemberMetadataKey),
     ...regularExpressions.map((regex) => newRegularExpressionTombstone(groupId, regex)),
     newPartitionMetadataTombstone(groupId),
     tombstone(consumerGroupMetadataKey, { groupId }),
@@ -164,14 +164,14 @@ export function groupTombstones(
 }
 
 /** A record of a consumer group; a null value is a tombstone. */
-export type ConsumerRecord = NonNullable<ReturnType<typeof decodeConsumerRecord>>;
+export type ConsumerGroupRecord = NonNullable<ReturnType<typeof decodeConsumerGroupRecord>>;
 
 /** Decodes a record; undefined for other types of groups. Throws INVALID_REQUEST when the bytes are not valid. */
-export function decodeConsumerRecord(type: number, keyReader: Reader, bytes: Buffer | null) {
+export function decodeConsumerGroupRecord(type: number, keyReader: Reader, bytes: Buffer | null) {
   const groupKey = () => consumerGroupMetadataKey.decode(keyReader, 0);
   const memberKey = () => consumerGroupMemberMetadataKey.decode(keyReader, 0);
   switch (type) {
-    case ConsumerRecordType.GroupMetadata: {
+    case ConsumerGroupRecordType.GroupMetadata: {
       const key = groupKey();
       const decoded = decodeValue(groupMetadataValue, bytes);
       const hash = decoded?.unknownTaggedFields?.find(({ tag }) => tag === METADATA_HASH_TAG)?.data;
@@ -179,17 +179,17 @@ export function decodeConsumerRecord(type: number, keyReader: Reader, bytes: Buf
       return { type, ...key, value: decoded && { epoch: decoded.epoch, metadataHash } };
     }
     // Brokers before 4.1 stored the metadata of topics. Only the existence of that record matters.
-    case ConsumerRecordType.PartitionMetadata:
+    case ConsumerGroupRecordType.PartitionMetadata:
       return { type, ...groupKey(), isTombstone: bytes === null };
-    case ConsumerRecordType.MemberMetadata:
+    case ConsumerGroupRecordType.MemberMetadata:
       return { type, ...memberKey(), value: decodeValue(consumerGroupMemberMetadataValue, bytes) };
-    case ConsumerRecordType.TargetAssignmentMetadata:
+    case ConsumerGroupRecordType.TargetAssignmentMetadata:
       return { type, ...groupKey(), value: decodeValue(consumerGroupTargetAssignmentMetadataValue, bytes) };
-    case ConsumerRecordType.TargetAssignmentMember:
+    case ConsumerGroupRecordType.TargetAssignmentMember:
       return { type, ...memberKey(), value: decodeValue(consumerGroupTargetAssignmentMemberValue, bytes) };
-    case ConsumerRecordType.CurrentMemberAssignment:
+    case ConsumerGroupRecordType.CurrentMemberAssignment:
       return { type, ...memberKey(), value: decodeValue(consumerGroupCurrentMemberAssignmentValue, bytes) };
-    case ConsumerRecordType.RegularExpression: {
+    case ConsumerGroupRecordType.RegularExpression: {
       const key = consumerGroupRegularExpressionKey.decode(keyReader, 0);
       const decoded = decodeValue(consumerGroupRegularExpressionValue, bytes);
       return { type, ...key, value: decoded && { ...decoded, timestampMs: decoded.timestamp } };

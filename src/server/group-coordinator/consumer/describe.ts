@@ -27,7 +27,7 @@ export function describeConsumerGroup(ctx: ShardContext, groupId: string): Consu
     groupState: group.state,
     groupEpoch: group.groupEpoch,
     assignmentEpoch: group.assignmentEpoch,
-    assignorName: assignorOf(ctx, group.byAssignor.counts),
+    assignorName: assignorOf(ctx, group.assignorCounts.counts),
     members: [...group.members.values()].map((member) => describeMember(group, member, ctx.metadata)),
   };
 }

@@ -104,7 +104,7 @@ function handleHeartbeat(
   const memberId = request.memberId || randomUuid(ctx.random);
   const { member, replacedId } = subscribe(group, request, memberId, records);
   const updatedMember = withRequestFields(member, request, context);
-  const update: MemberUpdate = { member, updatedMember, replacedId, owned: request.topicPartitions };
+  const update: MemberUpdate = { member, updatedMember, replacedId, ownedPartitions: request.topicPartitions };
   const subscriptionUpdate = updateSubscription(ctx, group, update, records);
   const target = updateTargetAssignment(ctx, subscriptionUpdate.pending, memberId, records);
   const next = maybeReconcile(ctx, subscriptionUpdate, update, target, records);
@@ -114,7 +114,7 @@ function handleHeartbeat(
     // The records may have created a new group object, so get the group again.
     onApplied: () =>
       withGroup(ctx, groupId, (applied) => {
-        applied.scheduleSession(ctx, memberId);
+        applied.scheduleSessionTimeout(ctx, memberId);
         if (!hasSameAssignment(updatedMember, next)) applied.scheduleRebalanceTimeout(ctx, next);
         if (subscriptionUpdate.regexesToResolve !== undefined)
           scheduleResolution(ctx, applied, subscriptionUpdate.regexesToResolve, context.access);
@@ -138,7 +138,7 @@ function withGroup(ctx: ShardContext, groupId: string, run: (group: ConsumerGrou
 function startSessions(ctx: ShardContext, group: ConsumerGroup): void {
   for (const { memberId, classicMemberMetadata } of group.members.values()) {
     if (classicMemberMetadata === null || group.timersOf(memberId).session.isSet) continue;
-    group.scheduleSession(ctx, memberId, classicMemberMetadata.sessionTimeoutMs);
+    group.scheduleSessionTimeout(ctx, memberId, classicMemberMetadata.sessionTimeoutMs);
   }
 }
 

@@ -32,7 +32,7 @@ export interface MemberUpdate {
   /** The id of the static member that this member replaces. */
   readonly replacedId: string | null;
   /** The partitions that the member owns; null when the request does not report them. */
-  readonly owned: OwnedPartitions | null;
+  readonly ownedPartitions: OwnedPartitions | null;
 }
 
 /** The group after the member's changes. */
@@ -59,7 +59,7 @@ export function updateSubscription(
   const regex = updateRegularExpressions(ctx, group, member, updatedMember, records);
   const change = { group, sender: updatedMember, replaced: replacedMembers(group, update) };
   if (!group.members.has(updatedMember.memberId)) {
-    ctx.events.joined(groupId, updatedMember, replacedId);
+    ctx.events.recordJoin(groupId, updatedMember, replacedId);
   }
   // Members of the classic protocol have no pattern, so their old pattern has no effect from now on.
   const isClassic = updatedMember.classicMemberMetadata !== null;
@@ -86,9 +86,9 @@ function replacedMembers(
   return ids.map((id) => group.members.get(id)).filter((member) => member !== undefined);
 }
 
-function changesAssignor(ctx: ShardContext, { group: { byAssignor }, sender, replaced }: Change): boolean {
+function changesAssignor(ctx: ShardContext, { group: { assignorCounts }, sender, replaced }: Change): boolean {
   if (replaced.length === 1 && replaced[0]?.serverAssignor === sender?.serverAssignor) return false;
-  return assignorOf(ctx, byAssignor.counts) !== assignorOf(ctx, byAssignor.countsAfter(replaced, sender));
+  return assignorOf(ctx, assignorCounts.counts) !== assignorOf(ctx, assignorCounts.countsAfter(replaced, sender));
 }
 
 // Compares the topics only after a topic has changed, because the hash of many topics takes time.
@@ -98,9 +98,9 @@ function nextEpoch(
   mustBump: boolean,
   records: CoordinatorRecord[],
 ): number {
-  const { topicChanges } = ctx.metadata;
-  if (!mustBump && group.comparedTopicChanges === topicChanges) return group.groupEpoch;
-  const hash = ctx.topicHashes.groupHash(group.topicsAfter(replaced, sender));
+  const { topicChangeCount } = ctx.metadata;
+  if (!mustBump && group.comparedTopicChanges === topicChangeCount) return group.groupEpoch;
+  const hash = ctx.topicHashes.groupHash(group.subscribedTopicsAfter(replaced, sender));
   let { groupEpoch } = group;
   if (mustBump || hash !== group.metadataHash) {
     groupEpoch++;
@@ -108,7 +108,7 @@ function nextEpoch(
     ctx.events.add(group.groupId, 'rebalance', `is in epoch ${groupEpoch}`, { generation: groupEpoch });
   }
   // A new hash may fail to be written. Only a stored hash ends the comparisons.
-  if (hash === group.metadataHash) group.comparedTopicChanges = topicChanges;
+  if (hash === group.metadataHash) group.comparedTopicChanges = topicChangeCount;
   if (group.hasPartitionMetadataRecord) records.push(newPartitionMetadataTombstone(group.groupId));
   return groupEpoch;
 }
@@ -117,7 +117,7 @@ function nextEpoch(
 export function maybeReconcile(
   ctx: ShardContext,
   { pending, hasSubscriptionChanged }: SubscriptionUpdate,
-  { updatedMember, owned }: MemberUpdate,
+  { updatedMember, ownedPartitions }: MemberUpdate,
   target: TargetAssignment,
   records: CoordinatorRecord[],
 ): ConsumerGroupMember {
@@ -129,10 +129,10 @@ export function maybeReconcile(
     target: target.partitions,
     subscribedTopicIds: existingTopicIds(group.topicsOf(updatedMember), ctx.metadata),
     hasSubscriptionChanged,
-    owned,
+    ownedPartitions,
     partitionEpoch: (topicId, partition) => group.partitionEpoch(topicId, partition),
   };
-  const revoking = group.revokesAll(updatedMember, target.epoch)
+  const revoking = group.mustRevokeAll(updatedMember, target.epoch)
     ? reconcile({ ...options, target: NO_PARTITIONS })
     : undefined;
   const next = revoking?.state === 'unrevokedPartitions' ? revoking : reconcile(options);
@@ -145,7 +145,7 @@ export function maybeReconcile(
       topic: ctx.metadata.topicName(topicId) ?? topicId,
       partitions: numbers,
     }));
-    ctx.events.assigned(group.groupId, next, next.memberEpoch, partitions);
+    ctx.events.recordAssignment(group.groupId, next, next.memberEpoch, partitions);
   }
   return next;
 }

@@ -54,7 +54,7 @@ export function removeMembers(
     if (regex === '' || group.countMembersWithRegex(regex) !== count) continue;
     records.push(newRegularExpressionTombstone(groupId, regex));
   }
-  const hash = ctx.topicHashes.groupHash(group.topicsAfter(leaving));
+  const hash = ctx.topicHashes.groupHash(group.subscribedTopicsAfter(leaving));
   const groupEpoch = group.groupEpoch + 1;
   records.push(newGroupEpochRecord(groupId, groupEpoch, hash));
   return group.removalRecords(ctx, leaving, groupEpoch, records);

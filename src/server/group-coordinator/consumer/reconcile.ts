@@ -3,7 +3,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
-import { copyCapacity, partitionOrder } from '../modern/hash-order.ts';
+import { hashMapCopyCapacity, partitionsInHashOrder } from '../modern/hash-order.ts';
 import type { PartitionsByTopicId } from '../modern/partitions.ts';
 import type { ConsumerGroupMember, PartitionEpochs } from './consumer-member.ts';
 
@@ -20,7 +20,7 @@ export interface ReconcileOptions {
   readonly subscribedTopicIds: ReadonlySet<Uuid>;
   readonly hasSubscriptionChanged: boolean;
   /** The partitions that the member owns; null when the heartbeat does not report them. */
-  readonly owned: OwnedPartitions | null;
+  readonly ownedPartitions: OwnedPartitions | null;
   /** The epoch of the member that owns the partition; -1 when it is free. */
   partitionEpoch(topicId: Uuid, partition: number): number;
 }
@@ -32,18 +32,19 @@ export interface ReconcileOptions {
  * partitions.
  */
 export function reconcile(options: ReconcileOptions): ConsumerGroupMember {
-  const { member, targetEpoch, hasSubscriptionChanged, owned } = options;
+  const { member, targetEpoch, hasSubscriptionChanged, ownedPartitions } = options;
   switch (member.state) {
     case 'stable':
       if (member.memberEpoch !== targetEpoch) return computeNext(options, member.memberEpoch);
       return hasSubscriptionChanged ? dropUnsubscribed(options) : member;
     case 'unrevokedPartitions':
-      if (!ownsAny(owned, member.partitionsPendingRevocation)) return computeNext(options, member.memberEpoch);
+      if (!ownsAny(ownedPartitions, member.partitionsPendingRevocation))
+        return computeNext(options, member.memberEpoch);
       return hasSubscriptionChanged ? dropUnsubscribed(options) : member;
     case 'unreleasedPartitions':
       return computeNext(options, member.memberEpoch);
     case 'unknown':
-      if (owned === null || owned.length > 0) {
+      if (ownedPartitions === null || ownedPartitions.length > 0) {
         throw new KafkaError(
           'FENCED_MEMBER_EPOCH',
           'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.',
@@ -66,7 +67,7 @@ function withEpoch(member: ConsumerGroupMember, memberEpoch: number): ConsumerGr
   return { ...member, memberEpoch, previousMemberEpoch: member.memberEpoch };
 }
 
-function dropUnsubscribed({ member, subscribedTopicIds, owned }: ReconcileOptions): ConsumerGroupMember {
+function dropUnsubscribed({ member, subscribedTopicIds, ownedPartitions }: ReconcileOptions): ConsumerGroupMember {
   const assignedPartitions = new Map(member.assignedPartitions);
   const pending = new Map(member.partitionsPendingRevocation);
   for (const [topicId, epochs] of member.assignedPartitions) {
@@ -76,12 +77,12 @@ function dropUnsubscribed({ member, subscribedTopicIds, owned }: ReconcileOption
   }
   if (assignedPartitions.size === member.assignedPartitions.size) return member;
   const next = { ...withEpoch(member, member.memberEpoch), assignedPartitions };
-  if (!ownsAny(owned, pending)) return next;
+  if (!ownsAny(ownedPartitions, pending)) return next;
   return { ...next, state: 'unrevokedPartitions', partitionsPendingRevocation: pending };
 }
 
 function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGroupMember {
-  const { member, target, targetEpoch, subscribedTopicIds, owned } = options;
+  const { member, target, targetEpoch, subscribedTopicIds, ownedPartitions } = options;
   const newAssigned = new Map<Uuid, Map<number, number>>();
   const toRevoke = new Map<Uuid, Map<number, number>>();
   const toAssign: { topicId: Uuid; partition: number }[] = [];
@@ -89,7 +90,7 @@ function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGr
   for (const topicId of new Set([...target.keys(), ...member.assignedPartitions.keys()])) {
     const targets = subscribedTopicIds.has(topicId) ? (target.get(topicId) ?? new Set<number>()) : new Set<number>();
     const current = member.assignedPartitions.get(topicId) ?? new Map<number, number>();
-    for (const partition of partitionOrder(current.keys(), copyCapacity(current.size))) {
+    for (const partition of partitionsInHashOrder(current.keys(), hashMapCopyCapacity(current.size))) {
       addPartition(targets.has(partition) ? newAssigned : toRevoke, topicId, partition, current.get(partition) ?? 0);
     }
     for (const partition of targets) {
@@ -99,7 +100,7 @@ function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGr
       else toAssign.push({ topicId, partition });
     }
   }
-  if (toRevoke.size > 0 && ownsAny(owned, toRevoke)) {
+  if (toRevoke.size > 0 && ownsAny(ownedPartitions, toRevoke)) {
     return {
       ...withEpoch(member, memberEpoch),
       state: 'unrevokedPartitions',
@@ -124,8 +125,8 @@ function sort(
   { assignedPartitions }: ConsumerGroupMember,
 ): void {
   const epochs = newAssigned.get(topicId) ?? new Map<number, number>();
-  const capacity = copyCapacity(assignedPartitions.get(topicId)?.size ?? 0);
-  const ordered = partitionOrder(epochs.keys(), capacity);
+  const capacity = hashMapCopyCapacity(assignedPartitions.get(topicId)?.size ?? 0);
+  const ordered = partitionsInHashOrder(epochs.keys(), capacity);
   newAssigned.set(topicId, new Map(ordered.map((partition) => [partition, epochs.get(partition) ?? 0])));
 }
 

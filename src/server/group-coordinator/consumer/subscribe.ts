@@ -2,7 +2,7 @@
 
 import type { CoordinatorRecord } from '../../coordinator-common/types.ts';
 import { toTopicPartitions } from '../modern/partitions.ts';
-import { requireReleased } from '../modern/static-members.ts';
+import { throwIfInstanceIdIsUnreleased } from '../modern/static-members.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, newConsumerGroupMember } from './consumer-member.ts';
 import {
@@ -37,7 +37,8 @@ export function subscribeStatic(
 ): SubscribedMember {
   const currentMember = group.staticMember(instanceId);
   if (currentMember === undefined) return subscribeDynamic(group, memberId, true);
-  if (!isClassic && currentMember.classicMemberMetadata === null) requireReleased(currentMember, memberId);
+  if (!isClassic && currentMember.classicMemberMetadata === null)
+    throwIfInstanceIdIsUnreleased(currentMember, memberId);
   const member = { ...currentMember, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
   const { groupId } = group;
   records.push(

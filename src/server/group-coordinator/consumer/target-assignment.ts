@@ -64,7 +64,7 @@ export function updateTargetAssignment(
   const nowMs = ctx.clock.nowMs();
   if (group.assignmentEpoch >= groupEpoch || assignmentDelayMs(ctx, group) > 0)
     return currentTargetAssignment(pending, memberId);
-  const assignor = assignorOf(ctx, group.byAssignor.countsAfter(replaced, sender));
+  const assignor = assignorOf(ctx, group.assignorCounts.countsAfter(replaced, sender));
   const members = new Map(group.members);
   if (replacement !== null) members.delete(replacement.oldId);
   if (sender !== undefined) members.set(sender.memberId, sender);
@@ -94,7 +94,7 @@ function groupSpec(ctx: ShardContext, pending: PendingGroupState, members: reado
     }
   }
   const commonTopicIds = isHomogeneous(members)
-    ? existingTopicIds(group.topicsAfter(replaced, sender), metadata)
+    ? existingTopicIds(group.subscribedTopicsAfter(replaced, sender), metadata)
     : undefined;
   return {
     members: members.map(

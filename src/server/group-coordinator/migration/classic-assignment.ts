@@ -20,7 +20,7 @@ export function readSubscription(bytes: Buffer): ConsumerProtocolSubscription {
 }
 
 /** Encodes an assignment for SyncGroup, in the version of the member's subscription. Deleted topics are left out. */
-export function assignmentBytes(partitions: Partitions, subscription: Buffer, metadata: GroupMetadataView): Buffer {
+export function encodeAssignment(partitions: Partitions, subscription: Buffer, metadata: GroupMetadataView): Buffer {
   const version = Math.min(new Reader(subscription).int16(), consumerProtocolAssignment.versions.max);
   const assignedPartitions = toTopicPartitions(partitions).flatMap((topicPartitions) => {
     const topic = metadata.topicName(topicPartitions.topicId);

@@ -26,7 +26,7 @@ import { sortedNames } from '../modern/partitions.ts';
 import { validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupMetadataView, GroupRequestContext } from '../types.ts';
-import { assignmentBytes, readSubscription } from './classic-assignment.ts';
+import { encodeAssignment, readSubscription } from './classic-assignment.ts';
 import { canDowngradeReplacing, downgrade } from './downgrade.ts';
 
 /** Version 0 has no rebalance timeout; the session timeout is used. */
@@ -46,27 +46,27 @@ export function joinConsumerGroup(
   reply: CoordinatorReply<JoinGroupResponseInput>,
 ): void {
   const { groupInstanceId } = request;
-  requireMigration(ctx, group);
-  const isUnknown = request.memberId === '';
-  const memberId = isUnknown ? randomUuid(ctx.random) : request.memberId;
+  throwIfMigrationDisabled(ctx, group);
+  const isUnknownMember = request.memberId === '';
+  const memberId = isUnknownMember ? randomUuid(ctx.random) : request.memberId;
   group.throwIfFull(ctx, memberId);
   const protocols = copyProtocols(request.protocols);
   const names = protocols.map(({ name }) => name);
   if (!group.supportsClassicProtocols(request.protocolType, names)) {
     throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', `Member ${memberId}'s protocols are not supported.`);
   }
-  if (isUnknown && groupInstanceId === null && context.apiVersion >= FIRST_VERSION_WITH_REQUIRED_MEMBER_ID) {
+  if (isUnknownMember && groupInstanceId === null && context.apiVersion >= FIRST_VERSION_WITH_REQUIRED_MEMBER_ID) {
     reply({ memberId, errorCode: ErrorCode.MEMBER_ID_REQUIRED });
     return;
   }
-  const result = handleJoin(ctx, group, { request, context, memberId, isUnknown, protocols });
+  const result = handleJoin(ctx, group, { request, context, memberId, isUnknownMember, protocols });
   ctx.write(result, (error) => {
     if (error !== undefined) reply({ errorCode: coordinatorErrorCode(error) });
     else reply(result.response);
   });
 }
 
-function requireMigration({ config }: ShardContext, { groupId }: ConsumerGroup): void {
+function throwIfMigrationDisabled({ config }: ShardContext, { groupId }: ConsumerGroup): void {
   const { canUpgrade, canDowngrade } = config.consumerMigrationPolicy;
   if (canUpgrade || canDowngrade) return;
   const prefix = `Cannot join the consumer group ${groupId} with the classic protocol`;
@@ -78,7 +78,7 @@ interface JoinAttempt {
   readonly context: GroupRequestContext;
   readonly memberId: string;
   /** True when the request has no member id. */
-  readonly isUnknown: boolean;
+  readonly isUnknownMember: boolean;
   readonly protocols: readonly MemberProtocol[];
 }
 
@@ -95,7 +95,7 @@ function handleJoin(ctx: ShardContext, group: ConsumerGroup, join: JoinAttempt):
   const replaced = replacedId === null ? undefined : group.members.get(replacedId);
   const updatedMember = withRequestFields(member, join, subscription);
   const owned = ownedPartitions(subscription.ownedPartitions, ctx.metadata);
-  const update: MemberUpdate = { member, updatedMember, replacedId, owned };
+  const update: MemberUpdate = { member, updatedMember, replacedId, ownedPartitions: owned };
   const canDowngrade = canDowngradeReplacing(ctx, group, replaced);
   const subscriptionUpdate = updateSubscription(ctx, group, update, records);
   const protocolName = protocols[0]?.name ?? '';
@@ -133,7 +133,7 @@ function handleJoin(ctx: ShardContext, group: ConsumerGroup, join: JoinAttempt):
       const currentMember = group.members.get(memberId);
       if (error !== undefined || currentMember === undefined || ctx.groups.get(groupId) !== group) return;
       group.timersOf(memberId).join.cancel();
-      group.scheduleSession(ctx, memberId, request.sessionTimeoutMs);
+      group.scheduleSessionTimeout(ctx, memberId, request.sessionTimeoutMs);
       scheduleSyncTimeout(ctx, group, currentMember);
     },
     response: respond(next),
@@ -141,10 +141,10 @@ function handleJoin(ctx: ShardContext, group: ConsumerGroup, join: JoinAttempt):
 }
 
 function subscribe(group: ConsumerGroup, join: JoinAttempt, records: CoordinatorRecord[]) {
-  const { memberId, isUnknown } = join;
+  const { memberId, isUnknownMember } = join;
   const { groupInstanceId } = join.request;
   if (groupInstanceId === null) return subscribeDynamic(group, memberId, true);
-  if (isUnknown) return subscribeStatic(group, memberId, groupInstanceId, true, records);
+  if (isUnknownMember) return subscribeStatic(group, memberId, groupInstanceId, true, records);
   return { member: validateStaticMember(group, groupInstanceId, memberId), replacedId: null };
 }
 
@@ -198,9 +198,9 @@ export function syncConsumerGroup(
     throw new KafkaError('REBALANCE_IN_PROGRESS');
   }
   const metadata = first?.metadata ?? EMPTY_BUFFER;
-  const assignment = assignmentBytes(member.assignedPartitions, metadata, ctx.metadata);
+  const assignment = encodeAssignment(member.assignedPartitions, metadata, ctx.metadata);
   group.timersOf(member.memberId).sync.cancel();
-  group.scheduleSession(ctx, member.memberId, classic.sessionTimeoutMs);
+  group.scheduleSessionTimeout(ctx, member.memberId, classic.sessionTimeoutMs);
   reply({ protocolType, protocolName, assignment });
 }
 
@@ -210,11 +210,11 @@ export function syncConsumerGroup(
  */
 export function heartbeatConsumerGroup(ctx: ShardContext, group: ConsumerGroup, request: HeartbeatRequest): number {
   const { member, classic } = classicMember(group, request);
-  group.scheduleSession(ctx, member.memberId, classic.sessionTimeoutMs);
+  group.scheduleSessionTimeout(ctx, member.memberId, classic.sessionTimeoutMs);
   const mustRejoin =
     member.memberEpoch < group.assignmentEpoch ||
     member.state === 'unrevokedPartitions' ||
-    (member.state === 'unreleasedPartitions' && !group.waitsForUnreleased(member));
+    (member.state === 'unreleasedPartitions' && !group.waitingOnUnreleasedPartition(member));
   if (!mustRejoin) return ErrorCode.NONE;
   scheduleJoinTimeout(ctx, group, member);
   return ErrorCode.REBALANCE_IN_PROGRESS;

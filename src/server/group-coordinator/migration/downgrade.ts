@@ -8,7 +8,7 @@ import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
 import type { ConsumerGroupMember } from '../consumer/consumer-member.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { assignmentBytes } from './classic-assignment.ts';
+import { encodeAssignment } from './classic-assignment.ts';
 
 /** True when only classic-protocol members remain after the others leave, and the group may be downgraded. */
 export function canDowngradeWithout(
@@ -16,9 +16,13 @@ export function canDowngradeWithout(
   group: ConsumerGroup,
   leaving: readonly ConsumerGroupMember[],
 ): boolean {
-  const others = group.members.size - leaving.length;
+  const remainingCount = group.members.size - leaving.length;
   const leavingClassic = leaving.filter((member) => member.classicMemberMetadata !== null).length;
-  return others > 0 && group.classicMemberCount - leavingClassic === others && mayDowngrade(ctx, others);
+  return (
+    remainingCount > 0 &&
+    group.classicMemberCount - leavingClassic === remainingCount &&
+    mayDowngrade(ctx, remainingCount)
+  );
 }
 
 /** Does the same check when a classic-protocol member replaces a static member of the consumer protocol. */
@@ -83,7 +87,7 @@ function classicGroupOf(ctx: ShardContext, group: ConsumerGroup, { leaving, join
   for (const member of classic.members.values()) {
     const id = member.memberId === joining?.member.memberId ? joining.replacedId : member.memberId;
     const metadata = member.metadata(classic.protocolName ?? '');
-    member.assignment = assignmentBytes(group.targetAssignment(id), metadata, ctx.metadata);
+    member.assignment = encodeAssignment(group.targetAssignment(id), metadata, ctx.metadata);
   }
   return classic;
 }

@@ -9,7 +9,7 @@ import type { ClassicGroupMember } from '../classic/classic-group-member.ts';
 import { ConsumerGroup } from '../consumer/consumer-group.ts';
 import { type ConsumerGroupMember, newConsumerGroupMember } from '../consumer/consumer-member.ts';
 import {
-  decodeConsumerRecord,
+  decodeConsumerGroupRecord,
   newCurrentAssignmentRecord,
   newGroupEpochRecord,
   newMemberMetadataRecord,
@@ -64,7 +64,7 @@ function upgrade(ctx: ShardContext, classic: ClassicGroup, records: CoordinatorR
   const group = new ConsumerGroup(groupId);
   for (const { key, value } of groupRecords) {
     const keyReader = new Reader(key);
-    const record = decodeConsumerRecord(keyReader.int16(), keyReader, value);
+    const record = decodeConsumerGroupRecord(keyReader.int16(), keyReader, value);
     if (record !== undefined) group.replay(record);
   }
   ctx.events.add(groupId, 'other', 'becomes a consumer group');

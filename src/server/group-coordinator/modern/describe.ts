@@ -1,4 +1,4 @@
-import { oncePerKey } from '../../../common/base/once-per-key.ts';
+import { memoize } from '../../../common/base/once-per-key.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type { ShardContext } from '../shard-context.ts';
 
@@ -9,7 +9,7 @@ export function describeEach<D extends object>(
   describe: (ctx: ShardContext, groupId: string) => D,
 ): (D | { groupId: string; errorCode: number })[] {
   return groupIds.map(
-    oncePerKey((groupId: string) => {
+    memoize((groupId: string) => {
       if (groupId === '') return { groupId, errorCode: ErrorCode.INVALID_GROUP_ID };
       try {
         return describe(runtime.stateFor(groupId), groupId);

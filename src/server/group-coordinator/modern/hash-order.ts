@@ -12,17 +12,17 @@ function uuidHash(id: Uuid): number {
 }
 
 /** Sorts topic ids in the iteration order of a `HashMap` or `HashSet` with the given initial capacity. */
-export function topicIdOrder(ids: Iterable<Uuid>, initialCapacity = DEFAULT_CAPACITY): Uuid[] {
+export function topicIdsInHashOrder(ids: Iterable<Uuid>, initialCapacity = DEFAULT_CAPACITY): Uuid[] {
   return inHashOrder([...ids], uuidHash, initialCapacity);
 }
 
 /** Sorts partitions in the iteration order of a `HashMap` or `HashSet`; `partitions` must be in insertion order. */
-export function partitionOrder(partitions: Iterable<number>, initialCapacity = DEFAULT_CAPACITY): number[] {
+export function partitionsInHashOrder(partitions: Iterable<number>, initialCapacity = DEFAULT_CAPACITY): number[] {
   return inHashOrder([...partitions], (partition) => partition, initialCapacity);
 }
 
 /** The capacity of a `HashMap` copied from a map with `size` entries (Java 19 and newer). Removals do not change it. */
-export function copyCapacity(size: number): number {
+export function hashMapCopyCapacity(size: number): number {
   return size === 0 ? DEFAULT_CAPACITY : 1 << (32 - Math.clz32(Math.ceil(size / LOAD_FACTOR) - 1));
 }
 

@@ -37,9 +37,9 @@ export class TopicHashes {
 
   #topicHash(topic: string): bigint {
     const metadata = this.#metadata;
-    if (this.#topicChanges !== metadata.topicChanges) {
+    if (this.#topicChanges !== metadata.topicChangeCount) {
       this.#hashes.clear();
-      this.#topicChanges = metadata.topicChanges;
+      this.#topicChanges = metadata.topicChangeCount;
     }
     const hash = getOrInsert(this.#hashes, topic, () => hashTopic(topic, metadata.topicId(topic) ?? '', metadata));
     return hash;
@@ -51,17 +51,17 @@ function hashTopic(name: string, id: Uuid, metadata: GroupMetadataView): bigint 
   const count = metadata.partitionCount(name);
   const idBytes = uuidToBytes(id);
   const parts = [Buffer.of(MAGIC), idBytes.subarray(0, 8).reverse(), idBytes.subarray(8).reverse()];
-  parts.push(...textBytes(name), int32Bytes(count));
+  parts.push(...stringBytes(name), int32Bytes(count));
   for (let partition = 0; partition < count; partition++) {
     parts.push(int32Bytes(partition));
     for (const rack of [...metadata.partitionRacks(name, partition)].sort()) {
-      parts.push(int32Bytes(rack.length), ...textBytes(rack));
+      parts.push(int32Bytes(rack.length), ...stringBytes(rack));
     }
   }
   return xxh3(Buffer.concat(parts));
 }
 
-function textBytes(text: string): Buffer[] {
+function stringBytes(text: string): Buffer[] {
   return [Buffer.from(text, 'utf16le'), int32Bytes(text.length)];
 }
 

@@ -26,7 +26,7 @@ export abstract class ModernGroup<M extends Member> {
   assignmentEpoch = 1;
   assignmentTimestampMs = 0;
   /** The epoch of the last rebalance that a test has forced; not stored. */
-  forcedEpoch = 0;
+  forcedRebalanceEpoch = 0;
   protected abstract readonly records: CommonRecords;
   readonly #timers = new Map<string, MemberTimers>();
 
@@ -58,8 +58,8 @@ export abstract class ModernGroup<M extends Member> {
    * that, because an unchanged assignment triggers no rebalance listener. The target assignment is unchanged, so the
    * member gets them back even after a coordinator failover.
    */
-  revokesAll({ memberEpoch }: Member, targetEpoch: number): boolean {
-    return memberEpoch < this.forcedEpoch && this.forcedEpoch <= targetEpoch;
+  mustRevokeAll({ memberEpoch }: Member, targetEpoch: number): boolean {
+    return memberEpoch < this.forcedRebalanceEpoch && this.forcedRebalanceEpoch <= targetEpoch;
   }
 
   /** Throws GROUP_MAX_SIZE_REACHED when the group is full and does not have this member yet. */
@@ -84,7 +84,7 @@ export abstract class ModernGroup<M extends Member> {
     ctx.events.add(this.groupId, 'expired', `is removed: ${reason}`, member);
     ctx.write(this.removeMember(ctx, member), (error) => {
       if (error !== undefined && error.errorName !== 'NOT_COORDINATOR' && findMember() !== undefined)
-        this.scheduleSession(ctx, memberId);
+        this.scheduleSessionTimeout(ctx, memberId);
       done?.(error);
     });
   }
@@ -108,7 +108,11 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Restarts a member's session timer. Members of the classic protocol have their own timeout. */
-  scheduleSession(ctx: ShardContext, memberId: string, timeoutMs = groupSettingsOf(ctx, this).sessionTimeoutMs): void {
+  scheduleSessionTimeout(
+    ctx: ShardContext,
+    memberId: string,
+    timeoutMs = groupSettingsOf(ctx, this).sessionTimeoutMs,
+  ): void {
     const expire = () => this.expire(ctx, memberId, 'it sent no heartbeat in time');
     this.timersOf(memberId).session.set(ctx.timers, timeoutMs, expire);
   }
@@ -137,7 +141,7 @@ export abstract class ModernGroup<M extends Member> {
 
   start(ctx: ShardContext): void {
     for (const member of this.members.values()) {
-      this.scheduleSession(ctx, member.memberId);
+      this.scheduleSessionTimeout(ctx, member.memberId);
       this.scheduleRebalanceTimeout(ctx, member);
     }
   }

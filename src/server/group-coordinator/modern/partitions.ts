@@ -2,7 +2,7 @@
 
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { GroupMetadataView } from '../types.ts';
-import { partitionOrder, topicIdOrder } from './hash-order.ts';
+import { partitionsInHashOrder, topicIdsInHashOrder } from './hash-order.ts';
 
 /** Partitions by topic id. */
 export type PartitionsByTopicId = ReadonlyMap<Uuid, ReadonlySet<number>>;
@@ -59,9 +59,9 @@ export function listPartitions(
 export function toTopicPartitions(
   partitions: ReadonlyMap<Uuid, { keys(): Iterable<number> }>,
 ): { topicId: Uuid; partitions: number[] }[] {
-  return topicIdOrder(partitions.keys()).map((topicId) => ({
+  return topicIdsInHashOrder(partitions.keys()).map((topicId) => ({
     topicId,
-    partitions: partitionOrder(partitions.get(topicId)?.keys() ?? []),
+    partitions: partitionsInHashOrder(partitions.get(topicId)?.keys() ?? []),
   }));
 }
 

@@ -11,7 +11,7 @@ interface StaticMember {
 }
 
 /** Throws UNRELEASED_INSTANCE_ID when a new member uses the instance id of a member that has not left. */
-export function requireReleased(member: StaticMember, newMemberId: string): void {
+export function throwIfInstanceIdIsUnreleased(member: StaticMember, newMemberId: string): void {
   if (member.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) return;
   const subject = `Static member ${newMemberId} with instance id ${member.instanceId}`;
   const reason = `the instance id is owned by ${member.memberId} member`;

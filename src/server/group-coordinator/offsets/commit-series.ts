@@ -35,7 +35,7 @@ export interface CommitSeries extends Committer {
   lastMs: number;
 }
 
-function continues(series: CommitSeries, { memberId, connectedMs, clientId }: Committer): boolean {
+function continuesSeries(series: CommitSeries, { memberId, connectedMs, clientId }: Committer): boolean {
   if (series.memberId !== memberId) return false;
   // Each offset reset by a tool is a series of its own.
   return (
@@ -59,7 +59,7 @@ export class CommitHistory {
   ): void {
     const history = this.#byTopic?.get(topic)?.get(partition) ?? this.#addPartition(topic, partition);
     const last = history.at(-1);
-    if (last !== undefined && beforeOffset !== null && continues(last, committer)) {
+    if (last !== undefined && beforeOffset !== null && continuesSeries(last, committer)) {
       if (offset > last.highestOffset) last.highestOffset = offset;
       last.lastMs = nowMs;
       return;

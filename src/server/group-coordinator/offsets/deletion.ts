@@ -49,7 +49,7 @@ export function deleteOffsets(
 /** Tombstones for all offsets of a group, also for those of open transactions. */
 export function offsetTombstones(ctx: ShardContext, groupId: string): CoordinatorRecord[] {
   const records: CoordinatorRecord[] = [];
-  for (const [topic, slots] of ctx.offsets.ofGroup(groupId) ?? []) {
+  for (const [topic, slots] of ctx.offsets.offsetsOf(groupId) ?? []) {
     for (const [partition, slot] of slots) {
       if (slot.latest !== null) records.push(newOffsetCommitTombstone(groupId, topic, partition));
     }
@@ -66,7 +66,9 @@ export function offsetTombstones(ctx: ShardContext, groupId: string): Coordinato
 
 export function groupsWithOffsets(shards: readonly ShardContext[], topic: string): Set<string> {
   return new Set(
-    shards.flatMap(({ offsets }) => [...offsets.groupIds()].filter((groupId) => offsets.ofGroup(groupId)?.has(topic))),
+    shards.flatMap(({ offsets }) =>
+      [...offsets.groupIds()].filter((groupId) => offsets.offsetsOf(groupId)?.has(topic)),
+    ),
   );
 }
 
@@ -81,7 +83,7 @@ export function tombstonesOfDeletedTopics(
   const isDeleted = (topic: string, topicId: Uuid): boolean =>
     ids.has(topic) && (topicId === ZERO_UUID || topicId === ids.get(topic));
   for (const groupId of ctx.offsets.groupIds()) {
-    const offsets = ctx.offsets.ofGroup(groupId);
+    const offsets = ctx.offsets.offsetsOf(groupId);
     for (const topic of ids.keys()) {
       for (const [partition, { latest }] of offsets?.get(topic) ?? []) {
         if (latest !== null && isDeleted(topic, latest.topicId)) {

@@ -6,7 +6,7 @@ import type { ShardContext } from '../shard-context.ts';
 import type { StoredOffset } from './offset-store.ts';
 
 /** Tombstones for expired offsets without a subscriber, and for groups without members and offsets. */
-export function expiredRecords(ctx: ShardContext): CoordinatorRecord[] {
+export function expirationTombstones(ctx: ShardContext): CoordinatorRecord[] {
   const records: CoordinatorRecord[] = [];
   for (const group of ctx.groups.values()) {
     if (!group.canExpire) continue;
@@ -19,16 +19,16 @@ export function expiredRecords(ctx: ShardContext): CoordinatorRecord[] {
 // Adds tombstones for expired offsets. Returns true when the group has no other offsets.
 function expireOffsets(ctx: ShardContext, group: Group, records: CoordinatorRecord[]): boolean {
   const { groupId } = group;
-  const offsets = ctx.offsets.ofGroup(groupId);
+  const offsets = ctx.offsets.offsetsOf(groupId);
   if (offsets === undefined) return !ctx.offsets.hasPendingOfGroup(groupId);
-  const sinceMs = group.retentionStart();
-  if (sinceMs === null) return false;
+  const retentionStartOf = group.retentionStart();
+  if (retentionStartOf === null) return false;
   const nowMs = ctx.clock.nowMs();
   let isAllExpired = true;
   for (const [topic, slots] of offsets) {
     for (const [partition, { latest }] of slots) {
       if (latest === null) continue;
-      const isExpired = !group.isSubscribedTo(topic) && hasExpired(ctx, latest, sinceMs(latest), nowMs);
+      const isExpired = !group.isSubscribedTo(topic) && hasExpired(ctx, latest, retentionStartOf(latest), nowMs);
       if (isExpired && !ctx.offsets.hasPending(groupId, topic, partition)) {
         records.push(newOffsetCommitTombstone(groupId, topic, partition));
       } else {

@@ -37,7 +37,7 @@ export function fetchOffsets(
   topics: readonly TopicToFetch[],
   requireStable: boolean,
 ): FetchedTopic[] {
-  const stored = ctx.groups.has(groupId) ? ctx.offsets.ofGroup(groupId) : undefined;
+  const stored = ctx.groups.has(groupId) ? ctx.offsets.offsetsOf(groupId) : undefined;
   return topics.map(({ name, topicId, partitionIndexes }) => {
     const slots = stored?.get(name);
     const partitions = partitionIndexes.map((partitionIndex) => {
@@ -56,7 +56,7 @@ export function fetchOffsets(
 export function fetchAllOffsets(ctx: ShardContext, groupId: string, requireStable: boolean): FetchedTopic[] {
   if (!ctx.groups.has(groupId)) return [];
   const topics: FetchedTopic[] = [];
-  for (const [name, slots] of ctx.offsets.ofGroup(groupId) ?? []) {
+  for (const [name, slots] of ctx.offsets.offsetsOf(groupId) ?? []) {
     const partitions: FetchedPartition[] = [];
     for (const [partitionIndex, slot] of slots) {
       const offset = requireStable ? slot.latest : slot.committed;

@@ -41,15 +41,15 @@ export class OffsetStore {
   /** The producers with an open transaction for an offset, by {@link pendingKey}. */
   readonly #openTransactions = new Map<string, Set<number>>();
   /** The number of offsets in open transactions, by group id. */
-  readonly #openCounts = new Map<string, number>();
-  readonly #recent: RecentCommits;
+  readonly #pendingCountByGroup = new Map<string, number>();
+  readonly #recentCommits: RecentCommits;
 
-  constructor(recent: RecentCommits) {
-    this.#recent = recent;
+  constructor(recentCommits: RecentCommits) {
+    this.#recentCommits = recentCommits;
   }
 
   /** All offsets of a group by topic and partition. Every slot contains an offset. */
-  ofGroup(groupId: string): OffsetsByTopic | undefined {
+  offsetsOf(groupId: string): OffsetsByTopic | undefined {
     return this.#groups.get(groupId);
   }
 
@@ -78,7 +78,7 @@ export class OffsetStore {
     if (offset === null && this.get(groupId, topic, partition) === undefined) return;
     const slot = this.#slot(groupId, topic, partition);
     if (offset !== null && offset.offset !== slot.committed?.offset)
-      this.#recent.beforeCommit(slot, offset.commitTimestampMs, offset.offset);
+      this.#recentCommits.beforeCommit(slot, offset.commitTimestampMs, offset.offset);
     slot.committed = offset;
     if (offset !== null && offset.offset > slot.peakOffset) slot.peakOffset = offset.offset;
     this.#removeIfUnused(groupId, topic, partition, slot);
@@ -93,7 +93,7 @@ export class OffsetStore {
     if (producers === undefined) {
       producers = new Set();
       this.#openTransactions.set(key, producers);
-      this.#openCounts.set(groupId, (this.#openCounts.get(groupId) ?? 0) + 1);
+      this.#pendingCountByGroup.set(groupId, (this.#pendingCountByGroup.get(groupId) ?? 0) + 1);
     }
     producers.add(producerId);
   }
@@ -114,11 +114,11 @@ export class OffsetStore {
   }
 
   hasPending(groupId: string, topic: string, partition: number): boolean {
-    return this.#openCounts.has(groupId) && this.#openTransactions.has(pendingKey(groupId, topic, partition));
+    return this.#pendingCountByGroup.has(groupId) && this.#openTransactions.has(pendingKey(groupId, topic, partition));
   }
 
   hasPendingOfGroup(groupId: string): boolean {
-    return this.#openCounts.has(groupId);
+    return this.#pendingCountByGroup.has(groupId);
   }
 
   /** The offsets in open transactions, of one group or of all groups. */
@@ -167,8 +167,8 @@ export class OffsetStore {
     producers.delete(producerId);
     if (producers.size > 0) return;
     this.#openTransactions.delete(key);
-    const count = (this.#openCounts.get(groupId) ?? 0) - 1;
-    if (count > 0) this.#openCounts.set(groupId, count);
-    else this.#openCounts.delete(groupId);
+    const count = (this.#pendingCountByGroup.get(groupId) ?? 0) - 1;
+    if (count > 0) this.#pendingCountByGroup.set(groupId, count);
+    else this.#pendingCountByGroup.delete(groupId);
   }
 }

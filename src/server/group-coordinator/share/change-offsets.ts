@@ -15,7 +15,7 @@ import type {
 import type { CoordinatorReply } from '../../coordinator-common/types.ts';
 import { errorFields } from '../responses.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { findShareGroup, NO_STATE_PARTITIONS, ShareGroup, shareGroup } from './share-group.ts';
+import { findShareGroup, NO_STATE_PARTITIONS, requireShareGroup, ShareGroup } from './share-group.ts';
 import { deleteState, initializeState, type PartitionStartOffset, topicsWithState } from './state-partitions.ts';
 
 /** Sets start offsets, and creates the group if needed. Throws GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
@@ -29,30 +29,30 @@ export function alterOffsets(
   const requested = topics.map((topic) => ({ ...topic, topicId: ctx.metadata.topicId(topic.topicName) ?? ZERO_UUID }));
   // Kafka lists unknown topics first.
   requested.sort((a, b) => Number(b.topicId === ZERO_UUID) - Number(a.topicId === ZERO_UUID));
-  const startsByTopic = new Map<Uuid, Map<number, PartitionStartOffset>>();
+  const startOffsetsByTopic = new Map<Uuid, Map<number, PartitionStartOffset>>();
   for (const { topicName, topicId, partitions } of requested) {
     for (const { partitionIndex: partition, startOffset } of partitions) {
       if (partition < 0 || partition >= ctx.metadata.partitionCount(topicName)) continue;
-      getOrInsert(startsByTopic, topicId, () => new Map()).set(partition, { topicId, partition, startOffset });
+      getOrInsert(startOffsetsByTopic, topicId, () => new Map()).set(partition, { topicId, partition, startOffset });
     }
   }
-  const starts = [...startsByTopic.values()].flatMap((ofTopic) => [...ofTopic.values()]);
+  const startOffsets = [...startOffsetsByTopic.values()].flatMap((ofTopic) => [...ofTopic.values()]);
   const respond = (outcomes: readonly (KafkaError | undefined)[]): void => {
-    const errors = new Map(starts.map((start, i) => [start, outcomes[i]]));
+    const errors = new Map(startOffsets.map((start, i) => [start, outcomes[i]]));
     const responses = requested.map(({ topicName, topicId, partitions }) => ({
       topicName,
       topicId,
       partitions: partitions.map(({ partitionIndex }) => {
-        const start = startsByTopic.get(topicId)?.get(partitionIndex);
+        const start = startOffsetsByTopic.get(topicId)?.get(partitionIndex);
         const error =
-          start === undefined ? errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : fieldsOf(errors.get(start));
+          start === undefined ? errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : errorFieldsOf(errors.get(start));
         return { partitionIndex, ...error };
       }),
     }));
     reply(coordinatorFailure(outcomes) ?? { responses });
   };
-  if (starts.length === 0) respond([]);
-  else ctx.write(initializeState(ctx, group, starts, respond));
+  if (startOffsets.length === 0) respond([]);
+  else ctx.write(initializeState(ctx, group, startOffsets, respond));
 }
 
 /** Deletes the state of topics. Throws GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
@@ -61,7 +61,7 @@ export function deleteOffsets(
   { groupId, topics }: DeleteShareGroupOffsetsRequest,
   reply: CoordinatorReply<DeleteShareGroupOffsetsResponseInput>,
 ): void {
-  const group = shareGroup(ctx, groupId);
+  const group = requireShareGroup(ctx, groupId);
   if (!group.isEmpty) throw new KafkaError('NON_EMPTY_GROUP');
   const withState = new Set(topicsWithState(group));
   const names = new Map<Uuid, string>();
@@ -75,20 +75,24 @@ export function deleteOffsets(
     else rejected.push({ topicName, ...errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message) });
   }
   const respond = (outcomes: readonly (KafkaError | undefined)[]): void => {
-    const results = [...names].map(([topicId, topicName], i) => ({ topicId, topicName, ...fieldsOf(outcomes[i]) }));
+    const results = [...names].map(([topicId, topicName], i) => ({
+      topicId,
+      topicName,
+      ...errorFieldsOf(outcomes[i]),
+    }));
     reply(coordinatorFailure(outcomes) ?? { responses: [...results, ...rejected] });
   };
   if (names.size === 0) respond([]);
   else deleteState(ctx, group, [...names.keys()], respond);
 }
 
-function fieldsOf(outcome: KafkaError | undefined) {
+function errorFieldsOf(outcome: KafkaError | undefined) {
   return outcome && errorFields(errorCodeOf(outcome), outcome.detail);
 }
 
 // Clients rediscover the coordinator and retry only after a top-level error.
 function coordinatorFailure(outcomes: readonly (KafkaError | undefined)[]) {
-  return fieldsOf(
+  return errorFieldsOf(
     outcomes.find(
       (error) => error?.errorName === 'NOT_COORDINATOR' || error?.errorName === 'COORDINATOR_NOT_AVAILABLE',
     ),

@@ -3,7 +3,7 @@
 import { collectEach } from '../../../common/base/collector.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import { oncePerKey } from '../../../common/base/once-per-key.ts';
+import { memoize } from '../../../common/base/once-per-key.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type {
@@ -34,7 +34,7 @@ export function describeOffsets(
 ): void {
   const { metadata } = services;
   const infoByTopic = new Map<string, TopicInfo>();
-  const plan = (groupId: string, topics: RequestedTopics) => {
+  const addGroup = (groupId: string, topics: RequestedTopics) => {
     for (const { topicName, partitions } of groupId === '' ? [] : topics) {
       const count = metadata.partitionCount(topicName);
       if (count === 0) continue;
@@ -48,17 +48,17 @@ export function describeOffsets(
     }
     return { groupId, topics };
   };
-  const planAll = oncePerKey((groupId: string) => {
+  const addGroupWithAllTopics = memoize((groupId: string) => {
     try {
-      return plan(groupId, allTopicsOf(groupId));
+      return addGroup(groupId, allTopicsOf(groupId));
     } catch (error) {
       return { groupId, topics: [], ...errorFields(errorCodeOf(error)) };
     }
   });
   const groups = request.groups.map(({ groupId, topics }) =>
-    topics === null ? planAll(groupId) : plan(groupId, topics),
+    topics === null ? addGroupWithAllTopics(groupId) : addGroup(groupId, topics),
   );
-  const describe = oncePerKey((group: { groupId: string; topics: RequestedTopics }) => {
+  const describe = memoize((group: { groupId: string; topics: RequestedTopics }) => {
     const topics = group.topics.map(({ topicName, partitions }) => ({
       topicName,
       topicId: metadata.topicId(topicName) ?? ZERO_UUID,

@@ -23,7 +23,7 @@ import {
 import { assignmentDelayMs, groupSettingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
-import { findShareGroup, ShareGroup, shareGroup } from './share-group.ts';
+import { findShareGroup, requireShareGroup, ShareGroup } from './share-group.ts';
 import type { ShareGroupMember } from './share-member.ts';
 import {
   newCurrentAssignmentRecord,
@@ -55,7 +55,7 @@ interface GroupUpdate {
   /** The target of the member that sent the heartbeat. */
   readonly target: PartitionsByTopicId;
   /** The partitions to initialise now. */
-  readonly starts: readonly PartitionStartOffset[];
+  readonly partitionsToInitialize: readonly PartitionStartOffset[];
   readonly uninitializedSinceMs: number | undefined;
 }
 
@@ -85,7 +85,7 @@ function validateHeartbeat(request: ShareGroupHeartbeatRequest): void {
 }
 
 function handleLeave(ctx: ShardContext, { groupId, memberId }: ShareGroupHeartbeatRequest): HeartbeatResult {
-  const group = shareGroup(ctx, groupId);
+  const group = requireShareGroup(ctx, groupId);
   return { response: { memberId, memberEpoch: LEAVE_EPOCH }, ...group.leave(ctx, group.member(memberId)) };
 }
 
@@ -109,13 +109,14 @@ function handleHeartbeat(
     subscribedTopicNames:
       subscribedTopicNames === null ? member.subscribedTopicNames : sortedNames(subscribedTopicNames),
   };
-  if (!group.members.has(memberId)) ctx.events.joined(groupId, updated, null);
+  if (!group.members.has(memberId)) ctx.events.recordJoin(groupId, updated, null);
   const hasNewTopics = !hasSameTopics(member, updated);
   const records = hasNewTopics || !isSameClient(member, updated) ? [newMemberMetadataRecord(groupId, updated)] : [];
   const update = updateGroup(ctx, group, updated, hasNewTopics, records);
   const isUpToDate = member.memberEpoch === update.assignmentEpoch && update.groupEpoch === group.groupEpoch;
   const next = isUpToDate ? updated : reconcile(ctx, groupId, updated, update, records);
-  const initialization = update.starts.length === 0 ? undefined : initializeState(ctx, group, update.starts);
+  const initialization =
+    update.partitionsToInitialize.length === 0 ? undefined : initializeState(ctx, group, update.partitionsToInitialize);
   records.push(...(initialization?.records ?? []));
   // A member that missed the last response has not seen its assignment.
   const includesAssignment =
@@ -125,9 +126,9 @@ function handleHeartbeat(
   return {
     records,
     onApplied: () => {
-      const applied = shareGroup(ctx, groupId);
+      const applied = requireShareGroup(ctx, groupId);
       applied.uninitializedSinceMs = update.uninitializedSinceMs;
-      applied.scheduleSession(ctx, memberId);
+      applied.scheduleSessionTimeout(ctx, memberId);
       initialization?.onApplied();
     },
     onWritten: (error) => initialization?.onWritten(error),
@@ -166,26 +167,26 @@ function updateGroup(
   const { groupId, assignmentEpoch } = group;
   const target = group.targetAssignments.get(updated.memberId) ?? NO_PARTITIONS;
   let { groupEpoch } = group;
-  if (!hasNewTopics && group.settledTopicChanges === ctx.metadata.topicChanges) {
-    return { groupEpoch, assignmentEpoch, target, starts: [], uninitializedSinceMs: undefined };
+  if (!hasNewTopics && group.lastSeenTopicChanges === ctx.metadata.topicChangeCount) {
+    return { groupEpoch, assignmentEpoch, target, partitionsToInitialize: [], uninitializedSinceMs: undefined };
   }
-  const topics = [...group.byTopic.countsAfter([group.members.get(updated.memberId)], updated).keys()];
+  const topics = [...group.topicNameCounts.countsAfter([group.members.get(updated.memberId)], updated).keys()];
   const topicIds = existingTopicIds(topics, ctx.metadata);
   const hash = ctx.topicHashes.groupHash(topics);
   const assignable = filterTopics(group.statePartitions.initialized, (topicId) => topicIds.has(topicId));
   const uninitialized = uninitializedPartitions(ctx, group, topicIds);
-  const starts = uninitialized.filter((start) => !isBeingInitialized(ctx, group, start));
+  const partitionsToInitialize = uninitialized.filter((start) => !isBeingInitialized(ctx, group, start));
   // Each initialisation has a new epoch. It fences an older one that arrives late and would reset the state.
-  const hasChanged = hasNewTopics || hash !== group.metadataHash || starts.length > 0;
+  const hasChanged = hasNewTopics || hash !== group.metadataHash || partitionsToInitialize.length > 0;
   if (hasChanged || (assignmentEpoch >= groupEpoch && !isAllAssigned(group, assignable))) {
     records.push(newGroupEpochRecord(groupId, ++groupEpoch, hash));
     ctx.events.add(groupId, 'rebalance', `is in epoch ${groupEpoch}`, { generation: groupEpoch });
   }
   const uninitializedSinceMs =
     uninitialized.length === 0 ? undefined : (group.uninitializedSinceMs ?? ctx.clock.monotonicMs());
-  const update = { groupEpoch, assignmentEpoch, target, starts, uninitializedSinceMs };
+  const update = { groupEpoch, assignmentEpoch, target, partitionsToInitialize, uninitializedSinceMs };
   if (assignmentEpoch >= groupEpoch) {
-    if (uninitialized.length === 0) group.settledTopicChanges = ctx.metadata.topicChanges;
+    if (uninitialized.length === 0) group.lastSeenTopicChanges = ctx.metadata.topicChangeCount;
     return update;
   }
   // Nobody reads new partitions yet, so they do not wait for the assignment interval.
@@ -250,7 +251,7 @@ function reconcile(
       topic: topicName,
       partitions,
     }));
-    ctx.events.assigned(groupId, next, assignmentEpoch, assignment);
+    ctx.events.recordAssignment(groupId, next, assignmentEpoch, assignment);
   }
   if (next !== member) records.push(newCurrentAssignmentRecord(groupId, next));
   return next;

@@ -34,7 +34,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   metadataHash = NO_METADATA_HASH;
   statePartitions = NO_STATE_PARTITIONS;
   readonly targetAssignments = new Map<string, PartitionsByTopicId>();
-  readonly byTopic = new MemberCounts((member: ShareGroupMember) => member.subscribedTopicNames);
+  readonly topicNameCounts = new MemberCounts((member: ShareGroupMember) => member.subscribedTopicNames);
 
   // The following fields are not stored.
   /** The in-flight state initialisations, by topic id and partition. */
@@ -44,7 +44,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   /** True when partitions were initialised after the last target assignment. */
   hasNewPartitions = false;
   /** The value of GroupMetadataView.topicChanges when a heartbeat found nothing to do for the group as a whole. */
-  settledTopicChanges = -1;
+  lastSeenTopicChanges = -1;
 
   get state(): 'Empty' | 'Stable' {
     return this.isEmpty ? 'Empty' : 'Stable';
@@ -55,7 +55,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    return this.byTopic.counts.has(topic);
+    return this.topicNameCounts.counts.has(topic);
   }
 
   /** A share group has no committed offsets. */
@@ -76,7 +76,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   }
 
   protected removeMember(ctx: ShardContext, leaving: ShareGroupMember): CoordinatorWrite {
-    const hash = ctx.topicHashes.groupHash(this.byTopic.countsAfter([leaving]).keys());
+    const hash = ctx.topicHashes.groupHash(this.topicNameCounts.countsAfter([leaving]).keys());
     const epoch = this.groupEpoch + 1;
     return this.removalRecords(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
   }
@@ -88,7 +88,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
 
   /** Applies a record of this group. */
   replay(record: ShareRecord): void {
-    if (record.type !== ShareRecordType.CurrentMemberAssignment) this.settledTopicChanges = -1;
+    if (record.type !== ShareRecordType.CurrentMemberAssignment) this.lastSeenTopicChanges = -1;
     switch (record.type) {
       case ShareRecordType.GroupMetadata:
         this.groupEpoch = record.value?.epoch ?? this.groupEpoch;
@@ -99,7 +99,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
         const before = this.members.get(memberId);
         if (value === null) this.deleteMember(memberId);
         else this.#update(memberId, { ...value, subscribedTopicNames: sortedNames(value.subscribedTopicNames) });
-        this.byTopic.replace(before, this.members.get(memberId));
+        this.topicNameCounts.replace(before, this.members.get(memberId));
         break;
       }
       case ShareRecordType.TargetAssignmentMetadata:
@@ -139,7 +139,7 @@ export function findShareGroup(ctx: ShardContext, groupId: string): ShareGroup |
 }
 
 /** Returns the group. Throws GROUP_ID_NOT_FOUND. */
-export function shareGroup(ctx: ShardContext, groupId: string): ShareGroup {
+export function requireShareGroup(ctx: ShardContext, groupId: string): ShareGroup {
   const group = findShareGroup(ctx, groupId);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`);
   return group;

@@ -29,7 +29,7 @@ class MemberAssignmentBuilder {
   readonly subscriber: ShareMemberSpec;
   /** Its partition count in the pool being assigned, and in the previous pools. */
   count = 0;
-  earlierCount = 0;
+  previousPoolsCount = 0;
   #copy: Map<Uuid, Set<number>> | undefined;
 
   constructor(subscriber: ShareMemberSpec, assignable: PartitionsByTopicId) {
@@ -60,15 +60,15 @@ class MemberAssignmentBuilder {
 }
 
 /** The number of members that each partition of a topic still needs. */
-interface TopicVacancies {
+interface TopicDemand {
   readonly topicId: Uuid;
   readonly byPartition: number[];
 }
 
-interface OpenSlot {
+interface UnfilledPartition {
   readonly topicId: Uuid;
   readonly partition: number;
-  vacancies: number;
+  membersNeeded: number;
 }
 
 /**
@@ -85,7 +85,7 @@ export function assignSimple(
     assignPool(members, partitions);
   } else {
     for (const [topicId, indexes] of partitions) {
-      const leastLoadedFirst = subscribedTo(topicId).sort((a, b) => a.earlierCount - b.earlierCount);
+      const leastLoadedFirst = subscribedTo(topicId).sort((a, b) => a.previousPoolsCount - b.previousPoolsCount);
       assignPool(leastLoadedFirst, new Map([[topicId, indexes]]));
     }
   }
@@ -102,7 +102,7 @@ function assignPool(members: readonly MemberAssignmentBuilder[], pool: Partition
   if (partitionCount === 0 || members.length === 0) return;
   const membersPerPartition = Math.ceil(members.length / partitionCount);
   const quota = Math.floor((membersPerPartition * partitionCount) / members.length);
-  const topics = [...pool].map(([topicId, partitions]): TopicVacancies => {
+  const topics = [...pool].map(([topicId, partitions]): TopicDemand => {
     const byPartition: number[] = new Array(partitions.size);
     for (const partition of partitions) byPartition[partition] = membersPerPartition;
     return { topicId, byPartition };
@@ -113,25 +113,25 @@ function assignPool(members: readonly MemberAssignmentBuilder[], pool: Partition
     for (const topic of topics) keepCurrent(member, topic, extraCount > 0 ? quota + 1 : quota);
     if (member.count > quota) extraCount--;
   }
-  const slots: OpenSlot[] = [];
+  const slots: UnfilledPartition[] = [];
   for (const { topicId, byPartition } of topics) {
-    byPartition.forEach((vacancies, partition) => {
-      if (vacancies > 0) slots.push({ topicId, partition, vacancies });
+    byPartition.forEach((membersNeeded, partition) => {
+      if (membersNeeded > 0) slots.push({ topicId, partition, membersNeeded });
     });
   }
   fill(members, slots, quota);
   fill(members, slots, quota + 1);
-  for (const member of members) member.earlierCount += member.count;
+  for (const member of members) member.previousPoolsCount += member.count;
 }
 
-function keepCurrent(member: MemberAssignmentBuilder, { topicId, byPartition }: TopicVacancies, limit: number): void {
+function keepCurrent(member: MemberAssignmentBuilder, { topicId, byPartition }: TopicDemand, limit: number): void {
   const current = member.subscriber.current.get(topicId);
   if (current === undefined) return;
   for (const partition of current) {
-    const vacancies = byPartition[partition] ?? 0;
-    if (vacancies === 0 || member.count === limit) member.remove(topicId, partition);
+    const membersNeeded = byPartition[partition] ?? 0;
+    if (membersNeeded === 0 || member.count === limit) member.remove(topicId, partition);
     else {
-      byPartition[partition] = vacancies - 1;
+      byPartition[partition] = membersNeeded - 1;
       member.count++;
     }
   }
@@ -139,9 +139,11 @@ function keepCurrent(member: MemberAssignmentBuilder, { topicId, byPartition }: 
 
 // Round-robin over both members and slots. This spreads each topic over the members, and the members over the
 // partitions.
-function fill(members: readonly MemberAssignmentBuilder[], slots: readonly OpenSlot[], limit: number): void {
+function fill(members: readonly MemberAssignmentBuilder[], slots: readonly UnfilledPartition[], limit: number): void {
   const unfilledMembers = members.filter(({ count }) => count < limit);
-  const unfilledSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);
+  const unfilledSlots = slots
+    .filter(({ membersNeeded }) => membersNeeded > 0)
+    .sort((a, b) => b.membersNeeded - a.membersNeeded);
   for (const slot of unfilledSlots) {
     const index = unfilledMembers.findIndex(({ target }) => target.get(slot.topicId)?.has(slot.partition) !== true);
     const member = unfilledMembers[index];
@@ -149,6 +151,6 @@ function fill(members: readonly MemberAssignmentBuilder[], slots: readonly OpenS
     member.add(slot.topicId, slot.partition);
     unfilledMembers.splice(index, 1);
     if (++member.count < limit) unfilledMembers.push(member);
-    if (--slot.vacancies > 0) unfilledSlots.push(slot);
+    if (--slot.membersNeeded > 0) unfilledSlots.push(slot);
   }
 }

@@ -13,7 +13,7 @@ import { coordinatorError } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { copyPartitions, filterTopics, type PartitionsByTopicId } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { ShareGroup, shareGroup } from './share-group.ts';
+import { requireShareGroup, ShareGroup } from './share-group.ts';
 import { newStatePartitionsRecord, type StatePartitions } from './share-records.ts';
 
 /** A share partition and its start offset. With -1, the partition's leader applies share.auto.offset.reset. */
@@ -32,17 +32,17 @@ export function uninitializedPartitions(
   group: ShareGroup,
   topicIds: Iterable<Uuid>,
 ): PartitionStartOffset[] {
-  const starts: PartitionStartOffset[] = [];
+  const startOffsets: PartitionStartOffset[] = [];
   for (const topicId of topicIds) {
     const initialized = group.statePartitions.initialized.get(topicId);
     const count = partitionCount(ctx, topicId);
     if (initialized?.size === count) continue;
     const startOffset = initialized === undefined ? -1 : 0;
     for (let partition = 0; partition < count; partition++) {
-      if (initialized?.has(partition) !== true) starts.push({ topicId, partition, startOffset });
+      if (initialized?.has(partition) !== true) startOffsets.push({ topicId, partition, startOffset });
     }
   }
-  return starts;
+  return startOffsets;
 }
 
 function partitionCount({ metadata }: ShardContext, topicId: Uuid): number {
@@ -61,24 +61,26 @@ export function isBeingInitialized(
 /** Builds the write that initializes partitions. The group epoch after it is applied becomes their state epoch. */
 export function initializeState(
   ctx: ShardContext,
-  draft: ShareGroup,
-  starts: readonly PartitionStartOffset[],
+  pendingGroup: ShareGroup,
+  startOffsets: readonly PartitionStartOffset[],
   done?: (outcomes: Outcomes) => void,
 ): Required<Pick<CoordinatorWrite, 'records' | 'onApplied' | 'onWritten'>> {
-  const { groupId, statePartitions } = draft;
-  const initializing = updatePartitions(statePartitions.initializing, 'add', starts);
+  const { groupId, statePartitions } = pendingGroup;
+  const initializing = updatePartitions(statePartitions.initializing, 'add', startOffsets);
   const deleting = statePartitions.deleting.filter((topicId) => !initializing.has(topicId));
   const attempt = { startedMs: ctx.clock.monotonicMs() };
   // The records may create the group.
-  let group = draft;
+  let group = pendingGroup;
   let stateEpoch = 0;
   const finish = (outcomes: Outcomes): void => {
     const succeeded: PartitionStartOffset[] = [];
     // A new topic succeeds as a whole. Otherwise its failed partitions would count as added ones, and start at offset 0.
     const failedTopics = new Set(
-      starts.filter((start, i) => start.startOffset === -1 && outcomes[i] !== undefined).map(({ topicId }) => topicId),
+      startOffsets
+        .filter((start, i) => start.startOffset === -1 && outcomes[i] !== undefined)
+        .map(({ topicId }) => topicId),
     );
-    starts.forEach((start, i) => {
+    startOffsets.forEach((start, i) => {
       const attempts = group.initializations.get(start.topicId);
       // A newer attempt or a deletion decides the state of the partition now.
       if (attempts?.get(start.partition) !== attempt) return;
@@ -92,16 +94,16 @@ export function initializeState(
     ctx.write(isCurrent ? markInitialized(ctx, group, succeeded) : null, (error) => done?.(withError(outcomes, error)));
   };
   return {
-    records: [changeRecord(ctx, draft, { initializing, deleting })],
+    records: [statePartitionsUpdateRecord(ctx, pendingGroup, { initializing, deleting })],
     onApplied: () => {
-      group = shareGroup(ctx, groupId);
+      group = requireShareGroup(ctx, groupId);
       stateEpoch = group.groupEpoch;
-      for (const start of starts)
+      for (const start of startOffsets)
         getOrInsert(group.initializations, start.topicId, () => new Map()).set(start.partition, attempt);
     },
     onWritten: (error) =>
       collectEach(
-        starts,
+        startOffsets,
         ({ topicId, partition, startOffset }, callback) => {
           if (error !== undefined) callback(coordinatorError(error));
           else ctx.persister.initialize({ groupId, topicId, partition }, stateEpoch, startOffset, callback);
@@ -114,13 +116,13 @@ export function initializeState(
 function markInitialized(
   ctx: ShardContext,
   group: ShareGroup,
-  starts: readonly PartitionStartOffset[],
+  startOffsets: readonly PartitionStartOffset[],
 ): CoordinatorWrite {
-  if (starts.length === 0) return { records: [] };
-  const initializing = updatePartitions(group.statePartitions.initializing, 'delete', starts);
-  const initialized = updatePartitions(group.statePartitions.initialized, 'add', starts);
+  if (startOffsets.length === 0) return { records: [] };
+  const initializing = updatePartitions(group.statePartitions.initializing, 'delete', startOffsets);
+  const initialized = updatePartitions(group.statePartitions.initialized, 'add', startOffsets);
   return {
-    records: [changeRecord(ctx, group, { initializing, initialized })],
+    records: [statePartitionsUpdateRecord(ctx, group, { initializing, initialized })],
     onApplied: () => {
       group.hasNewPartitions = true;
     },
@@ -137,7 +139,7 @@ export function deleteState(
   const { groupId, statePartitions } = group;
   const topicsToDelete = new Set(topicIds);
   const isKept = (topicId: Uuid): boolean => !topicsToDelete.has(topicId);
-  const intentRecord = changeRecord(ctx, group, {
+  const intentRecord = statePartitionsUpdateRecord(ctx, group, {
     initializing: filterTopics(statePartitions.initializing, isKept),
     initialized: filterTopics(statePartitions.initialized, isKept),
     deleting: [...statePartitions.deleting.filter(isKept), ...topicsToDelete],
@@ -152,7 +154,7 @@ export function deleteState(
   const finish = (outcomes: Outcomes): void => {
     const deleted = new Set(topicIds.filter((_, i) => outcomes[i] === undefined));
     const deleting = group.statePartitions.deleting.filter((topicId) => !deleted.has(topicId));
-    const records = ctx.groups.get(groupId) === group ? [changeRecord(ctx, group, { deleting })] : [];
+    const records = ctx.groups.get(groupId) === group ? [statePartitionsUpdateRecord(ctx, group, { deleting })] : [];
     ctx.write({ records }, (error) => done(withError(outcomes, error)));
   };
   const onApplied = (): void => {
@@ -200,21 +202,27 @@ export function deleteStateOfGroups(
 export function recordsWithoutDeletedTopics(ctx: ShardContext): CoordinatorRecord[] {
   const isDeleted = (topicId: Uuid): boolean => ctx.metadata.topicName(topicId) === undefined;
   return [...ctx.groups.values()].flatMap((group) =>
-    group instanceof ShareGroup && topicsWithState(group).some(isDeleted) ? [changeRecord(ctx, group, {})] : [],
+    group instanceof ShareGroup && topicsWithState(group).some(isDeleted)
+      ? [statePartitionsUpdateRecord(ctx, group, {})]
+      : [],
   );
 }
 
-function changeRecord(ctx: ShardContext, group: ShareGroup, change: Partial<StatePartitions>): CoordinatorRecord {
+function statePartitionsUpdateRecord(
+  ctx: ShardContext,
+  group: ShareGroup,
+  change: Partial<StatePartitions>,
+): CoordinatorRecord {
   return newStatePartitionsRecord(group.groupId, { ...group.statePartitions, ...change }, ctx.metadata);
 }
 
 function updatePartitions(
   partitions: PartitionsByTopicId,
   operation: 'add' | 'delete',
-  starts: readonly PartitionStartOffset[],
+  startOffsets: readonly PartitionStartOffset[],
 ): PartitionsByTopicId {
   const copy = copyPartitions(partitions);
-  for (const { topicId, partition } of starts) getOrInsert(copy, topicId, () => new Set())[operation](partition);
+  for (const { topicId, partition } of startOffsets) getOrInsert(copy, topicId, () => new Set())[operation](partition);
   return filterTopics(copy, (topicId) => copy.get(topicId)?.size !== 0);
 }
 

@@ -43,7 +43,7 @@ export function describeStreamsGroup(
 // Internal topics have their numbers of partitions only after a heartbeat has found the topology ready.
 function describeTopology({ topology, resolvedTopology }: StreamsGroup) {
   if (topology === undefined) return null;
-  const isReady = resolvedTopology !== undefined && resolvedTopology.problem === undefined;
+  const isReady = resolvedTopology !== undefined && resolvedTopology.notReadyStatus === undefined;
   const byName = (topics: readonly InternalTopic[]) => [...topics].sort((a, b) => compareNames(a.name, b.name));
   return {
     epoch: topology.epoch,

@@ -16,7 +16,7 @@ import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
 import { getOrCreateMember, leaveStreamsGroup, requestShutdown } from './membership.ts';
-import { mayStillRun, type Reconciliation, reconcile } from './reconcile.ts';
+import { mayStillOwn, type ReconcileOptions, reconcile } from './reconcile.ts';
 import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
 import {
   hasSameAssignment,
@@ -48,7 +48,7 @@ export interface HeartbeatResult extends StreamsGroupHeartbeatResponseInput {
   readonly missingTopics?: readonly InternalTopic[];
 }
 
-interface HeartbeatDecision extends CoordinatorWrite {
+interface HeartbeatWrite extends CoordinatorWrite {
   readonly response: HeartbeatResult;
 }
 
@@ -68,11 +68,11 @@ interface HeartbeatTransition extends PendingGroupUpdate {
 }
 
 /** Computes the records and the response for a validated heartbeat. Throws KafkaError when the group rejects it. */
-export function decideHeartbeat(
+export function streamsGroupHeartbeat(
   ctx: ShardContext,
   request: StreamsGroupHeartbeatRequest,
   context: GroupRequestContext,
-): HeartbeatDecision {
+): HeartbeatWrite {
   const { groupId, memberId, memberEpoch } = request;
   if (memberEpoch < 0) {
     return {
@@ -99,24 +99,24 @@ function computeTransition(
   const isSame = hasSameMetadata(before, member);
   if (!isSame) records.push(newMemberMetadataRecord(groupId, member));
   const resolvedTopology = group.resolveTopology(ctx, maybeUpdateTopology(group, request.topology, records));
-  if (resolvedTopology.problem === undefined) validateOwnedTasks(request, resolvedTopology);
+  if (resolvedTopology.notReadyStatus === undefined) validateOwnedTasks(request, resolvedTopology);
   const reported = group.reportedOffsets.get(memberId);
   const taskOffsets = readTaskOffsets(request.taskOffsets) ?? reported?.taskOffsets;
   const taskEndOffsets = readTaskOffsets(request.taskEndOffsets) ?? reported?.taskEndOffsets;
-  const draft = { group, resolvedTopology, settings: taskSettingsOf(ctx, groupId), records };
+  const pendingUpdate = { group, resolvedTopology, settings: taskSettingsOf(ctx, groupId), records };
   const groupEpoch = maybeBumpGroupEpoch(
-    draft,
+    pendingUpdate,
     request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member),
   );
-  const target = maybeUpdateTargetAssignment(ctx, draft, groupEpoch, { member, previousMemberId, taskOffsets });
-  const input: Reconciliation = {
+  const target = maybeUpdateTargetAssignment(ctx, pendingUpdate, groupEpoch, { member, previousMemberId, taskOffsets });
+  const input: ReconcileOptions = {
     member,
     targetEpoch: target.epoch,
     target: target.tasks,
     owned: ownedTasks(request),
     ownersOf: (id) => group.ownersOf(id),
   };
-  const revoking = group.revokesAll(member, target.epoch) ? reconcile({ ...input, target: NO_TASKS }) : undefined;
+  const revoking = group.mustRevokeAll(member, target.epoch) ? reconcile({ ...input, target: NO_TASKS }) : undefined;
   const after = revoking?.state === MemberState.UnrevokedTasks ? revoking : reconcile(input);
   if (!hasSameAssignment(member, after)) records.push(newCurrentAssignmentRecord(groupId, after));
   const haveTasksChanged = !hasSameTasks(before.tasks, after.tasks);
@@ -133,7 +133,7 @@ function computeTransition(
     // A member with an older epoch has missed a response. Kafka does not repeat the tasks, and they would never run.
     hasNewTasks: request.memberEpoch === 0 || request.memberEpoch < before.memberEpoch || haveTasksChanged,
     endpointInformationEpoch: group.endpointInformationEpoch + Number(hasEndpointChanged),
-    ...draft,
+    ...pendingUpdate,
   };
 }
 
@@ -175,7 +175,7 @@ function responseOf(ctx: ShardContext, transition: HeartbeatTransition, apiVersi
   const { group, resolvedTopology, settings, request, after, endpointInformationEpoch } = transition;
   const canDescribe =
     apiVersion >= FIRST_VERSION_WITH_DESCRIPTION && after.topologyEpoch >= resolvedTopology.topology.epoch;
-  const shouldResendTasks = ctx.config.streamsTasks.repeatsTasks && hasMissedTasks(transition);
+  const shouldResendTasks = ctx.config.streamsTasks.resendsMissedTasks && hasMissedTasks(transition);
   return {
     memberId: after.memberId,
     memberEpoch: after.memberEpoch,
@@ -201,7 +201,7 @@ function responseOf(ctx: ShardContext, transition: HeartbeatTransition, apiVersi
 function hasMissedTasks({ request, before, after }: HeartbeatTransition): boolean {
   const owned = ownedTasks(request);
   if (owned === undefined || hasSameTasks(readTasks(owned), after.tasks)) return false;
-  if (before.state === MemberState.UnrevokedTasks) return mayStillRun(owned, before.tasksPendingRevocation);
+  if (before.state === MemberState.UnrevokedTasks) return mayStillOwn(owned, before.tasksPendingRevocation);
   // Otherwise the last change came with the epoch, and the member has sent that epoch.
   return before.previousMemberEpoch === before.memberEpoch;
 }
@@ -222,7 +222,7 @@ function statusesOf(
   if (target.delayedBy !== undefined) {
     add(StatusCode.ASSIGNMENT_DELAYED, `Assignment delayed due to the configured ${target.delayedBy}.`);
   }
-  if (resolvedTopology.problem !== undefined) statuses.push(resolvedTopology.problem);
+  if (resolvedTopology.notReadyStatus !== undefined) statuses.push(resolvedTopology.notReadyStatus);
   if (group.shutdownMemberId !== undefined || request.shutdownApplication) {
     const memberId = (group.shutdownMemberId ?? after.memberId).slice(0, MAX_NAMES_LENGTH);
     add(
@@ -283,15 +283,15 @@ function addEvents(ctx: ShardContext, transition: HeartbeatTransition): void {
   const { groupId } = group;
   if (ctx.groups.get(groupId)?.type === 'classic') ctx.events.add(groupId, 'other', 'becomes a streams group');
   if (!group.members.has(after.memberId)) {
-    ctx.events.joined(groupId, after, previousMemberId === after.memberId ? null : previousMemberId);
+    ctx.events.recordJoin(groupId, after, previousMemberId === after.memberId ? null : previousMemberId);
   }
   if (groupEpoch !== group.metadata.epoch) {
-    const { problem } = transition.resolvedTopology;
-    const waiting = problem === undefined ? '' : ` and cannot run yet: ${problem.statusDetail}`;
+    const { notReadyStatus } = transition.resolvedTopology;
+    const waiting = notReadyStatus === undefined ? '' : ` and cannot run yet: ${notReadyStatus.statusDetail}`;
     ctx.events.add(groupId, 'rebalance', `is in epoch ${groupEpoch}${waiting}`, { generation: groupEpoch });
   }
   if (transition.hasNewTasks)
-    ctx.events.assigned(groupId, after, after.memberEpoch, partitionsOf(ctx, transition, after, 'active'));
+    ctx.events.recordAssignment(groupId, after, after.memberEpoch, partitionsOf(ctx, transition, after, 'active'));
 }
 
 /** Updates the soft (non-persisted) state after the records are applied. */
@@ -301,7 +301,7 @@ function updateSession(ctx: ShardContext, transition: HeartbeatTransition, respo
   const group = requireStreamsGroup(ctx, request.groupId);
   group.reportedOffsets.set(after.memberId, { taskOffsets, taskEndOffsets });
   group.endpointInformationEpoch = response.endpointInformationEpoch ?? 0;
-  group.scheduleSession(ctx, after.memberId);
+  group.scheduleSessionTimeout(ctx, after.memberId);
   if (!hasSameAssignment(before, after)) group.scheduleRebalanceTimeout(ctx, after);
   if (transition.target.delayedBy === 'initial rebalance delay')
     scheduleFirstAssignment(ctx, group, settings.initialRebalanceDelayMs);

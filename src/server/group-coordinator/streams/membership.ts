@@ -3,7 +3,11 @@
 import type { StreamsGroupHeartbeatRequest } from '../../../common/protocol/messages/88-streams-group-heartbeat.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { fencedEpochError } from '../modern/errors.ts';
-import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, requireReleased, validateStaticMember } from '../modern/static-members.ts';
+import {
+  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+  throwIfInstanceIdIsUnreleased,
+  validateStaticMember,
+} from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ownedTasks } from './heartbeat-request.ts';
 import type { StreamsGroup } from './streams-group.ts';
@@ -43,7 +47,7 @@ export function getOrCreateMember(
     group.throwIfFull(ctx, memberId);
     return { member: group.members.get(memberId) ?? newStreamsGroupMember(memberId), previousMemberId: memberId };
   }
-  requireReleased(previousMember, memberId);
+  throwIfInstanceIdIsUnreleased(previousMember, memberId);
   const member = { ...previousMember, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
   records.push(
     ...memberTombstones(groupId, previousMember.memberId),

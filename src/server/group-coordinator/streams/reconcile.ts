@@ -16,7 +16,7 @@ export interface TaskOwner {
   readonly role: TaskRole;
 }
 
-export interface Reconciliation {
+export interface ReconcileOptions {
   readonly member: StreamsGroupMember;
   readonly targetEpoch: number;
   readonly target: Tasks;
@@ -26,26 +26,28 @@ export interface Reconciliation {
 }
 
 /** Returns the member after its next step. Throws FENCED_MEMBER_EPOCH for a state that only a newer Kafka knows. */
-export function reconcile(input: Reconciliation): StreamsGroupMember {
+export function reconcile(input: ReconcileOptions): StreamsGroupMember {
   const { member, targetEpoch, owned } = input;
   switch (member.state) {
     case MemberState.Stable:
-      return member.memberEpoch === targetEpoch ? member : nextStep(input, member.memberEpoch);
+      return member.memberEpoch === targetEpoch ? member : computeNextAssignment(input, member.memberEpoch);
     case MemberState.UnrevokedTasks:
-      return mayStillRun(owned, member.tasksPendingRevocation) ? member : nextStep(input, member.memberEpoch + 1);
+      return mayStillOwn(owned, member.tasksPendingRevocation)
+        ? member
+        : computeNextAssignment(input, member.memberEpoch + 1);
     case MemberState.UnreleasedTasks:
-      return nextStep(input, member.memberEpoch);
+      return computeNextAssignment(input, member.memberEpoch);
   }
-  if (owned !== undefined && !someTask(owned, () => true)) return nextStep(input, targetEpoch);
+  if (owned !== undefined && !someTask(owned, () => true)) return computeNextAssignment(input, targetEpoch);
   const message = 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.';
   throw new KafkaError('FENCED_MEMBER_EPOCH', message);
 }
 
-export function mayStillRun(owned: TaskLists | undefined, tasks: Tasks): boolean {
+export function mayStillOwn(owned: TaskLists | undefined, tasks: Tasks): boolean {
   return owned === undefined || someTask(owned, (id, role) => tasks.get(id)?.role === role);
 }
 
-function nextStep(input: Reconciliation, revokingEpoch: number): StreamsGroupMember {
+function computeNextAssignment(input: ReconcileOptions, revokingEpoch: number): StreamsGroupMember {
   const { member, target, targetEpoch, owned } = input;
   const tasks = new Map<string, AssignedTask>();
   const revoked = new Map<string, AssignedTask>();
@@ -59,7 +61,7 @@ function nextStep(input: Reconciliation, revokingEpoch: number): StreamsGroupMem
     }
   }
   const updatedMember = { ...member, previousMemberEpoch: member.memberEpoch, tasks };
-  if (revoked.size > 0 && mayStillRun(owned, revoked)) {
+  if (revoked.size > 0 && mayStillOwn(owned, revoked)) {
     return {
       ...updatedMember,
       state: MemberState.UnrevokedTasks,
@@ -77,7 +79,7 @@ function nextStep(input: Reconciliation, revokingEpoch: number): StreamsGroupMem
 }
 
 // A task is active in one place only. The threads of a process share the directory of its state, so only one of them may have it.
-function isReleased({ member, ownersOf }: Reconciliation, { id, role }: AssignedTask): boolean {
+function isReleased({ member, ownersOf }: ReconcileOptions, { id, role }: AssignedTask): boolean {
   const currentRole = member.tasks.get(id)?.role;
   if (currentRole === 'activeTasks' && role === 'warmupTasks') return false;
   return ownersOf(id).every((owner) =>

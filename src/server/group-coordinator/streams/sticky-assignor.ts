@@ -43,7 +43,7 @@ interface TopologyTask extends Task {
 }
 
 /** A task during one assignment. */
-interface Slot {
+interface TaskPlacement {
   readonly task: TopologyTask;
   /** The thread that runs the task now. */
   owner: Thread | undefined;
@@ -66,30 +66,33 @@ export class StickyAssignor {
   }
 
   assign(members: readonly StreamsMemberSpec[], standbyReplicas: number): readonly Pick<Thread, 'member' | 'tasks'>[] {
-    const slots = this.#tasks.map((task): Slot => ({ task, owner: undefined, stateHolders: [], processes: [] }));
-    const stateful = standbyReplicas === 0 ? [] : slots.filter(({ task }) => task.isStateful);
-    const placement = new Placement(members, slots.length, stateful.length * standbyReplicas);
-    for (const thread of placement.threads) this.#recordPreviousTasks(thread, slots);
-    for (const { stateHolders } of slots) {
+    const taskPlacements = this.#tasks.map(
+      (task): TaskPlacement => ({ task, owner: undefined, stateHolders: [], processes: [] }),
+    );
+    const stateful = standbyReplicas === 0 ? [] : taskPlacements.filter(({ task }) => task.isStateful);
+    const builder = new AssignmentBuilder(members, taskPlacements.length, stateful.length * standbyReplicas);
+    for (const thread of builder.threads) this.#recordPreviousTasks(thread, taskPlacements);
+    for (const { stateHolders } of taskPlacements) {
       if (stateHolders.length > 1)
         stateHolders.sort((a, b) => Number(b.isStandby) - Number(a.isStandby) || b.offset - a.offset);
     }
-    placement.placeActive(slots);
-    placement.placeStandby(stateful.reverse(), standbyReplicas);
-    return placement.threads;
+    builder.assignActive(taskPlacements);
+    builder.assignStandby(stateful.reverse(), standbyReplicas);
+    return builder.threads;
   }
 
-  #recordPreviousTasks(thread: Thread, slots: readonly Slot[]): void {
+  #recordPreviousTasks(thread: Thread, taskPlacements: readonly TaskPlacement[]): void {
     const { tasks, taskOffsets } = thread.member;
     for (const { id, role } of tasks.values()) {
-      const slot = slots[this.#positions.get(id) ?? slots.length];
+      const taskPlacement = taskPlacements[this.#positions.get(id) ?? taskPlacements.length];
       if (role === 'standbyTasks')
-        slot?.stateHolders.push({ thread, isStandby: true, offset: taskOffsets?.get(id)?.offset ?? 0 });
-      else if (role === 'activeTasks' && slot !== undefined) slot.owner = thread;
+        taskPlacement?.stateHolders.push({ thread, isStandby: true, offset: taskOffsets?.get(id)?.offset ?? 0 });
+      else if (role === 'activeTasks' && taskPlacement !== undefined) taskPlacement.owner = thread;
     }
     taskOffsets?.forEach(({ offset }, id) => {
-      const slot = slots[this.#positions.get(id) ?? slots.length];
-      if (tasks.get(id)?.role !== 'standbyTasks') slot?.stateHolders.push({ thread, isStandby: false, offset });
+      const taskPlacement = taskPlacements[this.#positions.get(id) ?? taskPlacements.length];
+      if (tasks.get(id)?.role !== 'standbyTasks')
+        taskPlacement?.stateHolders.push({ thread, isStandby: false, offset });
     });
   }
 }
@@ -123,9 +126,9 @@ function inKafkaOrder(processes: ReadonlyMap<string, Process>, threads: readonly
 
 const processLoad = (process: Process): number => process.taskCount / process.threads.length;
 const threadLoad = (thread: Thread): number => thread.tasks.length;
-const compareSlots = (a: Slot, b: Slot): number => compareTasks(a.task, b.task);
+const comparePlacements = (a: TaskPlacement, b: TaskPlacement): number => compareTasks(a.task, b.task);
 
-class Placement {
+class AssignmentBuilder {
   readonly threads: readonly Thread[];
   readonly #processes: readonly Process[];
   readonly #activeQuota: TaskQuota;
@@ -150,27 +153,32 @@ class Placement {
     this.#totalQuota = new TaskQuota(activeCount + standbyCount, members.length);
   }
 
-  placeActive(slots: readonly Slot[]): void {
-    const moving = slots.filter((slot) => !this.#tryAssign(slot, 'active', slot.owner));
-    const withoutState = moving.filter((slot) => !this.#tryAssign(slot, 'active', this.#bestStateHolder(slot)));
-    this.#assignByLoad(withoutState.sort(compareSlots), 'active');
+  assignActive(taskPlacements: readonly TaskPlacement[]): void {
+    const moving = taskPlacements.filter(
+      (taskPlacement) => !this.#tryAssign(taskPlacement, 'active', taskPlacement.owner),
+    );
+    const withoutState = moving.filter(
+      (taskPlacement) => !this.#tryAssign(taskPlacement, 'active', this.#bestStateHolder(taskPlacement)),
+    );
+    this.#assignByLoad(withoutState.sort(comparePlacements), 'active');
   }
 
-  placeStandby(slots: readonly Slot[], replicas: number): void {
-    const withoutState: Slot[] = [];
-    for (const slot of slots) {
+  assignStandby(taskPlacements: readonly TaskPlacement[], replicas: number): void {
+    const withoutState: TaskPlacement[] = [];
+    for (const taskPlacement of taskPlacements) {
       for (let i = 0; i < Math.min(replicas, this.#processes.length - 1); i++) {
-        if (this.#tryAssign(slot, 'standby', slot.owner)) continue;
-        if (!this.#tryAssign(slot, 'standby', this.#bestStateHolder(slot))) withoutState.push(slot);
+        if (this.#tryAssign(taskPlacement, 'standby', taskPlacement.owner)) continue;
+        if (!this.#tryAssign(taskPlacement, 'standby', this.#bestStateHolder(taskPlacement)))
+          withoutState.push(taskPlacement);
       }
     }
-    this.#assignByLoad(withoutState.sort(compareSlots).reverse(), 'standby');
+    this.#assignByLoad(withoutState.sort(comparePlacements).reverse(), 'standby');
   }
 
-  #bestStateHolder(slot: Slot): Thread | undefined {
+  #bestStateHolder(taskPlacement: TaskPlacement): Thread | undefined {
     let best: Thread | undefined;
-    for (const { thread } of slot.stateHolders) {
-      if (slot.processes.includes(thread.process)) continue;
+    for (const { thread } of taskPlacement.stateHolders) {
+      if (taskPlacement.processes.includes(thread.process)) continue;
       best ??= thread;
       if (processLoad(thread.process) < processLoad(best.process) && threadLoad(thread) < threadLoad(best))
         best = thread;
@@ -179,43 +187,43 @@ class Placement {
   }
 
   /** Assigns the task to the thread if it is below its quota and its process does not have the task yet. */
-  #tryAssign(slot: Slot, role: Role, thread: Thread | undefined): boolean {
-    if (thread === undefined || slot.processes.includes(thread.process)) return false;
+  #tryAssign(taskPlacement: TaskPlacement, role: Role, thread: Thread | undefined): boolean {
+    if (thread === undefined || taskPlacement.processes.includes(thread.process)) return false;
     if (threadLoad(thread) >= (role === 'active' ? this.#activeQuota : this.#totalQuota).size) return false;
-    this.#assign(slot, role, thread);
+    this.#assign(taskPlacement, role, thread);
     thread.process.queue = undefined;
     return true;
   }
 
-  #assignByLoad(slots: readonly Slot[], role: Role): void {
-    if (slots.length === 0) return;
+  #assignByLoad(taskPlacements: readonly TaskPlacement[], role: Role): void {
+    if (taskPlacements.length === 0) return;
     const processes = new LoadQueue(this.#processes, processLoad);
-    for (const slot of slots) {
+    for (const taskPlacement of taskPlacements) {
       processes.withLeastLoaded((process) => {
-        if (slot.processes.includes(process)) return false;
-        this.#assignToLeastLoadedThread(slot, role, process);
+        if (taskPlacement.processes.includes(process)) return false;
+        this.#assignToLeastLoadedThread(taskPlacement, role, process);
         return true;
       });
     }
   }
 
-  #assignToLeastLoadedThread(slot: Slot, role: Role, process: Process): void {
+  #assignToLeastLoadedThread(taskPlacement: TaskPlacement, role: Role, process: Process): void {
     const onlyThread = process.threads.length === 1 ? process.threads[0] : undefined;
     if (onlyThread !== undefined) {
-      this.#assign(slot, role, onlyThread);
+      this.#assign(taskPlacement, role, onlyThread);
       return;
     }
     process.queue ??= new LoadQueue(process.threads, threadLoad);
     process.queue.withLeastLoaded((thread) => {
-      this.#assign(slot, role, thread);
+      this.#assign(taskPlacement, role, thread);
       return true;
     });
   }
 
-  #assign(slot: Slot, role: Role, thread: Thread): void {
-    thread.tasks.push(slot.task[role]);
+  #assign(taskPlacement: TaskPlacement, role: Role, thread: Thread): void {
+    thread.tasks.push(taskPlacement.task[role]);
     thread.process.taskCount++;
-    slot.processes.push(thread.process);
+    taskPlacement.processes.push(thread.process);
     if (role === 'active') this.#activeQuota.recordLoad(threadLoad(thread));
     this.#totalQuota.recordLoad(threadLoad(thread));
   }

@@ -97,18 +97,18 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
    * STREAMS_INVALID_TOPOLOGY.
    */
   resolveTopology({ metadata, topicHashes }: ShardContext, topology: Topology): ResolvedTopology {
-    if (this.resolvedTopology?.topology === topology && this.#resolvedAtTopicChanges === metadata.topicChanges)
+    if (this.resolvedTopology?.topology === topology && this.#resolvedAtTopicChanges === metadata.topicChangeCount)
       return this.resolvedTopology;
     const metadataHash = topicHashes.groupHash(requiredTopics(topology));
     if (this.resolvedTopology?.topology !== topology || this.resolvedTopology.metadataHash !== metadataHash) {
       const configured = configureTopology(topology, (topic) => metadata.partitionCount(topic));
-      const ready = configured.problem === undefined ? [...configured.subtopologies.values()] : [];
+      const ready = configured.notReadyStatus === undefined ? [...configured.subtopologies.values()] : [];
       const assignor = new StickyAssignor(
         ready.map((sub) => ({ ...sub, isStateful: sub.stateChangelogTopics.length > 0 })),
       );
       this.resolvedTopology = { topology, metadataHash, assignor, ...configured };
     }
-    this.#resolvedAtTopicChanges = metadata.topicChanges;
+    this.#resolvedAtTopicChanges = metadata.topicChangeCount;
     return this.resolvedTopology;
   }
 

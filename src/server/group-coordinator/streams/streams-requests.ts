@@ -14,7 +14,7 @@ import { errorResponse, errorResponseWithMessage } from '../responses.ts';
 import type { GroupShard } from '../shard.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { describeStreamsGroup, type StreamsGroupDescription } from './describe.ts';
-import { decideHeartbeat, type HeartbeatResult } from './heartbeat.ts';
+import { type HeartbeatResult, streamsGroupHeartbeat } from './heartbeat.ts';
 import { validateHeartbeat } from './heartbeat-request.ts';
 import { requireStreamsGroup } from './streams-group.ts';
 import type { StreamsTaskConfig } from './task-settings.ts';
@@ -37,9 +37,9 @@ export class StreamsRequests {
   ): void {
     if (rejectIfInvalid(reply, () => validateHeartbeat(request))) return;
     this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
-      const decision = decideHeartbeat(shard, request, context);
-      shard.write(decision, (error) =>
-        respond(error === undefined ? decision.response : errorResponse(coordinatorErrorCode(error))),
+      const result = streamsGroupHeartbeat(shard, request, context);
+      shard.write(result, (error) =>
+        respond(error === undefined ? result.response : errorResponse(coordinatorErrorCode(error))),
       );
     });
   }
@@ -57,7 +57,7 @@ export class StreamsRequests {
   ): void {
     const { groupId } = request;
     const validate = (): void => {
-      if (!this.#config.keepsDescriptions) {
+      if (!this.#config.storesTopologyDescriptions) {
         const message = 'The broker has no streams group topology description plugin configured.';
         throw new KafkaError('UNSUPPORTED_VERSION', message);
       }
@@ -66,8 +66,8 @@ export class StreamsRequests {
     };
     if (rejectIfInvalid(reply, validate)) return;
     this.#runtime.runForKey(groupId, reply, errorResponseWithMessage, (shard, respond) => {
-      const decision = storeDescription(requireStreamsGroup(shard, groupId), request);
-      shard.write(decision, (error) => respond(errorResponse(coordinatorErrorCode(error))));
+      const result = storeDescription(requireStreamsGroup(shard, groupId), request);
+      shard.write(result, (error) => respond(errorResponse(coordinatorErrorCode(error))));
     });
   }
 }

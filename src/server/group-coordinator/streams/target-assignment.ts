@@ -36,8 +36,8 @@ export interface MemberTargetAssignment {
 /** Returns the group epoch, bumped if a member, a topic or a config has changed. */
 export function maybeBumpGroupEpoch(update: PendingGroupUpdate, hasMemberChanged: boolean): number {
   const { groupId, metadata } = update.group;
-  const { metadataHash, problem, topology } = update.resolvedTopology;
-  const validatedTopologyEpoch = problem === undefined ? topology.epoch : -1;
+  const { metadataHash, notReadyStatus, topology } = update.resolvedTopology;
+  const validatedTopologyEpoch = notReadyStatus === undefined ? topology.epoch : -1;
   const configs = assignmentConfigs(update.settings);
   const stored = metadata.lastAssignmentConfigs ?? [];
   const isUnchanged =

@@ -22,9 +22,9 @@ export interface StreamsTaskConfig extends TaskSettings {
   /** group.streams.min.task.offset.interval.ms */
   readonly minTaskOffsetIntervalMs: number;
   /** True when group.streams.topology.description.plugin.class is set. */
-  readonly keepsDescriptions: boolean;
+  readonly storesTopologyDescriptions: boolean;
   /** True to resend a member's tasks when it has missed a change within its epoch (the leniency `repeated-tasks`). */
-  readonly repeatsTasks: boolean;
+  readonly resendsMissedTasks: boolean;
 }
 
 /** The group-level configs, clamped to the broker's bounds, with the broker's configs as defaults. */

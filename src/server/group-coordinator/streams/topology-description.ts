@@ -29,7 +29,9 @@ export class TopologyDescriptionStore {
    * the exponential backoff.
    */
   isDue({ config, clock }: ShardContext): boolean {
-    return config.streamsTasks.keepsDescriptions && this.value === undefined && clock.nowMs() >= this.#nextRequestMs;
+    return (
+      config.streamsTasks.storesTopologyDescriptions && this.value === undefined && clock.nowMs() >= this.#nextRequestMs
+    );
   }
 
   recordRequest({ clock }: ShardContext): void {

@@ -38,7 +38,7 @@ export interface ConfiguredTopology {
   readonly subtopologies: ReadonlyMap<string, ConfiguredSubtopology>;
   readonly missingTopics: readonly InternalTopic[];
   /** The reason why no task can run; undefined when the topology is ready. */
-  readonly problem: Status | undefined;
+  readonly notReadyStatus: Status | undefined;
 }
 
 /** Gives the number of partitions of a topic; 0 when it is not known. */
@@ -70,17 +70,17 @@ export function sortedById<T extends Subtopology>(subtopologies: readonly T[]): 
 }
 
 /** Throws STREAMS_INVALID_TOPOLOGY when no change of topics can make the topology work. */
-export function configureTopology(topology: Topology, existingCount: PartitionCount): ConfiguredTopology {
+export function configureTopology(topology: Topology, existingPartitionCount: PartitionCount): ConfiguredTopology {
   // The order can affect partition counts, which must match the internal topics that Kafka created.
   const subtopologies = inHashMapOrder(topology.subtopologies, (sub) => sub.subtopologyId);
   const sources = new Set(subtopologies.flatMap((sub) => sub.sourceTopics));
-  const missingSources = [...sources].filter((topic) => existingCount(topic) === 0).sort();
+  const missingSources = [...sources].filter((topic) => existingPartitionCount(topic) === 0).sort();
   if (missingSources.length > 0) {
     return notReady(StatusCode.MISSING_SOURCE_TOPICS, `Source topics ${summarizeNames(missingSources)} are missing.`);
   }
-  const internalCounts = repartitionCounts(subtopologies, existingCount);
-  const count: PartitionCount = (topic) => existingCount(topic) || (internalCounts.get(topic) ?? 0);
-  const mismatch = copartition(subtopologies, count, internalCounts);
+  const internalCounts = repartitionCounts(subtopologies, existingPartitionCount);
+  const count: PartitionCount = (topic) => existingPartitionCount(topic) || (internalCounts.get(topic) ?? 0);
+  const mismatch = enforceCopartitioning(subtopologies, count, internalCounts);
   if (mismatch !== undefined) return notReady(StatusCode.INCORRECTLY_PARTITIONED_TOPICS, mismatch);
   if (subtopologies.flatMap(inputTopics).reduce((sum, topic) => sum + count(topic), 0) > MAX_INPUT_PARTITIONS) {
     throw invalidTopology(`The topology reads more than ${MAX_INPUT_PARTITIONS} partitions.`);
@@ -100,15 +100,18 @@ export function configureTopology(topology: Topology, existingCount: PartitionCo
     repartitionSourceTopics: sub.repartitionSourceTopics.map(withCount),
     stateChangelogTopics: sub.stateChangelogTopics.map(withCount),
   }));
-  return compareInternalTopics(configured, existingCount);
+  return compareInternalTopics(configured, existingPartitionCount);
 }
 
-function compareInternalTopics(configured: ConfiguredSubtopology[], existingCount: PartitionCount): ConfiguredTopology {
+function compareInternalTopics(
+  configured: ConfiguredSubtopology[],
+  existingPartitionCount: PartitionCount,
+): ConfiguredTopology {
   const topics = configured.flatMap((sub) => [...sub.repartitionSourceTopics, ...sub.stateChangelogTopics]);
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
   const missingTopics: InternalTopic[] = [];
   for (const topic of inHashMapOrder([...byName.values()], ({ name }) => name)) {
-    const found = existingCount(topic.name);
+    const found = existingPartitionCount(topic.name);
     if (found === 0) missingTopics.push(topic);
     else if (found !== topic.partitions) {
       return notReady(
@@ -121,12 +124,16 @@ function compareInternalTopics(configured: ConfiguredSubtopology[], existingCoun
   return {
     subtopologies: new Map(configured.map((sub) => [sub.subtopologyId, sub])),
     missingTopics,
-    problem: missingTopics.length === 0 ? undefined : { statusCode: StatusCode.MISSING_INTERNAL_TOPICS, statusDetail },
+    notReadyStatus:
+      missingTopics.length === 0 ? undefined : { statusCode: StatusCode.MISSING_INTERNAL_TOPICS, statusDetail },
   };
 }
 
 // A repartition topic without a fixed number gets as many partitions as the largest input of the subtopology that writes it.
-function repartitionCounts(subtopologies: readonly Subtopology[], existingCount: PartitionCount): Map<string, number> {
+function repartitionCounts(
+  subtopologies: readonly Subtopology[],
+  existingPartitionCount: PartitionCount,
+): Map<string, number> {
   const topics = subtopologies.flatMap((sub) => sub.repartitionSourceTopics);
   const counts = new Map(topics.filter((topic) => topic.partitions > 0).map((topic) => [topic.name, topic.partitions]));
   const failure = 'Failed to compute number of partitions for all repartition topics';
@@ -139,7 +146,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existingCount:
       steps += repartitionSourceTopics.length + repartitionSinkTopics.length;
       const sinks = repartitionSinkTopics.filter((topic) => !counts.has(topic));
       const repartitioned = largest(repartitionSourceTopics, ({ name }) => counts.get(name) ?? 0);
-      const count = Math.max(largest(sourceTopics, existingCount), repartitioned);
+      const count = Math.max(largest(sourceTopics, existingPartitionCount), repartitioned);
       if (count > 0) for (const topic of sinks) counts.set(topic, count);
       else if (sinks.length > 0) waiting.push(writer);
     }
@@ -158,7 +165,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existingCount:
  * Gives topics that are joined the same number of partitions, in `internalCounts`. Returns the reason when that is not possible.
  * A join of repartition topics alone follows the fixed topics of the whole topology (CopartitionedTopicsEnforcer.enforce).
  */
-function copartition(
+function enforceCopartitioning(
   subtopologies: readonly Subtopology[],
   count: PartitionCount,
   internalCounts: Map<string, number>,
@@ -167,7 +174,7 @@ function copartition(
   const repartitioned = new Set(topics.map(({ name }) => name));
   const fixed = new Set(topics.filter((topic) => topic.partitions > 0).map(({ name }) => name));
   const fixedCounts = new Set([...fixed].map(count));
-  for (const joined of subtopologies.flatMap(joinedTopics)) {
+  for (const joined of subtopologies.flatMap(copartitionedTopics)) {
     const sources = joined.filter((topic) => !repartitioned.has(topic));
     const [common = largest(joined, count), other] = sources.length > 0 ? new Set(sources.map(count)) : fixedCounts;
     if (other !== undefined) {
@@ -189,7 +196,7 @@ function copartition(
 }
 
 // A copartition group names its topics by their positions in the subtopology.
-function joinedTopics(sub: Subtopology): string[][] {
+function copartitionedTopics(sub: Subtopology): string[][] {
   return sub.copartitionGroups
     .map((group) => [
       ...group.sourceTopics.flatMap((i) => sub.sourceTopics[i] ?? []),
@@ -204,11 +211,11 @@ function largest<T>(items: readonly T[], count: (item: T) => number): number {
 }
 
 function notReady(statusCode: number, statusDetail: string): ConfiguredTopology {
-  return { subtopologies: new Map(), missingTopics: [], problem: { statusCode, statusDetail } };
+  return { subtopologies: new Map(), missingTopics: [], notReadyStatus: { statusCode, statusDetail } };
 }
 
 /** Lists the first few names, and counts the others. */
-export function summarizeNames(texts: readonly string[], others = 'additional topics'): string {
-  const head = texts.slice(0, MAX_NAMES_IN_STATUS).join(', ');
-  return texts.length > MAX_NAMES_IN_STATUS ? `${head} and ${texts.length - MAX_NAMES_IN_STATUS} ${others}` : head;
+export function summarizeNames(names: readonly string[], others = 'additional topics'): string {
+  const head = names.slice(0, MAX_NAMES_IN_STATUS).join(', ');
+  return names.length > MAX_NAMES_IN_STATUS ? `${head} and ${names.length - MAX_NAMES_IN_STATUS} ${others}` : head;
 }

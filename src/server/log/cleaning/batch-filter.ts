@@ -22,7 +22,7 @@ export interface FilterRules {
    * True when the pass has found corrupt or missing records. Tombstones are then retained, because a repair from
    * another replica may restore the records that they delete.
    */
-  hasDamage: boolean;
+  hasCorruption: boolean;
 }
 
 const cursor = new RecordCursor();
@@ -35,16 +35,23 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   if (batch.baseOffset(bytes, at) >= rules.endOffset) return copyOf(bytes, at);
   const canDiscard = rules.transactions.onBatch(bytes, at);
   const isControl = batch.isControl(bytes, at);
-  const horizonMs = batch.deleteHorizonMs(bytes, at);
+  const deleteHorizonMs = batch.deleteHorizonMs(bytes, at);
   // A marker is kept for delete.retention.ms after the last record of its transaction is gone, like a tombstone.
-  const discards = isControl ? canDiscard && horizonMs !== undefined && horizonMs <= rules.nowMs : canDiscard;
+  const discards = isControl
+    ? canDiscard && deleteHorizonMs !== undefined && deleteHorizonMs <= rules.nowMs
+    : canDiscard;
   const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
   if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const selection = selectRecords(bytes, at, rules, isControl, horizonMs);
-  if (selection.deltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const needsHorizon = horizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
+  const selection = selectRecords(bytes, at, rules, isControl, deleteHorizonMs);
+  if (selection.offsetDeltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
+  const needsHorizon = deleteHorizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
   if (selection.keepsAll && !needsHorizon) return copyOf(bytes, at);
-  return rebuild(bytes, at, selection.deltas, needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs);
+  return rebuild(
+    bytes,
+    at,
+    selection.offsetDeltas,
+    needsHorizon ? rules.nowMs + rules.deleteRetentionMs : deleteHorizonMs,
+  );
 }
 
 function copyOf(bytes: Buffer, at: number): Buffer {
@@ -60,7 +67,7 @@ function isLastOfProducer(bytes: Buffer, at: number, rules: FilterRules): boolea
 }
 
 interface Selection {
-  readonly deltas: ReadonlySet<number>;
+  readonly offsetDeltas: ReadonlySet<number>;
   readonly keepsAll: boolean;
   readonly hasTombstones: boolean;
 }
@@ -70,21 +77,21 @@ function selectRecords(
   at: number,
   rules: FilterRules,
   isControl: boolean,
-  horizonMs: number | undefined,
+  deleteHorizonMs: number | undefined,
 ): Selection {
-  const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs || rules.hasDamage;
-  const deltas = new Set<number>();
+  const keepsTombstones = deleteHorizonMs === undefined || rules.nowMs < deleteHorizonMs || rules.hasCorruption;
+  const offsetDeltas = new Set<number>();
   let keepsAll = true;
   let hasTombstones = false;
   cursor.open(bytes, at);
   while (cursor.next()) {
     if (isControl || isNewest(rules.offsets, keepsTombstones)) {
-      deltas.add(cursor.offsetDelta);
+      offsetDeltas.add(cursor.offsetDelta);
       if (cursor.valueLength < 0) hasTombstones = true;
     } else keepsAll = false;
   }
   cursor.release();
-  return { deltas, keepsAll, hasTombstones };
+  return { offsetDeltas, keepsAll, hasTombstones };
 }
 
 // True when the cursor's record is the newest of its key, and not an expired tombstone.
@@ -106,11 +113,16 @@ function commonFields(bytes: Buffer, at: number) {
   };
 }
 
-function rebuild(bytes: Buffer, at: number, deltas: ReadonlySet<number>, horizonMs: number | undefined): Buffer {
+function rebuild(
+  bytes: Buffer,
+  at: number,
+  offsetDeltas: ReadonlySet<number>,
+  deleteHorizonMs: number | undefined,
+): Buffer {
   const builder = new BatchBuilder(batch.batchSizeBytes(bytes, at));
-  if (horizonMs !== undefined) builder.setBaseTimestamp(horizonMs);
+  if (deleteHorizonMs !== undefined) builder.setBaseTimestamp(deleteHorizonMs);
   cursor.open(bytes, at);
-  while (cursor.next()) if (deltas.has(cursor.offsetDelta)) builder.appendRecord(cursor, cursor.offsetDelta);
+  while (cursor.next()) if (offsetDeltas.has(cursor.offsetDelta)) builder.appendRecord(cursor, cursor.offsetDelta);
   cursor.release();
   return builder.finish({
     ...commonFields(bytes, at),
@@ -118,7 +130,7 @@ function rebuild(bytes: Buffer, at: number, deltas: ReadonlySet<number>, horizon
     timestampType: batch.timestampType(bytes, at),
     isTransactional: batch.isTransactional(bytes, at),
     isControl: batch.isControl(bytes, at),
-    hasDeleteHorizon: horizonMs !== undefined,
+    hasDeleteHorizon: deleteHorizonMs !== undefined,
   });
 }
 

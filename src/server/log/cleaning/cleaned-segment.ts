@@ -2,7 +2,7 @@ import * as batch from '../../../common/records/record-batch.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import { CLEANED_SUFFIX } from '../segments/log-files.ts';
 import { LogSegment } from '../segments/log-segment.ts';
-import type { DamagedRange } from '../segments/segment-health.ts';
+import type { CorruptRange } from '../segments/segment-health.ts';
 
 const WRITE_CHUNK_BYTES = 1024 * 1024;
 
@@ -17,7 +17,7 @@ export function createCleanedSegment(environment: LogEnvironment, directory: str
 }
 
 /** Removes a segment that has not replaced others. With the suffix `.swap` it is the log's data and must stay. */
-export function discardUnused(environment: LogEnvironment, cleaned: LogSegment): void {
+export function discardUnusedSegment(environment: LogEnvironment, cleaned: LogSegment): void {
   if (!cleaned.path.endsWith(CLEANED_SUFFIX)) return;
   try {
     for (const path of cleaned.renameForDeletion()) environment.fileSystem.remove(path);
@@ -27,7 +27,7 @@ export function discardUnused(environment: LogEnvironment, cleaned: LogSegment):
 }
 
 /** Writes batches to a cleaned segment in large chunks. */
-export class CleanedWriter {
+export class CleanedSegmentWriter {
   readonly #segment: LogSegment;
   readonly #indexIntervalBytes: number;
   #chunks: Buffer[] = [];
@@ -46,17 +46,17 @@ export class CleanedWriter {
   }
 
   /** Copies corrupt bytes, which cannot be read as batches. */
-  addDamage(from: LogSegment, damage: DamagedRange, nextBaseOffset: number): void {
+  copyCorruptRange(from: LogSegment, range: CorruptRange, nextBaseOffset: number): void {
     this.flush();
     const position = this.#segment.sizeBytes;
-    for (let at = damage.position; at < damage.endPosition; ) {
-      const chunk = Buffer.allocUnsafe(Math.min(WRITE_CHUNK_BYTES, damage.endPosition - at));
+    for (let at = range.position; at < range.endPosition; ) {
+      const chunk = Buffer.allocUnsafe(Math.min(WRITE_CHUNK_BYTES, range.endPosition - at));
       const count = from.file.handle().read(chunk, 0, chunk.length, at);
       if (count === 0) break;
       this.#segment.append([chunk.subarray(0, count)], count);
       at += count;
     }
-    const { firstOffset, nextOffset = nextBaseOffset } = damage;
+    const { firstOffset, nextOffset = nextBaseOffset } = range;
     const endPosition = this.#segment.sizeBytes;
     if (endPosition > position) this.#segment.health.add({ position, endPosition, firstOffset, nextOffset });
   }
@@ -67,8 +67,8 @@ export class CleanedWriter {
     let position = segment.sizeBytes;
     segment.append(this.#chunks, this.#bytes);
     for (const chunk of this.#chunks) {
-      segment.offsetIndex.entries.prepare();
-      segment.timeIndex.entries.prepare();
+      segment.offsetIndex.entries.flushIfFull();
+      segment.timeIndex.entries.flushIfFull();
       const maxTimestamp = batch.maxTimestamp(chunk, 0);
       segment.index(batch.lastOffset(chunk, 0), maxTimestamp, position, chunk.length, this.#indexIntervalBytes);
       position += chunk.length;

@@ -18,9 +18,9 @@ export class CleanedTransactions {
   /** The offset ranges whose transaction outcome is unknown because of corrupt or missing records. */
   readonly #inDoubtRanges: readonly InDoubtRange[];
   /** The producers that had a batch since their last marker. */
-  readonly #withBatches = new Set<number>();
+  readonly #producersWithBatches = new Set<number>();
   readonly #lastMarkerOffsets = new Map<number, number>();
-  readonly #emptied = new Set<AbortedTransactionEntry>();
+  readonly #emptyTransactions = new Set<AbortedTransactionEntry>();
 
   /** @param aborted all aborted transactions, in the order of their markers */
   constructor(aborted: readonly AbortedTransactionEntry[], inDoubtRanges: readonly InDoubtRange[]) {
@@ -31,20 +31,23 @@ export class CleanedTransactions {
   /** True when the records of the next batch replace older records with the same keys. */
   isCommittedData(bytes: Buffer, at: number): boolean {
     if (batch.isControl(bytes, at)) return false;
-    return !batch.isTransactional(bytes, at) || (this.#abortOf(bytes, at) === undefined && !this.#isInDoubt(bytes, at));
+    return (
+      !batch.isTransactional(bytes, at) ||
+      (this.#abortedTransactionOf(bytes, at) === undefined && !this.#isInDoubt(bytes, at))
+    );
   }
 
   /** Processes the next batch; true when it may be discarded. */
   onBatch(bytes: Buffer, at: number): boolean {
     if (!batch.isTransactional(bytes, at)) return false;
     if (batch.isControl(bytes, at)) return this.#onMarker(bytes, at);
-    this.#withBatches.add(batch.producerId(bytes, at));
-    return this.#abortOf(bytes, at) !== undefined && !this.#isInDoubt(bytes, at);
+    this.#producersWithBatches.add(batch.producerId(bytes, at));
+    return this.#abortedTransactionOf(bytes, at) !== undefined && !this.#isInDoubt(bytes, at);
   }
 
   /** False for an index entry whose transaction had no batches left. */
   isNeeded(entry: AbortedTransactionEntry): boolean {
-    return !this.#emptied.has(entry);
+    return !this.#emptyTransactions.has(entry);
   }
 
   #onMarker(bytes: Buffer, at: number): boolean {
@@ -52,15 +55,15 @@ export class CleanedTransactions {
     const offset = batch.baseOffset(bytes, at);
     const previousOffset = this.#lastMarkerOffsets.get(producerId) ?? -1;
     this.#lastMarkerOffsets.set(producerId, offset);
-    if (this.#withBatches.delete(producerId)) return false;
+    if (this.#producersWithBatches.delete(producerId)) return false;
     // A repair may bring back batches of this transaction.
     if (this.#inDoubtRanges.some(({ endOffset }) => previousOffset < endOffset && endOffset < offset)) return false;
-    const entry = this.#abortOf(bytes, at);
-    if (entry !== undefined) this.#emptied.add(entry);
+    const entry = this.#abortedTransactionOf(bytes, at);
+    if (entry !== undefined) this.#emptyTransactions.add(entry);
     return true;
   }
 
-  #abortOf(bytes: Buffer, at: number): AbortedTransactionEntry | undefined {
+  #abortedTransactionOf(bytes: Buffer, at: number): AbortedTransactionEntry | undefined {
     const offset = batch.lastOffset(bytes, at);
     const entries = this.#aborted.get(batch.producerId(bytes, at));
     while ((entries?.at(-1)?.lastOffset ?? offset) < offset) entries?.pop();

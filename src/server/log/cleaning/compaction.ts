@@ -10,7 +10,7 @@ import { markTailMissing } from '../recovery/segment-tail.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import { type FilterRules, filterBatch } from './batch-filter.ts';
-import { CleanedWriter, createCleanedSegment, discardUnused } from './cleaned-segment.ts';
+import { CleanedSegmentWriter, createCleanedSegment, discardUnusedSegment } from './cleaned-segment.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { OffsetMap } from './offset-map.ts';
 
@@ -31,7 +31,7 @@ export interface CleanableLog {
   /** True while the segments still belong to the log, and no new corruption has hidden the outcome of a transaction. */
   isValid(): boolean;
   /** Checks the outcomes of some transactions from `offset` on. Returns the offset at which to continue. */
-  checkOutcomes(offset: number): number;
+  verifyTransactionOutcomes(offset: number): number;
   /** Completes a replacement that a disk error has interrupted. */
   finishRenames(): void;
   replace(oldSegments: readonly LogSegment[], cleaned: LogSegment): void;
@@ -47,12 +47,13 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     config: core.config,
     segments: [...core.segments.all],
     logStartOffset: core.logStartOffset,
-    firstUncleanableOffset: Math.min(settledOffset(core), core.segments.active.baseOffset),
+    firstUncleanableOffset: Math.min(safeLastStableOffset(core), core.segments.active.baseOffset),
     lastRecords: core.producers.lastRecords(core.highWatermark),
     inDoubtRanges,
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.inDoubtRanges.length <= inDoubtRanges.length,
-    checkOutcomes: (offset) => repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
+    verifyTransactionOutcomes: (offset) =>
+      repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
     finishRenames: () => core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames()),
     replace: (oldSegments, cleaned) => {
       core.withStorageErrors('replacing compacted segments', () => {
@@ -63,13 +64,13 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       });
       core.flusher.markDirectoryDirty();
       core.reader.reset();
-      core.reportChange();
+      core.notifyChanged();
     },
   };
 }
 
 /** All transactions with records before this offset have ended, and their markers cannot be truncated. */
-function settledOffset(core: LogCore): number {
+function safeLastStableOffset(core: LogCore): number {
   const isUnknown = core.producers.mayMissUnreplicated(core.highWatermark) && core.hasTransactions;
   return isUnknown ? core.logStartOffset : core.lastStableOffset;
 }
@@ -93,14 +94,17 @@ const cursor = new RecordCursor();
 /** Finds the part of a log to compact. Everything before `checkpoint` is already compacted. */
 export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, nowMs: number): DirtyRange {
   const { segments, config, logStartOffset } = log;
-  const lastEnd = log.firstUncleanableOffset;
-  const isUsable = checkpoint !== undefined && checkpoint >= logStartOffset && checkpoint <= lastEnd;
+  const firstUncleanableOffset = log.firstUncleanableOffset;
+  const isUsable = checkpoint !== undefined && checkpoint >= logStartOffset && checkpoint <= firstUncleanableOffset;
   const firstDirtyOffset = isUsable ? checkpoint : logStartOffset;
   const tooYoung =
     config.minCompactionLagMs > 0
       ? segments.find((s) => s.baseOffset >= firstDirtyOffset && s.largestTimestamp > nowMs - config.minCompactionLagMs)
       : undefined;
-  const endOffset = Math.max(firstDirtyOffset, Math.min(lastEnd, tooYoung?.baseOffset ?? lastEnd));
+  const endOffset = Math.max(
+    firstDirtyOffset,
+    Math.min(firstUncleanableOffset, tooYoung?.baseOffset ?? firstUncleanableOffset),
+  );
   let cleanBytes = 0;
   let dirtyBytes = 0;
   let isOverdue = false;
@@ -117,7 +121,7 @@ export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, no
 }
 
 /** The next time at which {@link dirtyRange} gives another result for an unchanged log; Infinity for never. */
-export function nextLagEndMs({ segments, config }: CleanableLog, firstDirtyOffset: number, nowMs: number): number {
+export function nextLagDeadlineMs({ segments, config }: CleanableLog, firstDirtyOffset: number, nowMs: number): number {
   let nextMs = Number.POSITIVE_INFINITY;
   for (const segment of segments.slice(0, -1)) {
     if (segment.baseOffset < firstDirtyOffset) continue;
@@ -149,12 +153,16 @@ export function* compact(
 ): Generator<CompactionPause, number | undefined, undefined> {
   // Startup deletes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
-  for (let offset = log.checkOutcomes(0); offset < range.endOffset; offset = log.checkOutcomes(offset)) {
+  for (
+    let offset = log.verifyTransactionOutcomes(0);
+    offset < range.endOffset;
+    offset = log.verifyTransactionOutcomes(offset)
+  ) {
     yield 'event-loop';
     if (!log.isValid()) return undefined;
   }
   const offsets = new OffsetMap(maxMapBytes);
-  yield* buildMap(log, range, offsets);
+  yield* buildOffsetMap(log, range, offsets);
   if (!log.isValid()) return undefined;
   const endOffset = offsets.latestOffset + 1;
   // An earlier pass left no records here. The range counts as clean; otherwise it would be compacted again and again.
@@ -169,7 +177,7 @@ export function* compact(
     // New delete horizons are persisted, so they are based on the real time.
     deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
-    hasDamage: log.inDoubtRanges.length > 0,
+    hasCorruption: log.inDoubtRanges.length > 0,
   };
   for (const group of groupSegments(segments, log)) {
     const isDone = yield* cleanGroup(log, group, rules, waitsForDisk);
@@ -178,7 +186,7 @@ export function* compact(
   return endOffset;
 }
 
-function* buildMap(
+function* buildOffsetMap(
   log: CleanableLog,
   range: DirtyRange,
   offsets: OffsetMap,
@@ -237,7 +245,7 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
     const endsAt = nextBaseOffset(segment, log) - 1;
     const fits =
       first !== undefined &&
-      holeAfter(group?.at(-1)) === undefined &&
+      firstMissingOffsetAfter(group?.at(-1)) === undefined &&
       bytes + segment.sizeBytes <= segmentBytes &&
       indexBytes + nextIndexBytes <= segmentIndexBytes &&
       endsAt - first.baseOffset <= MAX_RELATIVE_OFFSET;
@@ -255,8 +263,8 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
 }
 
 /** The first offset of the records that are missing after a segment. Such a gap must stay at the end of a segment. */
-function holeAfter(segment: LogSegment | undefined): number | undefined {
-  const last = segment?.health.damagedRanges.at(-1);
+function firstMissingOffsetAfter(segment: LogSegment | undefined): number | undefined {
+  const last = segment?.health.corruptRanges.at(-1);
   return last?.position === last?.endPosition && last?.mayBeCompacted !== true ? last?.firstOffset : undefined;
 }
 
@@ -272,15 +280,16 @@ function* cleanGroup(
 ): Generator<CompactionPause, boolean, undefined> {
   const cleaned = createCleanedSegment(log.environment, log.directory, group[0]?.baseOffset ?? 0);
   try {
-    const writer = new CleanedWriter(cleaned, log.config.indexIntervalBytes);
+    const writer = new CleanedSegmentWriter(cleaned, log.config.indexIntervalBytes);
     let bytes = 0;
     for (const segment of group) {
       const scanner = segment.scan(0, 'full');
       for (;;) {
         const hasBatch = scanner.next();
         // Corrupt bytes are kept: they may be repaired later, and nobody can tell which keys they hold.
-        for (const damage of scanner.skipped) writer.addDamage(segment, damage, nextBaseOffset(segment, log));
-        rules.hasDamage ||= scanner.skipped.length > 0;
+        for (const corruptRange of scanner.skipped)
+          writer.copyCorruptRange(segment, corruptRange, nextBaseOffset(segment, log));
+        rules.hasCorruption ||= scanner.skipped.length > 0;
         if (!hasBatch) break;
         const kept = filterBatch(scanner.buffer, scanner.at, rules);
         if (kept !== undefined) writer.add(kept);
@@ -292,7 +301,7 @@ function* cleanGroup(
       }
     }
     writer.flush();
-    const lostOffset = holeAfter(group.at(-1));
+    const lostOffset = firstMissingOffsetAfter(group.at(-1));
     if (lostOffset !== undefined) markTailMissing(cleaned, lostOffset);
     cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => rules.transactions.isNeeded(entry)));
     cleaned.seal();
@@ -302,7 +311,7 @@ function* cleanGroup(
     log.replace(group, cleaned);
     return true;
   } finally {
-    discardUnused(log.environment, cleaned);
+    discardUnusedSegment(log.environment, cleaned);
   }
 }
 

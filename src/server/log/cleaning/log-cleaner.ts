@@ -12,7 +12,7 @@ import {
   compact,
   type DirtyRange,
   dirtyRange,
-  nextLagEndMs,
+  nextLagDeadlineMs,
 } from './compaction.ts';
 import { firstOffsetSince } from './record-limits.ts';
 
@@ -62,7 +62,7 @@ export class LogCleaner {
   readonly #skippedUntilMs = new Map<string, number>();
   readonly #due = new DueLogQueue<PartitionLog>();
   /** The due logs that the current round has not examined yet, the next one last. */
-  #unexamined: PartitionLog[] = [];
+  #uncheckedLogs: PartitionLog[] = [];
   /** The logs that need a compaction, with their dirty ratios. */
   readonly #dirty = new Map<PartitionLog, number>();
   #timer: Timer | undefined;
@@ -82,12 +82,12 @@ export class LogCleaner {
   readonly checkpointOf = (log: PartitionLog): number | undefined => this.#checkpoints.get(log.topicPartition);
 
   /** Must be called when a log or its checkpoint has changed. Other logs are not checked until they are due. */
-  changed(log: PartitionLog): void {
+  onLogChanged(log: PartitionLog): void {
     this.#due.add(log);
   }
 
   /** Makes a log dirty again from `offset` on; false when it is already. */
-  rewind(topicPartition: string, offset: number): boolean {
+  rewindCheckpoint(topicPartition: string, offset: number): boolean {
     // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
     const checkpoint = Math.max(1, offset);
     if ((this.#checkpoints.get(topicPartition) ?? 0) <= checkpoint) return false;
@@ -109,7 +109,7 @@ export class LogCleaner {
 
   start(): void {
     this.#isStopped = false;
-    this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+    this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#cleanNext());
   }
 
   stop(): void {
@@ -168,18 +168,18 @@ export class LogCleaner {
     return this.#options.environment.clock.nowMs();
   }
 
-  #next(): void {
+  #cleanNext(): void {
     const { clock } = this.#options.environment;
-    if (this.#unexamined.length === 0) this.#unexamined = this.#due.take(this.#nowMs).reverse();
+    if (this.#uncheckedLogs.length === 0) this.#uncheckedLogs = this.#due.take(this.#nowMs).reverse();
     const endMs = clock.monotonicMs() + SLICE_MS;
-    for (let log = this.#unexamined.pop(); log !== undefined; log = this.#unexamined.pop()) {
-      this.#examine(log);
-      if (this.#unexamined.length === 0 || clock.monotonicMs() < endMs) continue;
-      this.#schedule(0, () => this.#next());
+    for (let log = this.#uncheckedLogs.pop(); log !== undefined; log = this.#uncheckedLogs.pop()) {
+      this.#checkLog(log);
+      if (this.#uncheckedLogs.length === 0 || clock.monotonicMs() < endMs) continue;
+      this.#schedule(0, () => this.#cleanNext());
       return;
     }
     const candidate = this.#dirtiest();
-    if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+    if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#cleanNext());
     else this.#run(candidate, this.#compact(candidate, true));
   }
 
@@ -189,7 +189,7 @@ export class LogCleaner {
       for (const [other, ratio] of this.#dirty) if (ratio > highestRatio) [log, highestRatio] = [other, ratio];
       if (log === undefined) return undefined;
       // The log may have changed since it was examined.
-      const range = this.#examine(log);
+      const range = this.#checkLog(log);
       if (range === undefined) continue;
       // A compaction may fail, or leave a part of the work.
       this.#due.add(log);
@@ -201,10 +201,10 @@ export class LogCleaner {
    * Returns the range to compact now. Without one, it schedules a check for when the log may have one even if it does
    * not change.
    */
-  #examine(log: PartitionLog): DirtyRange | undefined {
+  #checkLog(log: PartitionLog): DirtyRange | undefined {
     this.#dirty.delete(log);
     if (log.isClosed) return undefined;
-    log.watchChanges();
+    log.rearmChangeListener();
     // The active segment is never compacted.
     if (!log.hasSealedSegments || !log.config.cleanupPolicy.includes('compact')) return undefined;
     const nowMs = this.#nowMs;
@@ -221,16 +221,16 @@ export class LogCleaner {
         this.#dirty.set(log, range.dirtyRatio);
         return range;
       }
-      this.#due.setDue(log, nextLagEndMs(cleanable, range.firstDirtyOffset, nowMs));
+      this.#due.setDue(log, nextLagDeadlineMs(cleanable, range.firstDirtyOffset, nowMs));
     } catch (error) {
       // The log's files cannot be read, or a wrong index cannot be rebuilt.
-      this.#failed(log.topicPartition, error);
+      this.#handleFailure(log.topicPartition, error);
       this.#due.add(log);
     }
     return undefined;
   }
 
-  #failed(topicPartition: string, error: unknown): void {
+  #handleFailure(topicPartition: string, error: unknown): void {
     const isTemporary = isDiskError(error);
     this.#options.environment.logger.error(
       `${topicPartition} cannot be compacted ${isTemporary ? 'now' : 'and is skipped from now on'}`,
@@ -291,9 +291,9 @@ export class LogCleaner {
         return;
       }
     } catch (error) {
-      this.#failed(candidate.log.topicPartition, error);
+      this.#handleFailure(candidate.log.topicPartition, error);
     }
     this.#inProgress = undefined;
-    this.#schedule(0, () => this.#next());
+    this.#schedule(0, () => this.#cleanNext());
   }
 }

@@ -57,26 +57,26 @@ const NO_LINES: Lines = { text: '', count: 0 };
 export class OffsetCheckpoint {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
-  readonly #isSynced: boolean;
+  readonly #usesFsync: boolean;
   readonly #lines = new Map<LogBlock, Lines>();
-  readonly #stale = new Set<LogBlock>();
+  readonly #dirtyBlocks = new Set<LogBlock>();
   #lastLine = '';
   /** True when an offset may differ from that in the file. A missing line, and a missing file, mean offset 0. */
   #isDirty: boolean;
   /** True when the file matches the cached lines. */
   #isWritten = false;
 
-  /** @param isSynced true makes each write wait for the disk; else a power failure may leave an older file */
-  constructor(fileSystem: FileSystem, path: string, isSynced: boolean) {
+  /** @param usesFsync true makes each write wait for the disk; else a power failure may leave an older file */
+  constructor(fileSystem: FileSystem, path: string, usesFsync: boolean) {
     this.#fileSystem = fileSystem;
     this.#path = path;
-    this.#isSynced = isSynced;
+    this.#usesFsync = usesFsync;
     this.#isDirty = fileSystem.exists(path);
   }
 
   /** @param needsWrite false for a change that does not justify a write by itself */
-  changed(block: LogBlock, needsWrite = true): void {
-    this.#stale.add(block);
+  markDirty(block: LogBlock, needsWrite = true): void {
+    this.#dirtyBlocks.add(block);
     this.#isDirty ||= needsWrite;
   }
 
@@ -88,19 +88,19 @@ export class OffsetCheckpoint {
 
   /**
    * @param lastLine a line for a log that is in no block
-   * @param isSynced replaces the constructor's `isSynced` for this write
+   * @param usesFsync replaces the constructor's `usesFsync` for this write
    */
-  write(offsetOf: OffsetOf, lastLine = '', isSynced = this.#isSynced): void {
+  write(offsetOf: OffsetOf, lastLine = '', usesFsync = this.#usesFsync): void {
     if (lastLine !== this.#lastLine) this.invalidate();
     if (!this.#isDirty) return;
     this.#lastLine = lastLine;
-    for (const block of this.#stale) this.#rebuildLines(block, offsetOf);
-    this.#stale.clear();
+    for (const block of this.#dirtyBlocks) this.#rebuildLines(block, offsetOf);
+    this.#dirtyBlocks.clear();
     if (!this.#isWritten) {
       const blocks = [...this.#lines.values()];
       const count = blocks.reduce((sum, lines) => sum + lines.count, lastLine === '' ? 0 : 1);
       const text = `0\n${count}\n${blocks.map((lines) => lines.text).join('')}${lastLine}`;
-      if (isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
+      if (usesFsync) this.#fileSystem.writeFileAtomically(this.#path, text);
       else replaceFile(this.#fileSystem, this.#path, text);
       this.#isWritten = true;
     }
@@ -110,7 +110,7 @@ export class OffsetCheckpoint {
   #rebuildLines(block: LogBlock, offsetOf: OffsetOf): void {
     const lines: string[] = [];
     for (const log of block) {
-      log.watchChanges();
+      log.rearmChangeListener();
       const offset = offsetOf(log);
       if (offset !== undefined) lines.push(`${log.topic} ${log.partition} ${offset}\n`);
     }

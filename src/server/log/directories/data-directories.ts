@@ -35,7 +35,7 @@ export class DataDirectories {
   readonly #offline: Set<string>;
   readonly #recentlyProbed = new Set<DataDirectory>();
   readonly #isFirstForMetadataOnly: boolean;
-  #first: DataDirectory | undefined;
+  #metadataLogDir: DataDirectory | undefined;
   #ids: ReadonlyMap<string, Uuid> | undefined;
 
   /** @param onFailed called asynchronously when a disk has failed; it must call {@link takeOffline} */
@@ -58,7 +58,7 @@ export class DataDirectories {
   }
 
   /** The working directories of `log.dirs`. */
-  get forPartitions(): readonly DataDirectory[] {
+  get liveLogDirs(): readonly DataDirectory[] {
     return this.#online.slice(this.#isFirstForMetadataOnly ? 1 : 0);
   }
 
@@ -69,28 +69,30 @@ export class DataDirectories {
   /** The ids of the working directories by path, from meta.properties. */
   get ids(): ReadonlyMap<string, Uuid> {
     // Cached, because every change of a partition's metadata needs it.
-    this.#ids ??= new Map(this.forPartitions.map((directory) => [directory.path, directory.directoryId]));
+    this.#ids ??= new Map(this.liveLogDirs.map((directory) => [directory.path, directory.directoryId]));
     return this.#ids;
   }
 
   /** The directory that also has the metadata log. The broker cannot run without it. */
-  get first(): DataDirectory | undefined {
-    return this.#first;
+  get metadataLogDir(): DataDirectory | undefined {
+    return this.#metadataLogDir;
   }
 
   /** True while a sync (which keeps files open) or a directory rename is pending. */
   get isBusy(): boolean {
-    return this.#online.some(({ path }) => this.environment.filePool.isSyncing(path) || this.renames.isWaitingIn(path));
+    return this.#online.some(
+      ({ path }) => this.environment.filePool.isSyncing(path) || this.renames.hasPendingIn(path),
+    );
   }
 
   /** The path of a directory on a case-insensitive file system, if any. */
   caseInsensitivePath(): string | undefined {
-    return this.forPartitions.find(({ limits }) => limits.ignoresCase)?.path;
+    return this.liveLogDirs.find(({ limits }) => limits.ignoresCase)?.path;
   }
 
   /** The reason why one of the directories cannot have a partition's directory; undefined when all can. */
   directoryProblem(topic: string, partition: number): string | undefined {
-    return this.forPartitions.map(({ limits }) => directoryProblem(limits, topic, partition)).find(Boolean);
+    return this.liveLogDirs.map(({ limits }) => directoryProblem(limits, topic, partition)).find(Boolean);
   }
 
   /** The candidates in which a partition can get a directory of its own. Throws KAFKA_STORAGE_ERROR when there is none. */
@@ -106,11 +108,11 @@ export class DataDirectories {
     if (this.#offline.has(path)) return;
     try {
       const directory = new DataDirectory(this.environment, new DirectoryLimits(this.#disk, path, 'meta.properties'));
-      this.#first ??= directory;
+      this.#metadataLogDir ??= directory;
       this.#online.push(directory);
       this.#ids = undefined;
     } catch (error) {
-      if (this.#first === undefined || systemErrorOf(error) === undefined) throw error;
+      if (this.#metadataLogDir === undefined || systemErrorOf(error) === undefined) throw error;
       this.#offline.add(path);
       this.#logFailure(path, error);
     }

@@ -129,12 +129,12 @@ export class DataDirectory {
    * The high watermark of a log that was just opened. A power failure can keep the checkpoint and tear records below it. The high
    * watermark then ends before them, so that a follower fetches them again before it joins the ISR.
    */
-  initialHighWatermark({ topicPartition, damage }: PartitionLog): number {
+  initialHighWatermark({ topicPartition, corruptions }: PartitionLog): number {
     const highWatermark = this.initialOffsets.highWatermarks.get(topicPartition) ?? 0;
     if (this.hadCleanShutdown) return highWatermark;
     const recoveryPoint = this.initialOffsets.recoveryPoints.get(topicPartition) ?? 0;
-    const torn = damage.find(({ nextOffset }) => nextOffset > recoveryPoint);
-    return Math.min(highWatermark, torn?.firstOffset ?? highWatermark);
+    const tornRange = corruptions.find(({ nextOffset }) => nextOffset > recoveryPoint);
+    return Math.min(highWatermark, tornRange?.firstOffset ?? highWatermark);
   }
 
   /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
@@ -163,7 +163,7 @@ export class DataDirectory {
     if (this.#newestBlock.size >= LOGS_PER_BLOCK) this.#newestBlock = new Set();
     this.#logs.set(log.topicPartition, log);
     this.#blocks.set(log, this.#newestBlock.add(log));
-    for (const checkpoint of this.#checkpoints) checkpoint.changed(this.#newestBlock, log.logEndOffset > 0);
+    for (const checkpoint of this.#checkpoints) checkpoint.markDirty(this.#newestBlock, log.logEndOffset > 0);
   }
 
   remove(log: PartitionLog): void {
@@ -176,7 +176,7 @@ export class DataDirectory {
   /** Must be called when an offset of a log may have changed. Checkpoints do not look at other logs. */
   markDirty(log: PartitionLog): void {
     const block = this.#blocks.get(log);
-    if (block !== undefined) for (const checkpoint of this.#checkpoints) checkpoint.changed(block);
+    if (block !== undefined) for (const checkpoint of this.#checkpoints) checkpoint.markDirty(block);
   }
 
   /** Writes the recovery-point and log-start checkpoints. */

@@ -22,7 +22,7 @@ interface Rename {
 export class DirectoryRenames {
   readonly #environment: LogEnvironment;
   /** The key is `topic-partition` in lower case, because the disk may ignore letter case. */
-  readonly #waiting = new Map<string, { readonly renames: Rename[]; readonly timer: Timer }>();
+  readonly #pending = new Map<string, { readonly renames: Rename[]; readonly timer: Timer }>();
 
   constructor(environment: LogEnvironment) {
     this.#environment = environment;
@@ -35,24 +35,24 @@ export class DirectoryRenames {
   rename(topicPartition: string, from: string, to: string, done: () => void): void {
     const key = topicPartition.toLowerCase();
     const rename = { from, to, done, attempts: 0 };
-    const waiting = this.#waiting.get(key);
-    if (waiting === undefined) this.#run(key, [rename]);
-    else waiting.renames.push(rename);
+    const pending = this.#pending.get(key);
+    if (pending === undefined) this.#run(key, [rename]);
+    else pending.renames.push(rename);
   }
 
   /** True while a rename is pending for the partition. */
-  isWaiting(topicPartition: string): boolean {
-    return this.#waiting.size > 0 && this.#waiting.has(topicPartition.toLowerCase());
+  isPending(topicPartition: string): boolean {
+    return this.#pending.size > 0 && this.#pending.has(topicPartition.toLowerCase());
   }
 
-  isWaitingIn(dataDirectory: string): boolean {
+  hasPendingIn(dataDirectory: string): boolean {
     const isInside = ({ from }: Rename): boolean => from.startsWith(`${dataDirectory}/`);
-    return [...this.#waiting.values()].some(({ renames }) => renames.some(isInside));
+    return [...this.#pending.values()].some(({ renames }) => renames.some(isInside));
   }
 
   /** Cancels the retries. The next startup treats the remaining directories as stray. */
   stop(): void {
-    for (const { timer } of this.#waiting.values()) timer.cancel();
+    for (const { timer } of this.#pending.values()) timer.cancel();
   }
 
   #run(key: string, renames: Rename[]): void {
@@ -60,7 +60,7 @@ export class DirectoryRenames {
       const delayMs = this.#try(next);
       if (delayMs !== undefined) {
         const timer = this.#environment.clock.schedule(delayMs, () => this.#resume(key, renames), true);
-        this.#waiting.set(key, { renames, timer });
+        this.#pending.set(key, { renames, timer });
         return;
       }
       next.done();
@@ -69,8 +69,8 @@ export class DirectoryRenames {
   }
 
   #resume(key: string, renames: Rename[]): void {
-    this.#waiting.delete(key);
-    while (renames.length > 0 && !this.#waiting.has(key)) {
+    this.#pending.delete(key);
+    while (renames.length > 0 && !this.#pending.has(key)) {
       try {
         this.#run(key, renames);
       } catch (error) {

@@ -20,7 +20,7 @@ function parseTopicId(content: string): Uuid | undefined {
 }
 
 /** True when `actual` is a prefix of `expected` or differs from it in at most one byte. */
-function isDamagedCopy(actual: Buffer, expected: Buffer): boolean {
+function isCorruptCopy(actual: Buffer, expected: Buffer): boolean {
   if (actual.length < expected.length) {
     return actual.length >= contentOf('').length + MIN_ID_LENGTH && actual.equals(expected.subarray(0, actual.length));
   }
@@ -62,7 +62,7 @@ export class PartitionMetadataFile {
   }
 
   /** Throws INCONSISTENT_TOPIC_ID when the file in a directory names another topic. Changes nothing. */
-  static checkOwner(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
+  static checkTopicId(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
     const found = PartitionMetadataFile.read(fileSystem, directory, true);
     if (found.belongsTo(topicId) === false) throw found.#topicMismatchError(topicId);
   }
@@ -92,7 +92,7 @@ export class PartitionMetadataFile {
     if (this.#topicId === topicId) return true;
     const path = `${this.#directory}/${PARTITION_METADATA}`;
     const found = this.#fileSystem.exists(path) ? this.#fileSystem.readFile(path) : EMPTY_BUFFER;
-    if (isDamagedCopy(found, Buffer.from(contentOf(topicId)))) return true;
+    if (isCorruptCopy(found, Buffer.from(contentOf(topicId)))) return true;
     if (this.#topicId !== undefined) return false;
     return this.#isSynced ? undefined : true;
   }

@@ -58,21 +58,27 @@ export class LogMaintenance {
   start(): void {
     const options = this.#options;
     const { forEachDirectory } = this.#host;
-    const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
-    const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
-    this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
+    const initialDelayMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
+    const retentionIntervalMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
+    this.#repeat(initialDelayMs, retentionIntervalMs, () => this.#applyRetention());
     options.setLowSpaceHandler?.(() => {
       if (this.#timers.size > 0) this.#applyRetention();
     });
-    const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
-    this.#repeat(producersMs, producersMs, () => this.#expireProducers());
-    const checkpointMs = options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
-    this.#repeat(initialMs, checkpointMs, () => forEachDirectory((directory) => directory.checkpointOffsets()));
-    const watermarkMs = options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;
-    this.#repeat(watermarkMs, watermarkMs, () => forEachDirectory((directory) => directory.checkpointHighWatermarks()));
+    const producerExpiryIntervalMs = options.producerIdCheckIntervalMs ?? retentionIntervalMs;
+    this.#repeat(producerExpiryIntervalMs, producerExpiryIntervalMs, () => this.#expireProducers());
+    const checkpointIntervalMs =
+      options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
+    this.#repeat(initialDelayMs, checkpointIntervalMs, () =>
+      forEachDirectory((directory) => directory.checkpointOffsets()),
+    );
+    const highWatermarkIntervalMs =
+      options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;
+    this.#repeat(highWatermarkIntervalMs, highWatermarkIntervalMs, () =>
+      forEachDirectory((directory) => directory.checkpointHighWatermarks()),
+    );
     const flushes = this.#flushes;
     if (flushes !== undefined)
-      this.#repeat(initialMs, options.flushSchedulerIntervalMs ?? 0, () => this.#flush(flushes));
+      this.#repeat(initialDelayMs, options.flushSchedulerIntervalMs ?? 0, () => this.#flush(flushes));
   }
 
   stop(): void {
@@ -126,7 +132,7 @@ export class LogMaintenance {
     for (const log of logs.take(nowMs)) {
       this.#tasks.add(() => {
         if (log.isClosed) return;
-        log.watchChanges();
+        log.rearmChangeListener();
         // After an error the next round tries again.
         let dueMs = Number.NEGATIVE_INFINITY;
         this.#host.runLoggingErrors(`${action} ${log.topicPartition}`, () => {

@@ -129,7 +129,7 @@ export class FutureLogs {
     const { target, copy } = future;
     // A topic whose name differs only in letter case may have come to the target since the move began.
     directories.eligibleFor(log.topic, log.partition, [target]);
-    if (directories.renames.isWaiting(topicPartition) || !copy.finish()) return false;
+    if (directories.renames.isPending(topicPartition) || !copy.finish()) return false;
     const deletePath = suffixedLogDirPath(environment, source.path, log, 'delete');
     const directory = `${target.path}/${topicPartition}`;
     target.add(log);

@@ -85,8 +85,8 @@ export function rebuildTransactionIndex(
   replayed: readonly AbortedTransactionEntry[],
 ): void {
   // Corruption at the end of the log is ignored, because it gets truncated.
-  const damage = segments.flatMap(({ health }, i) =>
-    health.damagedRanges.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
+  const corruptRanges = segments.flatMap(({ health }, i) =>
+    health.corruptRanges.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
       firstOffset,
       nextOffset,
     })),
@@ -96,10 +96,10 @@ export function rebuildTransactionIndex(
     const found = byMarker.get(entry.lastOffset);
     // Without a replayed entry, the marker itself must be corrupt: otherwise it may have been truncated.
     const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;
-    const touchesDamage = damage.some(
+    const overlapsCorruption = corruptRanges.some(
       ({ firstOffset, nextOffset }) => firstOffset <= entry.lastOffset && from < nextOffset,
     );
-    if (touchesDamage) byMarker.set(entry.lastOffset, entry);
+    if (overlapsCorruption) byMarker.set(entry.lastOffset, entry);
   }
   segment.transactionIndex.replace([...byMarker.values()].sort((a, b) => a.lastOffset - b.lastOffset));
 }

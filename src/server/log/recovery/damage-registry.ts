@@ -4,9 +4,9 @@ import type { Uuid } from '../../../common/base/uuid.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
 /** The file exists only while the registry has an entry. Apache Kafka ignores it. */
-const DAMAGE_FILE = 'ottla-damage.json';
+const REGISTRY_FILE = 'ottla-damage.json';
 /** The other kinds are detected again at startup, or have no lasting effect. */
-const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 'truncated', 'deleted'];
+const STORED_KINDS: readonly CorruptionKind[] = ['damaged', 'missing', 'undecided', 'truncated', 'deleted'];
 
 /**
  * - `damaged`, `missing`: a part of a segment that cannot be read
@@ -17,7 +17,7 @@ const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 
  * - `unopened`: the log cannot be opened
  * - `rebuilt`: an index was wrong
  */
-type DamageKind =
+type CorruptionKind =
   | 'damaged'
   | 'missing'
   | 'undecided'
@@ -29,8 +29,8 @@ type DamageKind =
   | 'rebuilt';
 
 /** Corruption in one log. */
-export interface DamageReport {
-  readonly kind: DamageKind;
+export interface CorruptionReport {
+  readonly kind: CorruptionKind;
   readonly firstOffset: number;
   /** Exclusive; undefined when the end is unknown. */
   readonly nextOffset?: number | undefined;
@@ -44,21 +44,21 @@ interface LogName {
   readonly topicId?: Uuid | undefined;
 }
 
-export interface DamageEntry extends DamageReport, LogName {
+export interface CorruptionEntry extends CorruptionReport, LogName {
   readonly foundMs: number;
 }
 
 type Environment = Pick<LogEnvironment, 'fileSystem' | 'clock' | 'logger'>;
 
-const NONE: readonly DamageEntry[] = [];
+const NONE: readonly CorruptionEntry[] = [];
 
 /**
  * Records and logs the storage corruption that a node has detected; `ottla doctor` reads it. It is persisted, because a
  * clean startup reads almost no records, and recovery removes the evidence of data loss.
  */
-export class DamageRegistry {
+export class CorruptionRegistry {
   readonly #environment: Environment;
-  readonly #entries = new Map<string, readonly DamageEntry[]>();
+  readonly #entries = new Map<string, readonly CorruptionEntry[]>();
   #path: string | undefined;
   #savedText = '[]';
   #isSaveScheduled = false;
@@ -70,7 +70,7 @@ export class DamageRegistry {
   /** Reads the entries of earlier runs from a locked data directory, and stores changes there. */
   load(directory: string): void {
     const { fileSystem, logger } = this.#environment;
-    this.#path = `${directory}/${DAMAGE_FILE}`;
+    this.#path = `${directory}/${REGISTRY_FILE}`;
     if (!fileSystem.exists(this.#path)) return;
     this.#savedText = fileSystem.readFile(this.#path).toString();
     const parsed: unknown = attempt(() => JSON.parse(this.#savedText));
@@ -80,22 +80,22 @@ export class DamageRegistry {
         this.#entries.set(nameOfPartition(entry), [...this.entriesOf(entry), entry]);
   }
 
-  get all(): DamageEntry[] {
+  get all(): CorruptionEntry[] {
     return [...this.#entries.values()].flat();
   }
 
-  entriesOf(log: LogName): readonly DamageEntry[] {
+  entriesOf(log: LogName): readonly CorruptionEntry[] {
     return this.#entries.size === 0 ? NONE : (this.#entries.get(nameOfPartition(log)) ?? NONE);
   }
 
   /** Logs and records corruption. */
-  report(log: LogName, report: DamageReport, level: 'warn' | 'error' = 'error'): void {
+  report(log: LogName, report: CorruptionReport, level: 'warn' | 'error' = 'error'): void {
     this.#environment.logger[level](report.message);
     this.record(log, report);
   }
 
   /** Records corruption that the caller logs. It replaces an entry of the same kind at the same offset. */
-  record(log: LogName, report: DamageReport): void {
+  record(log: LogName, report: CorruptionReport): void {
     const { topic, partition, topicId } = log;
     const entries = this.entriesOf(log);
     const existing = entries.find(
@@ -118,7 +118,7 @@ export class DamageRegistry {
   }
 
   /** Removes entries of a log; by default all. */
-  remove(log: LogName, isObsolete: (entry: DamageEntry) => boolean = () => true): void {
+  remove(log: LogName, isObsolete: (entry: CorruptionEntry) => boolean = () => true): void {
     const remaining = this.entriesOf(log).filter((entry) => !isObsolete(entry));
     if (remaining.length === this.entriesOf(log).length) return;
     if (remaining.length === 0) this.#entries.delete(nameOfPartition(log));
@@ -150,7 +150,7 @@ export class DamageRegistry {
   }
 }
 
-function isEntry(value: Partial<DamageEntry> | null): value is DamageEntry {
+function isEntry(value: Partial<CorruptionEntry> | null): value is CorruptionEntry {
   const { topic, partition, kind, firstOffset, nextOffset = 0, message, foundMs } = value ?? {};
   return (
     STORED_KINDS.some((stored) => stored === kind) &&

@@ -36,7 +36,7 @@ export function isBatchAt(segment: LogSegment, position: number, lastOffset: num
 /** True when the batch that contains `offset` has this largest timestamp, as an entry of the time index says. */
 export function hasTimestampAt(segment: LogSegment, offset: number, timestamp: number): boolean {
   const found = segment.findBatch(offset);
-  if (segment.health.damageAtOffset(offset) !== undefined) return true;
+  if (segment.health.corruptRangeAtOffset(offset) !== undefined) return true;
   return found !== undefined && batch.maxTimestamp(found.buffer, found.at) === timestamp;
 }
 

@@ -7,7 +7,7 @@
  */
 
 /** A part of a log whose records cannot be read: its bytes are corrupt, or the file ends before them. */
-export interface LogDamage {
+export interface LogCorruption {
   /** The file, and the position in it where the corruption starts. */
   readonly path: string;
   readonly position: number;
@@ -17,7 +17,7 @@ export interface LogDamage {
   readonly firstOffset: number;
   readonly nextOffset: number;
   readonly kind: 'damaged' | 'missing';
-  /** See {@link DamagedRange.mayBeCompacted}. */
+  /** See {@link CorruptRange.mayBeCompacted}. */
   readonly mayBeCompacted?: true;
 }
 

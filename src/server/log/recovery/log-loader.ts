@@ -24,11 +24,11 @@ import { LogSegment } from '../segments/log-segment.ts';
 import { createSegment, emptySegment, randomJitterMs } from '../segments/new-segment.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
-import type { DamageReport } from './damage-registry.ts';
+import type { CorruptionReport } from './damage-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
 import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
 import { appearsCompacted } from './missing-ranges.ts';
-import { hasPreallocatedTail, markDamagedFrom, markTailMissing } from './segment-tail.ts';
+import { hasPreallocatedTail, markCorruptFrom, markTailMissing } from './segment-tail.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
@@ -45,7 +45,7 @@ export interface LoadedLog {
   /**
    * The data loss and corruption that loading found and left no trace of, such as a truncated tail or a rebuilt index.
    */
-  readonly damage: readonly DamageReport[];
+  readonly corruptionReports: readonly CorruptionReport[];
 }
 
 /**
@@ -65,7 +65,7 @@ export class LogLoader {
   /** Segments that have lost records at their end, as the indexes show. */
   readonly #truncatedSegments = new Set<LogSegment>();
   #appearsCompacted = false;
-  readonly #damage: DamageReport[] = [];
+  readonly #corruptionReports: CorruptionReport[] = [];
   /** The names of the files that were being deleted or replaced. */
   #tempFiles: readonly string[] = [];
 
@@ -92,7 +92,7 @@ export class LogLoader {
     this.#loadSegments(names);
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
-    const checkpointedStart = this.#checkpointedStart();
+    const checkpointedStart = this.#checkpointedStartOffset();
     const logEndOffset = this.#recover(producers, checkpointedStart);
     const logStartOffset = Math.max(checkpointedStart, this.#segments[0]?.baseOffset ?? 0);
     this.#epochs.truncateFromEnd(logEndOffset);
@@ -106,7 +106,7 @@ export class LogLoader {
       producers,
       logStartOffset,
       logEndOffset,
-      damage: this.#damage,
+      corruptionReports: this.#corruptionReports,
       recoveryPoint: this.#options.hadCleanShutdown
         ? logEndOffset
         : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
@@ -124,7 +124,7 @@ export class LogLoader {
       logStartOffset: 0,
       logEndOffset: 0,
       recoveryPoint: 0,
-      damage: [],
+      corruptionReports: [],
     };
   }
 
@@ -201,7 +201,7 @@ export class LogLoader {
   // later.
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
-    if (last === undefined || last.health.damagedRanges.length > 0) return;
+    if (last === undefined || last.health.corruptRanges.length > 0) return;
     if (last.lastEpoch === undefined) last.readNextOffset();
     const { latestEpoch = -1 } = this.#epochs;
     if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
@@ -263,9 +263,9 @@ export class LogLoader {
     if (previous !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
       this.#environment.logger.warn(message);
       this.#truncatedSegments.add(previous);
-    } else if (nextOffset === undefined) this.#damage.push({ kind: 'truncated', firstOffset, message });
-    else if (nextOffset > logStartOffset && this.#damage.length === 0)
-      this.#damage.push({ kind: 'deleted', firstOffset, nextOffset, message });
+    } else if (nextOffset === undefined) this.#corruptionReports.push({ kind: 'truncated', firstOffset, message });
+    else if (nextOffset > logStartOffset && this.#corruptionReports.length === 0)
+      this.#corruptionReports.push({ kind: 'deleted', firstOffset, nextOffset, message });
   }
 
   // Scans the segments that may be corrupt. Returns the log end offset.
@@ -309,7 +309,7 @@ export class LogLoader {
       (!segment.transactionIndex.isPreexisting || isTransactionIndexValid(segment, this.#segments));
     if (isValid) return false;
     const message = `an index of ${segment.path} is wrong; all its indexes are rebuilt`;
-    this.#damage.push({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
+    this.#corruptionReports.push({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
     return true;
   }
 
@@ -335,13 +335,13 @@ export class LogLoader {
     if (end !== scannedEnd) {
       // The records there must be rejected, and their offsets must not be given to other records.
       if (end > scannedEnd) markTailMissing(last, scannedEnd);
-      else markDamagedFrom(last, end);
+      else markCorruptFrom(last, end);
       last.seal();
       this.#startAt(end);
-    } else if (this.#options.mayTruncateAt?.(end) !== false) this.#truncateDamagedTail(last, end);
+    } else if (this.#options.mayTruncateAt?.(end) !== false) this.#truncateCorruptTail(last, end);
     if (!this.#options.hadCleanShutdown && end < (this.#options.recoveryPoint ?? 0)) {
       const message = `${last.path} ends at byte ${last.sizeBytes} with offset ${end}, but was synced up to ${this.#options.recoveryPoint}`;
-      this.#damage.push({ kind: 'truncated', firstOffset: end, message });
+      this.#corruptionReports.push({ kind: 'truncated', firstOffset: end, message });
     }
     if (end >= logStartOffset) return end;
     this.#environment.logger.warn(
@@ -353,12 +353,12 @@ export class LogLoader {
     return this.#startAt(logStartOffset);
   }
 
-  #truncateDamagedTail(last: LogSegment, endOffset: number): void {
+  #truncateCorruptTail(last: LogSegment, endOffset: number): void {
     const isPadding = hasPreallocatedTail(last);
-    if (last.truncateDamagedTail() === 0) return;
+    if (last.truncateCorruptTail() === 0) return;
     const message = `Corruption found in segment ${last.path}, truncating to offset ${endOffset} at byte ${last.sizeBytes}`;
     if (isPadding) this.#environment.logger.warn(message);
-    else this.#damage.push({ kind: 'truncated', firstOffset: endOffset, message });
+    else this.#corruptionReports.push({ kind: 'truncated', firstOffset: endOffset, message });
   }
 
   // Returns the log end offset at a clean shutdown. Two files must agree on it, because one of them may be corrupt.
@@ -395,19 +395,19 @@ export class LogLoader {
   }
 
   // A wrong start offset would delete records. The high watermark is never below it, and the first leader epoch starts there.
-  #checkpointedStart(): number {
+  #checkpointedStartOffset(): number {
     const { logStartOffset = 0, highWatermark = 0, recoveryPoint = 0, directory } = this.#options;
     const firstOffset = this.#segments[0]?.baseOffset ?? 0;
     if (logStartOffset <= firstOffset) return firstOffset;
     const highest = Math.max(highWatermark, recoveryPoint);
     const epochStart = this.#epochs.earliest?.startOffset ?? logStartOffset;
-    const trusted = highest > 0 && logStartOffset > highest ? 0 : Math.min(logStartOffset, epochStart);
-    if (trusted !== logStartOffset) {
+    const validatedOffset = highest > 0 && logStartOffset > highest ? 0 : Math.min(logStartOffset, epochStart);
+    if (validatedOffset !== logStartOffset) {
       this.#environment.logger.warn(
         `${directory} does not start at ${logStartOffset}, although log-start-offset-checkpoint says so`,
       );
     }
-    return trusted;
+    return validatedOffset;
   }
 
   #recoverSegment(segment: LogSegment, producers: ProducerStateManager, logStartOffset: number): void {

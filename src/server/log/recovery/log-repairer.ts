@@ -1,14 +1,14 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import { CleanedWriter, createCleanedSegment, discardUnused } from '../cleaning/cleaned-segment.ts';
+import { CleanedSegmentWriter, createCleanedSegment, discardUnusedSegment } from '../cleaning/cleaned-segment.ts';
 import type { LogCore } from '../log-core.ts';
 import { rebuildTransactionIndex, replayBatch, replayUpTo } from '../producers/producer-replay.ts';
 import type { ProducerStateManager } from '../producers/producer-state.ts';
 import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
-import type { DamagedRange } from '../segments/segment-health.ts';
-import type { InDoubtRange, LogDamage } from './log-damage.ts';
+import type { CorruptRange } from '../segments/segment-health.ts';
+import type { InDoubtRange, LogCorruption } from './log-damage.ts';
 import { markTailMissing } from './segment-tail.ts';
 import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
 
@@ -32,34 +32,38 @@ export class LogRepairer {
   }
 
   /** The corrupt or missing ranges of the log in ascending order. */
-  get damage(): readonly LogDamage[] {
+  get corruptions(): readonly LogCorruption[] {
     const { segments, logEndOffset } = this.#core;
-    return segments.damage.map((damage) => ({ ...damage, nextOffset: Math.min(damage.nextOffset, logEndOffset) }));
+    return segments.corruptions.map((corruption) => ({
+      ...corruption,
+      nextOffset: Math.min(corruption.nextOffset, logEndOffset),
+    }));
   }
 
   /** The ranges in which the outcome of transactions is not certain. */
   get inDoubtRanges(): readonly InDoubtRange[] {
-    const ranges = this.#rangesBeforeDamage();
-    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.damageRegistry.entriesOf(this.#core))
+    const ranges = this.#rangesBeforeCorruption();
+    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.corruptionRegistry.entriesOf(this.#core))
       if (kind === 'undecided') ranges.push({ firstOffset, endOffset: nextOffset });
     return ranges;
   }
 
-  #rangesBeforeDamage(): InDoubtRange[] {
+  #rangesBeforeCorruption(): InDoubtRange[] {
     const { segments, generation } = this.#core;
-    if (segments.all.every(({ health }) => health.damagedRanges.length === 0) || !this.#core.hasTransactions) return [];
+    if (segments.all.every(({ health }) => health.corruptRanges.length === 0) || !this.#core.hasTransactions) return [];
     if (this.#inDoubtCache?.generation !== generation) this.#inDoubtCache = { generation, starts: new Map() };
     const { starts } = this.#inDoubtCache;
     const isCompacted = this.#core.config.cleanupPolicy.includes('compact');
-    return this.damage
+    return this.corruptions
       .filter(({ mayBeCompacted }) => !(mayBeCompacted && isCompacted))
-      .map((damage) => {
-        const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
+      .map((corruption) => {
+        const findStart = (): number =>
+          this.#producersAt(corruption.firstOffset).firstUnstableOffset ?? corruption.firstOffset;
         return {
-          firstOffset: getOrInsert(starts, damage.firstOffset, () =>
+          firstOffset: getOrInsert(starts, corruption.firstOffset, () =>
             this.#core.withStorageErrors('reading', findStart),
           ),
-          endOffset: damage.firstOffset,
+          endOffset: corruption.firstOffset,
         };
       });
   }
@@ -85,46 +89,47 @@ export class LogRepairer {
    * The offset at which readable records continue after corruption at `offset`; undefined when `offset` is readable.
    */
   nextReadableOffset(offset: number): number | undefined {
-    return this.damage.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset)?.nextOffset;
+    return this.corruptions.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset)
+      ?.nextOffset;
   }
 
-  /** Replaces a corrupt range with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
-  replace(reported: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
+  /** Replaces a corrupt range with batches of another replica, see {@link PartitionLog.replaceCorruptRange}. */
+  replace(reported: LogCorruption, batches: readonly Buffer[], endOffset: number): boolean {
     // A compaction may have moved the corrupt range since it was found, or joined it with the next one.
-    const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === reported.firstOffset);
-    const damage =
+    const sameOffset = this.corruptions.filter(({ firstOffset }) => firstOffset === reported.firstOffset);
+    const corruption =
       sameOffset.find(({ path, position }) => path === reported.path && position === reported.position) ??
       sameOffset[0];
-    const segment = this.#core.segments.all.find(({ path }) => path === damage?.path);
-    const range = segment?.health.damagedRanges.find(({ position, firstOffset }) => {
-      return position === damage?.position && firstOffset === damage.firstOffset;
+    const segment = this.#core.segments.all.find(({ path }) => path === corruption?.path);
+    const range = segment?.health.corruptRanges.find(({ position, firstOffset }) => {
+      return position === corruption?.position && firstOffset === corruption.firstOffset;
     });
-    if (damage === undefined || segment === undefined || range === undefined) return false;
-    checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
+    if (corruption === undefined || segment === undefined || range === undefined) return false;
+    checkBatches(batches, corruption.firstOffset, Math.min(endOffset, corruption.nextOffset));
     const isAtEnd = range.endPosition === segment.sizeBytes;
     this.#core.withStorageErrors('repairing the log', () => {
       // A running compaction must stop: it may have copied the corruption already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
       // The batches may contain the markers of transactions that began before them.
-      this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : damage.firstOffset);
+      this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : corruption.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
-      const remainingDamageStart = endOffset < damage.nextOffset ? endOffset : undefined;
+      const remainingCorruptOffset = endOffset < corruption.nextOffset ? endOffset : undefined;
       const sizeBytes = batches.reduce((sum, bytes) => sum + bytes.length, 0);
-      if (isAtEnd || (remainingDamageStart === undefined && sizeBytes === damage.sizeBytes)) {
+      if (isAtEnd || (remainingCorruptOffset === undefined && sizeBytes === corruption.sizeBytes)) {
         segment.repair(range, batches);
-        if (isAtEnd && remainingDamageStart !== undefined) markTailMissing(segment, remainingDamageStart);
-      } else this.#rewrite(segment, range, batches, remainingDamageStart);
+        if (isAtEnd && remainingCorruptOffset !== undefined) markTailMissing(segment, remainingCorruptOffset);
+      } else this.#rewrite(segment, range, batches, remainingCorruptOffset);
       this.#restoreState(segment, batches);
     });
     this.#core.reader.reset();
-    this.#core.clearObsoleteDamage();
+    this.#core.clearObsoleteCorruption();
     this.#core.isDirty = true;
-    this.#core.reportChange();
+    this.#core.notifyChanged();
     const last = batches.at(-1);
-    const filledEnd = last === undefined ? damage.firstOffset : batch.lastOffset(last, 0) + 1;
-    if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#persistCompactionGap();
+    const filledEnd = last === undefined ? corruption.firstOffset : batch.lastOffset(last, 0) + 1;
+    if (isAtEnd && filledEnd < Math.min(endOffset, corruption.nextOffset)) this.#persistCompactionGap();
     return true;
   }
 
@@ -140,23 +145,23 @@ export class LogRepairer {
   // Writes a new file that replaces the old one, like a compaction.
   #rewrite(
     segment: LogSegment,
-    damage: DamagedRange,
+    corruption: CorruptRange,
     batches: readonly Buffer[],
-    remainingDamageStart: number | undefined,
+    remainingCorruptOffset: number | undefined,
   ): void {
     const { environment, directory, config, segments } = this.#core;
     const repaired = createCleanedSegment(environment, directory, segment.baseOffset);
     try {
-      const writer = new CleanedWriter(repaired, config.indexIntervalBytes);
+      const writer = new CleanedSegmentWriter(repaired, config.indexIntervalBytes);
       const next = segments.all[segments.all.indexOf(segment) + 1]?.baseOffset ?? this.#core.logEndOffset;
       const scanner = segment.scan(0, 'full');
       for (;;) {
         const hasBatch = scanner.next();
         for (const skipped of scanner.skipped) {
-          if (skipped === damage) for (const bytes of batches) writer.add(bytes);
-          if (skipped !== damage) writer.addDamage(segment, skipped, next);
-          else if (remainingDamageStart !== undefined)
-            writer.addDamage(segment, { ...damage, firstOffset: remainingDamageStart }, next);
+          if (skipped === corruption) for (const bytes of batches) writer.add(bytes);
+          if (skipped !== corruption) writer.copyCorruptRange(segment, skipped, next);
+          else if (remainingCorruptOffset !== undefined)
+            writer.copyCorruptRange(segment, { ...corruption, firstOffset: remainingCorruptOffset }, next);
         }
         if (!hasBatch) break;
         writer.add(Buffer.from(scanner.buffer.subarray(scanner.at, scanner.at + scanner.sizeBytes)));
@@ -170,15 +175,15 @@ export class LogRepairer {
       // A power failure must not bring the corruption back: the other replicas count on this one again.
       environment.fileSystem.syncDirectory(directory);
     } finally {
-      discardUnused(environment, repaired);
+      discardUnusedSegment(environment, repaired);
     }
   }
 
   // If a recovery found the corruption, epochs and producers were built without these batches.
-  #restoreState(damaged: LogSegment, batches: readonly Buffer[]): void {
+  #restoreState(segment: LogSegment, batches: readonly Buffer[]): void {
     const { producers, epochs } = this.#core;
     for (const bytes of batches) epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));
-    if (batches.some((bytes) => batch.isTransactional(bytes, 0))) this.#replayFrom(damaged.baseOffset);
+    if (batches.some((bytes) => batch.isTransactional(bytes, 0))) this.#replayFrom(segment.baseOffset);
     else for (const bytes of batches) this.#restoreSequence(bytes);
     producers.onHighWatermark(this.#core.highWatermark);
     this.#core.firstUnstableOffset = producers.firstUnstableOffset;

@@ -4,7 +4,7 @@ import * as batch from '../../../common/records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
 import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
-import type { DamageReport } from './damage-registry.ts';
+import type { CorruptionReport } from './damage-registry.ts';
 import { markTailMissing } from './segment-tail.ts';
 
 /** How much of each segment is scanned for signs of compaction. */
@@ -33,7 +33,7 @@ export function detectMissingRanges({ segments, config, logStartOffset }: LogCor
 }
 
 /** Compares the segments of an open log with their files. An open file stays readable and writable after its deletion. */
-export function findRemovedFiles({ segments, environment, logEndOffset }: LogCore): DamageReport | undefined {
+export function findRemovedFiles({ segments, environment, logEndOffset }: LogCore): CorruptionReport | undefined {
   const { fileSystem } = environment;
   const removed = segments.all.filter(
     ({ path, sizeBytes }) =>
@@ -65,7 +65,7 @@ function mayEndBefore({ file, offsetIndex, sizeBytes }: LogSegment, offset: numb
 /** True when offsets are absent where no lost or shortened file explains it. */
 export function appearsCompacted(segments: readonly LogSegment[]): boolean {
   return segments.some((segment) => {
-    if (segment.sizeBytes === 0) return segment.nextSegment !== undefined && segment.health.damagedRanges.length === 0;
+    if (segment.sizeBytes === 0) return segment.nextSegment !== undefined && segment.health.corruptRanges.length === 0;
     let nextOffset = segment.baseOffset;
     for (const scanner = segment.scan(0, 'headers'); scanner.position < MAX_SEARCHED_BYTES && scanner.next(); ) {
       const { buffer, at, skipped } = scanner;

@@ -5,16 +5,16 @@ import { LogLoader } from './log-loader.ts';
 import { markTailMissing } from './segment-tail.ts';
 
 /** Rechecks the corruption that an earlier run recorded, because the files may have been restored since. */
-function recheckRecordedDamage(core: LogCore): void {
-  const { segments, damageRegistry } = core;
-  for (const { kind, firstOffset, nextOffset } of damageRegistry.entriesOf(core)) {
+function recheckRecordedCorruption(core: LogCore): void {
+  const { segments, corruptionRegistry } = core;
+  for (const { kind, firstOffset, nextOffset } of corruptionRegistry.entriesOf(core)) {
     const segment = segments.all[segments.floorIndex(firstOffset)];
     if (segment === undefined || (kind !== 'damaged' && kind !== 'missing')) continue;
     const isAbsent = segment.findBatch(Math.max(firstOffset, segment.baseOffset)) === undefined;
     if (isAbsent && nextOffset !== undefined && segment.nextSegment?.baseOffset === nextOffset)
       markTailMissing(segment, firstOffset);
   }
-  core.clearObsoleteDamage();
+  core.clearObsoleteCorruption();
 }
 
 /** Opens or creates the files of a log, and recovers them after an unclean shutdown. Throws KAFKA_STORAGE_ERROR. */
@@ -29,7 +29,7 @@ export function openLogCore(options: OpenLogOptions): LogCore {
     }
     if (isNew) fileSystem.makeDirectory(directory);
     // Loading changes files, so it must not begin in the directory of another topic.
-    else if (topicId !== undefined) PartitionMetadataFile.checkOwner(fileSystem, directory, topicId);
+    else if (topicId !== undefined) PartitionMetadataFile.checkTopicId(fileSystem, directory, topicId);
     const loaded = new LogLoader(options).load(isNew);
     const isUnused = loaded.logEndOffset === 0 && loaded.epochs.latestEpoch === undefined;
     const metadata =
@@ -38,10 +38,10 @@ export function openLogCore(options: OpenLogOptions): LogCore {
         : PartitionMetadataFile.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'existing', metadata);
-    recheckRecordedDamage(core);
+    recheckRecordedCorruption(core);
     // Apache Kafka's recovery truncates a segment at the first bad bytes. New records go to a new segment, so they are
     // not lost.
-    if (core.segments.active.health.damagedRanges.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
+    if (core.segments.active.health.corruptRanges.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
     return core;
   });
 }

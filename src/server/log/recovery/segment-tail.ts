@@ -3,7 +3,7 @@ import type { LogSegment } from '../segments/log-segment.ts';
 
 /** Marks records after the last valid batch of a segment as missing. */
 export function markTailMissing({ health, sizeBytes }: LogSegment, firstOffset: number, mayBeCompacted = false): void {
-  if (health.damageAtOffset(firstOffset) !== undefined) return;
+  if (health.corruptRangeAtOffset(firstOffset) !== undefined) return;
   health.add({ position: sizeBytes, endPosition: sizeBytes, firstOffset, nextOffset: undefined, mayBeCompacted });
 }
 
@@ -11,7 +11,7 @@ export function markTailMissing({ health, sizeBytes }: LogSegment, firstOffset: 
  * True when the file is zero-padded to a multiple of 1 MiB, as a killed Apache Kafka leaves it with `preallocate=true`.
  */
 export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): boolean {
-  const end = health.damagedRanges.at(-1);
+  const end = health.corruptRanges.at(-1);
   if (end === undefined || sizeBytes % (1024 * 1024) !== 0) return false;
   const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
   file.handle().read(header, 0, header.length, end.position);
@@ -19,7 +19,7 @@ export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): bo
 }
 
 /** Marks the batches from `offset` on as corrupt. */
-export function markDamagedFrom(segment: LogSegment, offset: number): void {
+export function markCorruptFrom(segment: LogSegment, offset: number): void {
   let firstOffset = segment.baseOffset;
   for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
     const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);

@@ -92,8 +92,8 @@ export class TransactionOutcomeChecker {
         if (bytes > minBytes) neededOffset = Math.min(neededOffset, scan.nextOffset);
         if (scan.nextOffset >= neededOffset && checkedEndOf(scan) >= neededOffset) return;
       }
-      const damage = segment.health.damagedRanges.at(-1);
-      if (damage?.endPosition === segment.sizeBytes && damage.mayBeCompacted !== true) scan.open.clear();
+      const corruptRange = segment.health.corruptRanges.at(-1);
+      if (corruptRange?.endPosition === segment.sizeBytes && corruptRange.mayBeCompacted !== true) scan.open.clear();
     }
     scan.nextOffset = logEndOffset;
     for (const transaction of scan.open.values())
@@ -124,14 +124,14 @@ export class TransactionOutcomeChecker {
   /** Makes the indexes agree with a transaction's marker. Returns false when even rebuilt ones do not. */
   #correctIndex(transaction: Transaction, isAborted: boolean): boolean {
     if (this.#isIndexedAs(transaction, isAborted)) return true;
-    const { segments, directory, damageRegistry } = this.#core;
+    const { segments, directory, corruptionRegistry } = this.#core;
     const { firstOffset } = transaction;
     const baseOffset = segments.all[segments.floorIndex(firstOffset)]?.baseOffset ?? 0;
     if (baseOffset >= this.#rebuiltFromOffset) return false;
     this.#rebuildIndexes(baseOffset);
     this.#rebuiltFromOffset = baseOffset;
     const message = `a .txnindex in ${directory} was missing or wrong for offset ${firstOffset}, and was rebuilt`;
-    damageRegistry.report(this.#core, { kind: 'rebuilt', firstOffset: baseOffset, message }, 'warn');
+    corruptionRegistry.report(this.#core, { kind: 'rebuilt', firstOffset: baseOffset, message }, 'warn');
     return this.#isIndexedAs(transaction, isAborted);
   }
 

@@ -61,7 +61,7 @@ class EntryFile {
   }
 
   /** Flushes a full buffer, so that the next {@link reserve} does no I/O and cannot fail. */
-  prepare(): void {
+  flushIfFull(): void {
     if ((this.#count - this.#writtenCount + 1) * this.entryBytes > FLUSH_BYTES) this.flush();
   }
 

@@ -11,7 +11,7 @@ import {
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 } from './log-files.ts';
-import { type DamagedRange, SegmentHealth } from './segment-health.ts';
+import { type CorruptRange, SegmentHealth } from './segment-health.ts';
 import { type ScanDepth, type ScannedSegment, SegmentScanner } from './segment-scanner.ts';
 import { TransactionIndex } from './transaction-index.ts';
 
@@ -186,8 +186,8 @@ export class LogSegment implements ScannedSegment {
   append(chunks: readonly Buffer[], sizeBytes: number): void {
     // The time index must be compared with the old records before new ones are added.
     this.#maxTimestamp ??= this.#loadMaxTimestamp();
-    this.offsetIndex.entries.prepare();
-    this.timeIndex.entries.prepare();
+    this.offsetIndex.entries.flushIfFull();
+    this.timeIndex.entries.flushIfFull();
     const handle = this.file.handle();
     try {
       handle.write(chunks, this.sizeBytes);
@@ -236,7 +236,8 @@ export class LogSegment implements ScannedSegment {
     // Either the entry is wrong, or its batch is corrupt.
     const scanner = this.scan(0, 'full');
     while (scanner.position <= position && scanner.next());
-    if (this.health.damageAtPosition(position) === undefined) this.#rebuildIndexes(this.offsetIndex.entries.file.path);
+    if (this.health.corruptRangeAtPosition(position) === undefined)
+      this.#rebuildIndexes(this.offsetIndex.entries.file.path);
     return this.scan(0, depth);
   }
 
@@ -281,9 +282,9 @@ export class LogSegment implements ScannedSegment {
     this.#maxTimestamp ??= this.#loadMaxTimestamp();
     const found = this.findBatch(offset);
     // A corrupt range can only be removed as a whole.
-    const damage = this.health.damageAtOffset(offset);
-    const position = damage?.position ?? found?.position;
-    const firstOffset = damage?.firstOffset ?? (found && batch.baseOffset(found.buffer, found.at)) ?? offset;
+    const corruptRange = this.health.corruptRangeAtOffset(offset);
+    const position = corruptRange?.position ?? found?.position;
+    const firstOffset = corruptRange?.firstOffset ?? (found && batch.baseOffset(found.buffer, found.at)) ?? offset;
     const endOffset = Math.min(offset, firstOffset);
     this.offsetIndex.truncateTo(endOffset);
     this.timeIndex.truncateTo(endOffset);
@@ -338,8 +339,8 @@ export class LogSegment implements ScannedSegment {
     while (scanner.next()) {
       const { buffer, at, position, sizeBytes } = scanner;
       const lastOffset = batch.lastOffset(buffer, at);
-      this.offsetIndex.entries.prepare();
-      this.timeIndex.entries.prepare();
+      this.offsetIndex.entries.flushIfFull();
+      this.timeIndex.entries.flushIfFull();
       this.index(lastOffset, batch.maxTimestamp(buffer, at), position, sizeBytes, this.#indexIntervalBytes);
       visit?.(scanner);
     }
@@ -355,26 +356,26 @@ export class LogSegment implements ScannedSegment {
    * Replaces a corrupt range with valid batches. The corrupt range is at the end of the file, or has exactly the size
    * of the batches.
    */
-  repair(damage: DamagedRange, batches: readonly Buffer[]): void {
-    const { position, endPosition } = damage;
+  repair(corruptRange: CorruptRange, batches: readonly Buffer[]): void {
+    const { position, endPosition } = corruptRange;
     if (endPosition === this.sizeBytes) {
       if (endPosition > position) this.#truncateFile(position);
-      this.health.remove(damage);
+      this.health.remove(corruptRange);
       for (const bytes of batches) this.append([bytes], bytes.length);
       // Drop the index entries of the corrupt batches: after a restart they would indicate missing records.
       this.#index();
       this.seal();
     } else {
       this.file.handle().write(batches, position);
-      this.health.remove(damage);
+      this.health.remove(corruptRange);
       this.health.markChecked(position, endPosition);
     }
     this.sync(true);
   }
 
   /** Truncates after the last valid batch. Returns the number of bytes removed. */
-  truncateDamagedTail(): number {
-    const end = this.health.damagedRanges.at(-1);
+  truncateCorruptTail(): number {
+    const end = this.health.corruptRanges.at(-1);
     if (end === undefined || end.nextOffset !== undefined) return 0;
     this.#truncateFile(end.position);
     return end.endPosition - end.position;
@@ -386,7 +387,7 @@ export class LogSegment implements ScannedSegment {
   seal(): void {
     this.transactionIndex.write();
     if (this.maxTimestamp >= 0) {
-      this.timeIndex.entries.prepare();
+      this.timeIndex.entries.flushIfFull();
       this.timeIndex.append(this.maxTimestamp, this.#offsetOfMaxTimestamp);
     }
     this.offsetIndex.entries.seal();

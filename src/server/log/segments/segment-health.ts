@@ -1,5 +1,5 @@
 /** A part of a segment's file in which there is no valid batch. */
-export interface DamagedRange {
+export interface CorruptRange {
   readonly position: number;
   /** Exclusive; equal to `position` when the bytes are missing. */
   readonly endPosition: number;
@@ -13,7 +13,7 @@ export interface DamagedRange {
 
 /** Receives the problems of a segment's files. */
 export interface HealthListener {
-  onDamage(damage: DamagedRange): void;
+  onCorruption(range: CorruptRange): void;
   /** Called when an index contradicted the records and was rebuilt. */
   onIndexRebuilt(path: string): void;
 }
@@ -33,7 +33,7 @@ export class SegmentHealth {
   listener: HealthListener | undefined;
   #preexistingBytes: number;
   #checked: Range[] = [];
-  #damagedRanges: DamagedRange[] = [];
+  #corruptRanges: CorruptRange[] = [];
 
   /** @param preexistingBytes the size of the file when it was opened */
   constructor(preexistingBytes: number) {
@@ -41,8 +41,8 @@ export class SegmentHealth {
   }
 
   /** The corruption that was found so far, in ascending order. */
-  get damagedRanges(): readonly DamagedRange[] {
-    return this.#damagedRanges;
+  get corruptRanges(): readonly CorruptRange[] {
+    return this.#corruptRanges;
   }
 
   /** True when all bytes from `from` up to `to` are known to be valid batches. */
@@ -69,59 +69,59 @@ export class SegmentHealth {
   }
 
   /** The corrupt range that covers the byte at `position`. */
-  damageAtPosition(position: number): DamagedRange | undefined {
-    return this.#damagedRanges.find((damage) => damage.position <= position && position < damage.endPosition);
+  corruptRangeAtPosition(position: number): CorruptRange | undefined {
+    return this.#corruptRanges.find((range) => range.position <= position && position < range.endPosition);
   }
 
   /** The corrupt range that may have contained the record at `offset`. */
-  damageAtOffset(offset: number): DamagedRange | undefined {
-    return this.#damagedRanges.find(({ firstOffset, nextOffset = Number.POSITIVE_INFINITY }) => {
+  corruptRangeAtOffset(offset: number): CorruptRange | undefined {
+    return this.#corruptRanges.find(({ firstOffset, nextOffset = Number.POSITIVE_INFINITY }) => {
       return firstOffset <= offset && offset < nextOffset;
     });
   }
 
   /** The first corrupt range up to the byte at `position` that may have contained records at or after `offset`. */
-  firstDamageBetween(offset: number, position: number): DamagedRange | undefined {
-    return this.#damagedRanges.find((damage) => {
-      return (damage.nextOffset ?? Number.POSITIVE_INFINITY) > offset && damage.position <= position;
+  firstCorruptRangeBetween(offset: number, position: number): CorruptRange | undefined {
+    return this.#corruptRanges.find((range) => {
+      return (range.nextOffset ?? Number.POSITIVE_INFINITY) > offset && range.position <= position;
     });
   }
 
   /** The position of the first corrupt range at or after `position`; undefined when there is none. */
-  nextDamagePosition(position: number): number | undefined {
-    return this.#damagedRanges.find((damage) => damage.position >= position)?.position;
+  nextCorruptPosition(position: number): number | undefined {
+    return this.#corruptRanges.find((range) => range.position >= position)?.position;
   }
 
-  add(damage: DamagedRange): void {
-    const before = this.#damagedRanges.find(({ endPosition }) => endPosition === damage.position);
-    const { position, firstOffset } = before ?? damage;
-    const merged = { ...damage, position, firstOffset };
-    this.#damagedRanges = this.#damagedRanges.filter((other) => other !== before);
-    this.#damagedRanges.push(merged);
-    this.#damagedRanges.sort((a, b) => a.position - b.position);
-    this.listener?.onDamage(merged);
+  add(range: CorruptRange): void {
+    const before = this.#corruptRanges.find(({ endPosition }) => endPosition === range.position);
+    const { position, firstOffset } = before ?? range;
+    const merged = { ...range, position, firstOffset };
+    this.#corruptRanges = this.#corruptRanges.filter((other) => other !== before);
+    this.#corruptRanges.push(merged);
+    this.#corruptRanges.sort((a, b) => a.position - b.position);
+    this.listener?.onCorruption(merged);
   }
 
   /** Sets the offset at which valid records continue after corruption. */
-  setNextOffset(damage: DamagedRange, nextOffset: number): void {
-    this.#damagedRanges = this.#damagedRanges.map((other) => (other === damage ? { ...damage, nextOffset } : other));
+  setNextOffset(range: CorruptRange, nextOffset: number): void {
+    this.#corruptRanges = this.#corruptRanges.map((other) => (other === range ? { ...range, nextOffset } : other));
   }
 
   /** Removes a corrupt range that was repaired or has moved. */
-  remove(damage: DamagedRange): void {
-    this.#damagedRanges = this.#damagedRanges.filter((other) => other !== damage);
+  remove(range: CorruptRange): void {
+    this.#corruptRanges = this.#corruptRanges.filter((other) => other !== range);
   }
 
   /** Must be called when the file was truncated to `sizeBytes`. */
   truncateTo(sizeBytes: number): void {
     this.#preexistingBytes = Math.min(this.#preexistingBytes, sizeBytes);
-    this.#damagedRanges = this.#damagedRanges.filter((damage) => damage.position < sizeBytes);
+    this.#corruptRanges = this.#corruptRanges.filter((range) => range.position < sizeBytes);
   }
 
   /** Clears all state. The first `sizeBytes` must be verified again. */
   reset(sizeBytes: number): void {
     this.#preexistingBytes = sizeBytes;
     this.#checked = [];
-    this.#damagedRanges = [];
+    this.#corruptRanges = [];
   }
 }

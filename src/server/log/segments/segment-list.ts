@@ -2,9 +2,9 @@ import { isDiskFull } from '../../../common/base/system/files/disk-error.ts';
 import type { LogConfig } from '../../../common/configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/directory-removal.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
-import type { DamageReport } from '../recovery/damage-registry.ts';
+import type { CorruptionReport } from '../recovery/damage-registry.ts';
 import { isTruncated } from '../recovery/index-check.ts';
-import type { LogDamage } from '../recovery/log-damage.ts';
+import type { LogCorruption } from '../recovery/log-damage.ts';
 import {
   CLEANED_SUFFIX,
   LOG_SUFFIX,
@@ -16,12 +16,12 @@ import {
 } from './log-files.ts';
 import type { LogSegment } from './log-segment.ts';
 import { createSegment } from './new-segment.ts';
-import type { DamagedRange } from './segment-health.ts';
+import type { CorruptRange } from './segment-health.ts';
 
 /** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */
 export class SegmentList {
   readonly #environment: LogEnvironment;
-  readonly #report: (damage: DamageReport) => void;
+  readonly #report: (corruption: CorruptionReport) => void;
   #directory: string;
   #segments: LogSegment[];
   #active: LogSegment;
@@ -32,14 +32,14 @@ export class SegmentList {
     | undefined;
   /** Segments removed from the head of the log whose files are not renamed yet. */
   #expired: { readonly segments: readonly LogSegment[]; readonly delayMs: number } | undefined;
-  onDamage: ((segment: LogSegment, range: DamagedRange) => void) | undefined;
+  onCorruption: ((segment: LogSegment, range: CorruptRange) => void) | undefined;
 
   constructor(
     environment: LogEnvironment,
     directory: string,
     segments: readonly LogSegment[],
     active: LogSegment,
-    report: (damage: DamageReport) => void,
+    report: (corruption: CorruptionReport) => void,
   ) {
     this.#report = report;
     this.#environment = environment;
@@ -48,8 +48,8 @@ export class SegmentList {
     this.#active = active;
     this.#updateSizeAndLinks();
     for (const segment of segments) {
-      for (const range of segment.health.damagedRanges)
-        if (range.mayBeCompacted !== true) this.#logDamage(segment, range);
+      for (const range of segment.health.corruptRanges)
+        if (range.mayBeCompacted !== true) this.#reportCorruption(segment, range);
       this.#watch(segment);
     }
   }
@@ -57,7 +57,7 @@ export class SegmentList {
   /** Reports the gaps that compaction may have left, because the topic turns out not to be compacted. */
   confirmGaps(): void {
     for (const { health } of this.#segments) {
-      for (const range of health.damagedRanges.filter(({ mayBeCompacted }) => mayBeCompacted)) {
+      for (const range of health.corruptRanges.filter(({ mayBeCompacted }) => mayBeCompacted)) {
         health.remove(range);
         health.add({ ...range, mayBeCompacted: false });
       }
@@ -66,9 +66,9 @@ export class SegmentList {
 
   #watch(segment: LogSegment): void {
     segment.health.listener = {
-      onDamage: (range) => {
-        this.#logDamage(segment, range);
-        this.onDamage?.(segment, range);
+      onCorruption: (range) => {
+        this.#reportCorruption(segment, range);
+        this.onCorruption?.(segment, range);
       },
       onIndexRebuilt: (path) => {
         const message = `${path} contradicts the records and was rebuilt`;
@@ -77,7 +77,7 @@ export class SegmentList {
     };
   }
 
-  #logDamage(segment: LogSegment, range: DamagedRange): void {
+  #reportCorruption(segment: LogSegment, range: CorruptRange): void {
     const { path, position, sizeBytes, firstOffset, nextOffset, kind } = this.#describe(segment, range);
     const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
     const impact =
@@ -91,7 +91,7 @@ export class SegmentList {
     this.#report({ kind, firstOffset, nextOffset: Number.isFinite(nextOffset) ? nextOffset : undefined, message });
   }
 
-  #describe(segment: LogSegment, range: DamagedRange): LogDamage {
+  #describe(segment: LogSegment, range: CorruptRange): LogCorruption {
     const { position, endPosition, firstOffset } = range;
     const next = this.#segments[this.#segments.indexOf(segment) + 1];
     const nextOffset = range.nextOffset ?? next?.baseOffset ?? Number.POSITIVE_INFINITY;
@@ -108,10 +108,10 @@ export class SegmentList {
   }
 
   /** The corrupt or missing ranges in ascending order. At the end of the log `nextOffset` is infinite. */
-  get damage(): LogDamage[] {
-    if (this.#segments.every(({ health }) => health.damagedRanges.length === 0)) return [];
+  get corruptions(): LogCorruption[] {
+    if (this.#segments.every(({ health }) => health.corruptRanges.length === 0)) return [];
     return this.#segments.flatMap((segment) => {
-      return segment.health.damagedRanges.map((range) => this.#describe(segment, range));
+      return segment.health.corruptRanges.map((range) => this.#describe(segment, range));
     });
   }
 

@@ -10,7 +10,7 @@ import {
   readBatchHeader,
   type SearchRange,
 } from './batch-search.ts';
-import type { DamagedRange, SegmentHealth } from './segment-health.ts';
+import type { CorruptRange, SegmentHealth } from './segment-health.ts';
 
 /** The part of each batch that a scan needs: only its header, or all of its bytes. */
 export type ScanDepth = 'headers' | 'full';
@@ -22,7 +22,7 @@ export interface ScannedSegment extends SearchRange {
 
 const HEADERS_CHUNK_BYTES = 4096;
 const FULL_CHUNK_BYTES = 1024 * 1024;
-const NO_DAMAGE: readonly DamagedRange[] = [];
+const NO_CORRUPTION: readonly CorruptRange[] = [];
 
 /**
  * Walks over the batches in a segment's file. After {@link next} the batch's header (or the whole batch) is in `buffer`
@@ -38,7 +38,7 @@ export class SegmentScanner {
   position: number;
   sizeBytes = 0;
   /** The corruption between the previous batch and this one, or the end. */
-  skipped: readonly DamagedRange[] = NO_DAMAGE;
+  skipped: readonly CorruptRange[] = NO_CORRUPTION;
 
   readonly #segment: ScannedSegment;
   readonly #depth: ScanDepth;
@@ -65,15 +65,15 @@ export class SegmentScanner {
     const { health, endPosition } = this.#segment;
     this.position += this.sizeBytes;
     this.sizeBytes = 0;
-    if (this.skipped.length > 0) this.skipped = NO_DAMAGE;
+    if (this.skipped.length > 0) this.skipped = NO_CORRUPTION;
     while (this.position < endPosition) {
-      const damage = health.damagedRanges.length === 0 ? undefined : health.damageAtPosition(this.position);
-      if (damage !== undefined) {
+      const corruptRange = health.corruptRanges.length === 0 ? undefined : health.corruptRangeAtPosition(this.position);
+      if (corruptRange !== undefined) {
         // The corrupt range may have grown since it was added.
-        this.skipped = [...this.skipped.filter((other) => other.endPosition <= damage.position), damage];
-        this.position = damage.endPosition;
+        this.skipped = [...this.skipped.filter((other) => other.endPosition <= corruptRange.position), corruptRange];
+        this.position = corruptRange.endPosition;
       } else if (health.isChecked(this.position, this.position + 1) ? this.#load() : this.#check()) return true;
-      else this.#recordDamage();
+      else this.#recordCorruption();
     }
     return false;
   }
@@ -174,7 +174,7 @@ export class SegmentScanner {
     return next !== undefined && !areOutOfOrder(header, next);
   }
 
-  #recordDamage(): void {
+  #recordCorruption(): void {
     const { position } = this;
     const { health, endPosition } = this.#segment;
     const found = findBatchFrom(this.#segment, position + 1, this.#nextOffset);

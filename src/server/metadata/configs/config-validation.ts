@@ -123,8 +123,8 @@ export function groupConfigValue(name: string, configs: Properties, broker: Brok
   const definition = GROUP_TABLE.get(name);
   if (definition === undefined) throw new RangeError(`there is no group config ${name}`);
   const override = configs.get(name);
-  if (override !== undefined || definition.brokerName === undefined) return readConfig(definition, override);
-  const value = broker.value(definition.brokerName);
+  if (override !== undefined || definition.brokerConfigName === undefined) return readConfig(definition, override);
+  const value = broker.value(definition.brokerConfigName);
   // group.streams.assignors is a list; its first element is the default of streams.assignor.name.
   return definition.type !== 'LIST' && value !== null && typeof value === 'object' ? (value[0] ?? null) : value;
 }

@@ -103,9 +103,9 @@ export function describeTopicConfigs(
 ): DescribedConfig[] {
   const topic = new TopicConfig(overrides, broker);
   return selectDefinitions(TOPIC_TABLE, overrides, names).map((definition) => {
-    const { name, brokerName } = definition;
+    const { name, brokerConfigName } = definition;
     const value = topic.text(name);
-    const sources = brokerName === undefined ? [] : sourcesFrom(brokerName, broker);
+    const sources = brokerConfigName === undefined ? [] : sourcesFrom(brokerConfigName, broker);
     if (overrides.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_TOPIC });
     return describeConfig(name, definition, value, sources, includeSynonyms, false);
   });
@@ -118,10 +118,10 @@ export function describeGroupConfigs(
   includeSynonyms: boolean,
 ): DescribedConfig[] {
   return selectDefinitions(GROUP_TABLE, overrides, names).map((definition) => {
-    const { name, brokerName, defaultValue, type } = definition;
+    const { name, brokerConfigName, defaultValue, type } = definition;
     const value = configText(groupConfigValue(name, overrides, broker), type, overrides.get(name));
     const fallback = typeof defaultValue === 'string' ? [{ name, value: defaultValue, source: SOURCE_DEFAULT }] : [];
-    const sources = brokerName === undefined ? fallback : sourcesFrom(brokerName, broker);
+    const sources = brokerConfigName === undefined ? fallback : sourcesFrom(brokerConfigName, broker);
     if (overrides.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_GROUP });
     return describeConfig(name, definition, value, sources, includeSynonyms, false);
   });

@@ -27,7 +27,7 @@ export interface BrokerConfigLayers {
 // Broker config names for each topic config. The first name that is set is used.
 const BROKER_NAMES: ReadonlyMap<string, readonly string[]> = new Map(
   [...TOPIC_TABLE.values()].map((definition) => {
-    const name = definition.brokerName;
+    const name = definition.brokerConfigName;
     return [definition.name, name === undefined ? [] : (BROKER_TABLE.get(name)?.synonyms ?? [name])];
   }),
 );

@@ -47,7 +47,7 @@ export class BrokerSessions {
   }
 
   /** Restarts the broker's session timeout. */
-  recordContact(id: number): void {
+  renewSession(id: number): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.lastContactMs = this.#clock.monotonicMs();
   }

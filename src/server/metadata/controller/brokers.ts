@@ -56,7 +56,7 @@ function isReserved(directoryId: Uuid): boolean {
  * one. The epoch of a new incarnation is the next offset of the log. Throws KafkaError INCONSISTENT_CLUSTER_ID,
  * DUPLICATE_BROKER_REGISTRATION, INVALID_REGISTRATION, UNSUPPORTED_VERSION.
  */
-export function decideBrokerRegistration(
+export function processBrokerRegistration(
   state: ControllerState,
   request: BrokerRegistrationRequest,
 ): ControllerResult<BrokerRegistrationResponseInput> {
@@ -68,13 +68,13 @@ export function decideBrokerRegistration(
     );
   }
   const existing = state.image.brokers.get(brokerId);
-  const isSame = existing?.incarnationId === incarnationId;
+  const isSameIncarnation = existing?.incarnationId === incarnationId;
   const isLocalBroker = brokerId === state.nodeId && incarnationId === state.localIncarnationId();
   // -2 means "never registered"; previousBrokerEpoch never has this value.
   const wasCleanShutdown = (existing?.epoch ?? -2) === request.previousBrokerEpoch;
   // Kafka waits for the end of the old session even after a clean shutdown. ottla does not: the previous epoch proves
   // that the old incarnation has ended, because only its own directory contains that epoch.
-  const mayBeDuplicate = !isSame && !isLocalBroker && !wasCleanShutdown;
+  const mayBeDuplicate = !isSameIncarnation && !isLocalBroker && !wasCleanShutdown;
   if (existing !== undefined && mayBeDuplicate && state.sessions.hasValidSession(brokerId, existing.epoch)) {
     throw new KafkaError(
       'DUPLICATE_BROKER_REGISTRATION',
@@ -88,8 +88,8 @@ export function decideBrokerRegistration(
   const metadataVersion = state.image.metadataVersion;
   if (supportsDirectoryAssignment(metadataVersion)) checkLogDirs(state, request);
   checkFeatures(state, request);
-  const records = isSame ? [] : handlePreviousIncarnation(state, brokerId, wasCleanShutdown);
-  const brokerEpoch = isSame ? existing.epoch : state.nextOffset();
+  const records = isSameIncarnation ? [] : handlePreviousIncarnation(state, brokerId, wasCleanShutdown);
+  const brokerEpoch = isSameIncarnation ? existing.epoch : state.nextOffset();
   const registration = metadataRecord(
     'RegisterBrokerRecord',
     {
@@ -99,8 +99,8 @@ export function decideBrokerRegistration(
       endPoints: request.listeners,
       features: request.features,
       rack: request.rack,
-      fenced: isSame ? existing.fenced : true,
-      inControlledShutdown: isSame ? existing.inControlledShutdown : false,
+      fenced: isSameIncarnation ? existing.fenced : true,
+      inControlledShutdown: isSameIncarnation ? existing.inControlledShutdown : false,
       logDirs: supportsDirectoryAssignment(metadataVersion) ? request.logDirs : [],
     },
     registerBrokerRecordVersion(metadataVersion),
@@ -146,7 +146,7 @@ function checkFeatures(state: ControllerState, { features }: BrokerRegistrationR
 }
 
 /** ControllerRegistration: each controller registers when it starts. */
-export function decideControllerRegistration(
+export function processControllerRegistration(
   state: ControllerState,
   request: ControllerRegistrationRequest,
 ): ControllerResult<Record<string, never>> {
@@ -162,7 +162,7 @@ export function decideControllerRegistration(
 }
 
 /** UnregisterBroker. Throws KafkaError BROKER_ID_NOT_REGISTERED. */
-export function decideUnregisterBroker(
+export function processUnregisterBroker(
   state: ControllerState,
   brokerId: number,
 ): ControllerResult<Record<string, never>> {
@@ -179,7 +179,7 @@ type BrokerControlState = 'fenced' | 'unfenced' | 'controlledShutdown' | 'shutdo
  * BrokerHeartbeat: extends the broker's session. The broker changes between fenced, unfenced and controlled shutdown
  * when it asks for that and the cluster is ready for it. Throws KafkaError STALE_BROKER_EPOCH.
  */
-export function decideBrokerHeartbeat(
+export function processBrokerHeartbeat(
   state: ControllerState,
   request: BrokerHeartbeatRequest,
 ): ControllerResult<BrokerHeartbeatResponseInput> {
@@ -197,7 +197,7 @@ export function decideBrokerHeartbeat(
     else records.push(...fenceBroker(state, brokerId, brokerEpoch));
   }
   const isFenced = next === 'fenced' || next === 'shutdownNow';
-  state.sessions.recordContact(brokerId);
+  state.sessions.renewSession(brokerId);
   state.sessions.touch(brokerId, isFenced, currentMetadataOffset);
   if (next === 'controlledShutdown') {
     // The offset of the last record that moves leaderships away from the broker.
@@ -258,7 +258,7 @@ function directoryRecords(
 }
 
 /** UnregisterController (4.4). Throws KafkaError CONTROLLER_ID_NOT_REGISTERED. */
-export function decideUnregisterController(
+export function processUnregisterController(
   state: ControllerState,
   controllerId: number,
 ): ControllerResult<Record<string, never>> {

@@ -54,7 +54,7 @@ export interface ConfigChangeRequest {
  * The records that change the configs of one resource. With a change of min.insync.replicas they include a
  * ClearElrRecord (KIP-966). Throws KafkaError when the resource or its new configs are not valid.
  */
-export function decideConfigChange(
+export function configChangeRecords(
   state: ControllerState,
   resourceType: number,
   resourceName: string,
@@ -203,21 +203,24 @@ export interface AlterResult {
 }
 
 /** IncrementalAlterConfigs: a resource gets all of its changes or none. */
-export function decideIncrementalAlterConfigs(
+export function processIncrementalAlterConfigs(
   state: ControllerState,
   request: AlterRequest,
   isForwarded: boolean,
 ): ControllerResult<readonly AlterResult[]> {
-  return decideEach(state, request, (resource) => ({ changes: incrementalChanges(state, resource), isForwarded }));
+  return alterEachResource(state, request, (resource) => ({
+    changes: incrementalChanges(state, resource),
+    isForwarded,
+  }));
 }
 
 /** AlterConfigs: the configs of a resource that the request does not name are deleted. */
-export function decideLegacyAlterConfigs(
+export function processLegacyAlterConfigs(
   state: ControllerState,
   request: AlterRequest,
   isForwarded: boolean,
 ): ControllerResult<readonly AlterResult[]> {
-  return decideEach(state, request, (resource) => {
+  return alterEachResource(state, request, (resource) => {
     const { resourceType, resourceName, configs } = resource;
     const requestedNames = new Set(configs.map(({ name }) => name));
     const existingNames = [...state.image.configs(resourceType, resourceName).keys()];
@@ -226,7 +229,7 @@ export function decideLegacyAlterConfigs(
   });
 }
 
-function decideEach(
+function alterEachResource(
   state: ControllerState,
   request: AlterRequest,
   changesOf: (resource: AlteredResource) => ConfigChangeRequest,
@@ -242,7 +245,7 @@ function decideEach(
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
       }
       checkConfigNames(resource);
-      addRecords(records, decideConfigChange(state, resourceType, resourceName, changesOf(resource)));
+      addRecords(records, configChangeRecords(state, resourceType, resourceName, changesOf(resource)));
       return { resourceType, resourceName, errorMessage: null };
     } catch (error) {
       return { resourceType, resourceName, ...apiError(error) };

@@ -56,28 +56,28 @@ import type {
 } from '../../../common/protocol/messages/73-assign-replicas-to-dirs.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import {
-  decideBrokerHeartbeat,
-  decideBrokerRegistration,
-  decideControllerRegistration,
-  decideUnregisterBroker,
-  decideUnregisterController,
+  processBrokerHeartbeat,
+  processBrokerRegistration,
+  processControllerRegistration,
+  processUnregisterBroker,
+  processUnregisterController,
 } from './brokers.ts';
-import { type AlterResult, decideIncrementalAlterConfigs, decideLegacyAlterConfigs } from './config-changes.ts';
+import { type AlterResult, processIncrementalAlterConfigs, processLegacyAlterConfigs } from './config-changes.ts';
 import { Controller } from './controller.ts';
-import { decideUpdateFeatures } from './feature-updates.ts';
-import { decideAlterPartition, decideAssignReplicasToDirs } from './partitions/alter-partition.ts';
-import { decideElectLeaders } from './partitions/elections.ts';
-import { decideAlterPartitionReassignments, listPartitionReassignments } from './partitions/reassignments.ts';
-import { decideAllocateProducerIds } from './producer-ids.ts';
-import { decideCreateAcls, decideDeleteAcls } from './security/acls.ts';
-import { decideCreateToken, type TokenExpiry, TokenRenewals } from './security/delegation-tokens.ts';
+import { processUpdateFeatures } from './feature-updates.ts';
+import { processAlterPartition, processAssignReplicasToDirs } from './partitions/alter-partition.ts';
+import { processElectLeaders } from './partitions/elections.ts';
+import { listPartitionReassignments, processAlterPartitionReassignments } from './partitions/reassignments.ts';
+import { processAllocateProducerIds } from './producer-ids.ts';
+import { processCreateAcls, processDeleteAcls } from './security/acls.ts';
+import { processCreateToken, type TokenExpiry, TokenRenewals } from './security/delegation-tokens.ts';
 import {
-  decideAlterClientQuotas,
-  decideAlterUserScramCredentials,
+  processAlterClientQuotas,
+  processAlterUserScramCredentials,
   type QuotaAlterations,
 } from './security/quotas-and-credentials.ts';
-import { decideCreatePartitions, type PartitionCreations } from './topics/new-partitions.ts';
-import { decideCreateTopics, decideDeleteTopics, type TopicCreations, type TopicDeletions } from './topics/topics.ts';
+import { type PartitionCreations, processCreatePartitions } from './topics/new-partitions.ts';
+import { processCreateTopics, processDeleteTopics, type TopicCreations, type TopicDeletions } from './topics/topics.ts';
 
 /** The way in which a request reached the controller. */
 export interface RequestOrigin {
@@ -97,15 +97,30 @@ export class ControllerApi extends Controller {
 
   createTopics(request: TopicCreations, origin: RequestOrigin, reply: Callback<CreateTopicsResponseInput>): void {
     const { isForwarded } = origin;
-    this.handle('CreateTopics', (state) => decideCreateTopics(state, request, isForwarded), reply, request.timeoutMs);
+    this.runWriteOperation(
+      'CreateTopics',
+      (state) => processCreateTopics(state, request, isForwarded),
+      reply,
+      request.timeoutMs,
+    );
   }
 
   deleteTopics(request: TopicDeletions, apiVersion: number, reply: Callback<DeleteTopicsResponseInput>): void {
-    this.handle('DeleteTopics', (state) => decideDeleteTopics(state, request, apiVersion), reply, request.timeoutMs);
+    this.runWriteOperation(
+      'DeleteTopics',
+      (state) => processDeleteTopics(state, request, apiVersion),
+      reply,
+      request.timeoutMs,
+    );
   }
 
   createPartitions(request: PartitionCreations, reply: Callback<CreatePartitionsResponseInput>): void {
-    this.handle('CreatePartitions', (state) => decideCreatePartitions(state, request), reply, request.timeoutMs);
+    this.runWriteOperation(
+      'CreatePartitions',
+      (state) => processCreatePartitions(state, request),
+      reply,
+      request.timeoutMs,
+    );
   }
 
   incrementalAlterConfigs(
@@ -114,9 +129,9 @@ export class ControllerApi extends Controller {
     reply: Callback<readonly AlterResult[]>,
   ): void {
     const { isForwarded } = origin;
-    this.handle(
+    this.runWriteOperation(
       'IncrementalAlterConfigs',
-      (state) => decideIncrementalAlterConfigs(state, request, isForwarded),
+      (state) => processIncrementalAlterConfigs(state, request, isForwarded),
       reply,
     );
   }
@@ -127,27 +142,27 @@ export class ControllerApi extends Controller {
     reply: Callback<readonly AlterResult[]>,
   ): void {
     const { isForwarded } = origin;
-    this.handle('AlterConfigs', (state) => decideLegacyAlterConfigs(state, request, isForwarded), reply);
+    this.runWriteOperation('AlterConfigs', (state) => processLegacyAlterConfigs(state, request, isForwarded), reply);
   }
 
   electLeaders(request: ElectLeadersRequest, reply: Callback<ElectLeadersResponseInput>): void {
-    this.handle('ElectLeaders', (state) => decideElectLeaders(state, request), reply, request.timeoutMs);
+    this.runWriteOperation('ElectLeaders', (state) => processElectLeaders(state, request), reply, request.timeoutMs);
   }
 
   alterPartitionReassignments(
     request: AlterPartitionReassignmentsRequest,
     reply: Callback<AlterPartitionReassignmentsResponseInput>,
   ): void {
-    const decide = (state: Parameters<typeof decideAlterPartitionReassignments>[0]) =>
-      decideAlterPartitionReassignments(state, request);
-    this.handle('AlterPartitionReassignments', decide, reply, request.timeoutMs);
+    const operation = (state: Parameters<typeof processAlterPartitionReassignments>[0]) =>
+      processAlterPartitionReassignments(state, request);
+    this.runWriteOperation('AlterPartitionReassignments', operation, reply, request.timeoutMs);
   }
 
   listPartitionReassignments(
     request: ListPartitionReassignmentsRequest,
     reply: Callback<ListPartitionReassignmentsResponseInput>,
   ): void {
-    this.handle(
+    this.runWriteOperation(
       'ListPartitionReassignments',
       ({ image }) => ({ records: [], response: listPartitionReassignments(image, request) }),
       reply,
@@ -160,32 +175,32 @@ export class ControllerApi extends Controller {
     apiVersion: number,
     reply: Callback<UpdateFeaturesResponseInput>,
   ): void {
-    this.handle(
+    this.runWriteOperation(
       'UpdateFeatures',
-      (state) => decideUpdateFeatures(state, request, apiVersion),
+      (state) => processUpdateFeatures(state, request, apiVersion),
       reply,
       request.timeoutMs,
     );
   }
 
   registerBroker(request: BrokerRegistrationRequest, reply: Callback<BrokerRegistrationResponseInput>): void {
-    this.handle('BrokerRegistration', (state) => decideBrokerRegistration(state, request), reply);
+    this.runWriteOperation('BrokerRegistration', (state) => processBrokerRegistration(state, request), reply);
   }
 
   heartbeat(request: BrokerHeartbeatRequest, reply: Callback<BrokerHeartbeatResponseInput>): void {
-    this.handle('BrokerHeartbeat', (state) => decideBrokerHeartbeat(state, request), reply);
+    this.runWriteOperation('BrokerHeartbeat', (state) => processBrokerHeartbeat(state, request), reply);
   }
 
   registerController(request: ControllerRegistrationRequest, reply: Callback<EmptyResponse>): void {
-    this.handle('ControllerRegistration', (state) => decideControllerRegistration(state, request), reply);
+    this.runWriteOperation('ControllerRegistration', (state) => processControllerRegistration(state, request), reply);
   }
 
   unregisterBroker(brokerId: number, reply: Callback<EmptyResponse>): void {
-    this.handle('UnregisterBroker', (state) => decideUnregisterBroker(state, brokerId), reply);
+    this.runWriteOperation('UnregisterBroker', (state) => processUnregisterBroker(state, brokerId), reply);
   }
 
   unregisterController(controllerId: number, reply: Callback<EmptyResponse>): void {
-    this.handle('UnregisterController', (state) => decideUnregisterController(state, controllerId), reply);
+    this.runWriteOperation('UnregisterController', (state) => processUnregisterController(state, controllerId), reply);
   }
 
   alterPartition(
@@ -193,26 +208,30 @@ export class ControllerApi extends Controller {
     apiVersion: number,
     reply: Callback<AlterPartitionResponseInput>,
   ): void {
-    this.handle('AlterPartition', (state) => decideAlterPartition(state, request, apiVersion), reply);
+    this.runWriteOperation('AlterPartition', (state) => processAlterPartition(state, request, apiVersion), reply);
   }
 
   assignReplicasToDirs(request: AssignReplicasToDirsRequest, reply: Callback<AssignReplicasToDirsResponseInput>): void {
-    this.handle('AssignReplicasToDirs', (state) => decideAssignReplicasToDirs(state, request), reply);
+    this.runWriteOperation('AssignReplicasToDirs', (state) => processAssignReplicasToDirs(state, request), reply);
   }
 
   allocateProducerIds(request: AllocateProducerIdsRequest, reply: Callback<AllocateProducerIdsResponseInput>): void {
-    this.handle('AllocateProducerIds', (state) => decideAllocateProducerIds(state, request), reply);
+    this.runWriteOperation('AllocateProducerIds', (state) => processAllocateProducerIds(state, request), reply);
   }
 
   alterClientQuotas(request: QuotaAlterations, reply: Callback<AlterClientQuotasResponseInput>): void {
-    this.handle('AlterClientQuotas', (state) => decideAlterClientQuotas(state, request), reply);
+    this.runWriteOperation('AlterClientQuotas', (state) => processAlterClientQuotas(state, request), reply);
   }
 
   alterUserScramCredentials(
     request: AlterUserScramCredentialsRequest,
     reply: Callback<AlterUserScramCredentialsResponseInput>,
   ): void {
-    this.handle('AlterUserScramCredentials', (state) => decideAlterUserScramCredentials(state, request), reply);
+    this.runWriteOperation(
+      'AlterUserScramCredentials',
+      (state) => processAlterUserScramCredentials(state, request),
+      reply,
+    );
   }
 
   createToken(
@@ -220,22 +239,30 @@ export class ControllerApi extends Controller {
     requester: KafkaPrincipal,
     reply: Callback<CreateDelegationTokenResponseInput>,
   ): void {
-    this.handle('CreateDelegationToken', (state) => decideCreateToken(state, request, requester), reply);
+    this.runWriteOperation('CreateDelegationToken', (state) => processCreateToken(state, request, requester), reply);
   }
 
   renewToken(request: RenewDelegationTokenRequest, renewer: KafkaPrincipal, reply: Callback<TokenExpiry>): void {
-    this.handle('RenewDelegationToken', (state) => this.#tokenRenewals.renew(state, request, renewer), reply);
+    this.runWriteOperation(
+      'RenewDelegationToken',
+      (state) => this.#tokenRenewals.renew(state, request, renewer),
+      reply,
+    );
   }
 
   expireToken(request: ExpireDelegationTokenRequest, renewer: KafkaPrincipal, reply: Callback<TokenExpiry>): void {
-    this.handle('ExpireDelegationToken', (state) => this.#tokenRenewals.expire(state, request, renewer), reply);
+    this.runWriteOperation(
+      'ExpireDelegationToken',
+      (state) => this.#tokenRenewals.expire(state, request, renewer),
+      reply,
+    );
   }
 
   createAcls(request: CreateAclsRequest, reply: Callback<CreateAclsResponseInput>): void {
-    this.handle('CreateAcls', (state) => decideCreateAcls(state, request), reply);
+    this.runWriteOperation('CreateAcls', (state) => processCreateAcls(state, request), reply);
   }
 
   deleteAcls(request: DeleteAclsRequest, reply: Callback<DeleteAclsResponseInput>): void {
-    this.handle('DeleteAcls', (state) => decideDeleteAcls(state, request), reply);
+    this.runWriteOperation('DeleteAcls', (state) => processDeleteAcls(state, request), reply);
   }
 }

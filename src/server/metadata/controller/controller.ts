@@ -74,7 +74,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#sessions = new BrokerSessions(options.clock, options.config.number('broker.session.timeout.ms'));
-    this.#tasks = new PeriodicTasks(options, this.#sessions, (name, decide) => this.#runTask(name, decide));
+    this.#tasks = new PeriodicTasks(options, this.#sessions, (name, operation) => this.#runTask(name, operation));
   }
 
   get isActive(): boolean {
@@ -148,7 +148,7 @@ export class Controller {
     this.#sessions.clear();
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.#sessions.register(id, epoch, fenced);
-      if (!fenced) this.#sessions.recordContact(id);
+      if (!fenced) this.#sessions.renewSession(id);
     }
   }
 
@@ -177,12 +177,12 @@ export class Controller {
   handleCommitted(offset: number): void {
     if (offset <= this.#committedOffset) return;
     this.#committedOffset = offset;
-    let done = 0;
+    let committedCount = 0;
     for (const pending of this.#pending) {
       if (pending.offset > offset) break;
-      done++;
+      committedCount++;
     }
-    for (const pending of this.#pending.splice(0, done)) {
+    for (const pending of this.#pending.splice(0, committedCount)) {
       pending.timer?.cancel();
       pending.succeed();
     }
@@ -194,9 +194,9 @@ export class Controller {
    * UNKNOWN_SERVER_ERROR.
    * @param timeoutMs timeout for the commit, after which the reply is REQUEST_TIMED_OUT; default: none
    */
-  handle<T>(
+  runWriteOperation<T>(
     name: string,
-    decide: (state: ControllerState) => ControllerResult<T>,
+    operation: (state: ControllerState) => ControllerResult<T>,
     reply: Callback<T>,
     timeoutMs?: number,
   ): void {
@@ -207,7 +207,7 @@ export class Controller {
     }
     let response: T;
     try {
-      const result = decide(state);
+      const result = operation(state);
       response = result.response;
       if (result.isAtomic && result.records.length > MAX_RECORDS_PER_BATCH) throw new TooManyRecordsError();
       if (result.records.length > 0) this.#appendAndApply(state, result.records);
@@ -269,11 +269,11 @@ export class Controller {
     }
   }
 
-  #runTask(name: string, decide: (state: ControllerState) => readonly MetadataRecord[]): void {
+  #runTask(name: string, operation: (state: ControllerState) => readonly MetadataRecord[]): void {
     const state = this.#state;
     if (state === undefined) return;
     try {
-      const records = decide(state);
+      const records = operation(state);
       if (records.length > 0) this.#appendAndApply(state, records);
     } catch (error) {
       // A KafkaError is normal here: this node may have lost the leadership without knowing it yet.

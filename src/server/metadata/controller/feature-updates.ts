@@ -38,7 +38,7 @@ const ELR_METADATA_VERSION = 23;
  * UpdateFeatures (KIP-584): makes all updates or none. Versions 0 and 1 have a result for each feature. Since version 1
  * an error is reported for the whole request.
  */
-export function decideUpdateFeatures(
+export function processUpdateFeatures(
   state: ControllerState,
   request: UpdateFeaturesRequest,
   apiVersion: number,

@@ -14,12 +14,12 @@ interface TaskOptions {
   readonly isDiskFull?: () => boolean;
 }
 
-type RunTask = (name: string, decide: (state: ControllerState) => readonly MetadataRecord[]) => void;
+type RunTask = (name: string, operation: (state: ControllerState) => readonly MetadataRecord[]) => void;
 
 /** Maximum number of elections in one run of a task. */
 const MAX_ELECTIONS = 1000;
 /** A timer that is late by more than this shows that the process was frozen or very busy. */
-const LATE_MS = 50;
+const MAX_TIMER_LAG_MS = 50;
 
 /** The tasks that the active controller runs regularly. */
 export class PeriodicTasks {
@@ -50,8 +50,8 @@ export class PeriodicTasks {
         this.#config.boolean('auto.leader.rebalance.enable') ? balanceLeaders(state, MAX_ELECTIONS) : [],
       );
     }
-    const uncleanMs = this.#config.number('unclean.leader.election.interval.ms');
-    this.#schedule('elect unclean leaders', uncleanMs, (state) => electUncleanLeaders(state, MAX_ELECTIONS));
+    const uncleanIntervalMs = this.#config.number('unclean.leader.election.interval.ms');
+    this.#schedule('elect unclean leaders', uncleanIntervalMs, (state) => electUncleanLeaders(state, MAX_ELECTIONS));
     if (tokenSecretKey(this.#config) !== undefined) {
       const intervalMs = this.#config.number('delegation.token.expiry.check.interval.ms');
       this.#schedule('remove expired delegation tokens', intervalMs, removeExpiredTokens);
@@ -64,10 +64,10 @@ export class PeriodicTasks {
     this.#offsetAtLastCheck = -1;
   }
 
-  #schedule(name: string, intervalMs: number, decide: (state: ControllerState) => readonly MetadataRecord[]): void {
+  #schedule(name: string, intervalMs: number, operation: (state: ControllerState) => readonly MetadataRecord[]): void {
     const timer = this.#clock.schedule(intervalMs, () => {
-      this.#schedule(name, intervalMs, decide);
-      this.#run(name, decide);
+      this.#schedule(name, intervalMs, operation);
+      this.#run(name, operation);
     });
     this.#timers.set(name, timer);
   }
@@ -97,9 +97,10 @@ export class PeriodicTasks {
     // The extra millisecond prevents a run before the session has expired, which rounding could cause.
     const dueMs = this.#clock.monotonicMs() + delayMs + 1;
     this.#fenceAfter(delayMs + 1, () => {
-      const lateMs = this.#clock.monotonicMs() - dueMs;
+      const timerLagMs = this.#clock.monotonicMs() - dueMs;
       // A frozen process reads no heartbeats. Brokers get as much extra time as the timer was late.
-      if (lateMs > LATE_MS) this.#fenceAfter(Math.min(lateMs, sessionTimeoutMs), () => this.#fenceExpired());
+      if (timerLagMs > MAX_TIMER_LAG_MS)
+        this.#fenceAfter(Math.min(timerLagMs, sessionTimeoutMs), () => this.#fenceExpired());
       else this.#fenceExpired();
     });
   }

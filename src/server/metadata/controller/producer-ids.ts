@@ -11,7 +11,7 @@ import type { ControllerResult, ControllerState } from './controller-state.ts';
 const PRODUCER_ID_BLOCK_SIZE = 1000;
 
 /** AllocateProducerIds: gives a broker a block of unused ids. Throws KafkaError STALE_BROKER_EPOCH. */
-export function decideAllocateProducerIds(
+export function processAllocateProducerIds(
   state: ControllerState,
   { brokerId, brokerEpoch }: AllocateProducerIdsRequest,
 ): ControllerResult<AllocateProducerIdsResponseInput> {

@@ -21,24 +21,25 @@ export function logMismatchError(directory: string): KafkaError {
 export class LogMatchCheck {
   readonly #core: Pick<RaftCore, 'log' | 'controlState' | 'options'>;
   /** The latest epoch that is known to have had a leader. A majority of the voters has reached it. */
-  readonly #electedEpoch: number;
+  readonly #lastEpochWithLeader: number;
   readonly #votersBehind = new Set<number>();
   #isPending: boolean;
   /** The log end whose last batch the leader does not have. The next ordinary fetch truncates or replaces it. */
-  #unmatchedEnd = -1;
+  #unmatchedEndOffset = -1;
 
   constructor(core: Pick<RaftCore, 'log' | 'controlState' | 'options' | 'state'>) {
     this.#core = core;
     // In a dynamic quorum, voters that this log does not name yet may have elected a later leader.
     const isElectedByKnownVoters = core.state.leaderId !== undefined && !core.controlState.isReconfigurable;
-    this.#electedEpoch = isElectedByKnownVoters ? core.state.epoch : core.log.lastEpoch;
+    this.#lastEpochWithLeader = isElectedByKnownVoters ? core.state.epoch : core.log.lastEpoch;
     this.#isPending = !core.options.canBecomeVoter;
   }
 
   /** The batch to fetch again; undefined for an ordinary fetch. */
-  get probe(): Buffer | undefined {
+  get probeBatch(): Buffer | undefined {
     const { log } = this.#core;
-    if (!this.#isPending || log.endOffset === log.startOffset || log.endOffset === this.#unmatchedEnd) return undefined;
+    if (!this.#isPending || log.endOffset === log.startOffset || log.endOffset === this.#unmatchedEndOffset)
+      return undefined;
     return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
   }
 
@@ -47,7 +48,7 @@ export class LogMatchCheck {
     const partition = response.responses[0]?.partitions[0];
     if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
     const { leaderId, leaderEpoch } = partition.currentLeader;
-    if (leaderId < 0 || leaderEpoch >= this.#electedEpoch) return;
+    if (leaderId < 0 || leaderEpoch >= this.#lastEpochWithLeader) return;
     const { voters } = this.#core.controlState;
     const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
     if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
@@ -62,8 +63,8 @@ export class LogMatchCheck {
    * Called with the leader's records. Returns true when they are the response to a fetch of {@link probeBatch}, and
    * must not be appended.
    */
-  compare(records: Buffer | null): boolean {
-    const localBatch = this.probe;
+  handleProbeResponse(records: Buffer | null): boolean {
+    const localBatch = this.probeBatch;
     if (localBatch === undefined) {
       this.#isPending = false;
       return false;
@@ -72,7 +73,7 @@ export class LogMatchCheck {
       records !== null &&
       records.length >= batch.BATCH_HEADER_SIZE &&
       batch.partitionLeaderEpoch(records, 0) === batch.partitionLeaderEpoch(localBatch, 0);
-    if (!isSameEpoch) this.#unmatchedEnd = this.#core.log.endOffset;
+    if (!isSameEpoch) this.#unmatchedEndOffset = this.#core.log.endOffset;
     else if (batch.storedCrc(records, 0) === batch.storedCrc(localBatch, 0)) this.#isPending = false;
     else this.#fail();
     return true;

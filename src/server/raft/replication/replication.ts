@@ -224,11 +224,11 @@ export function handleFetchSnapshot(
 export function buildFetchRequest(core: RaftCore): FetchRequestInput {
   const { config, directoryId, clusterId } = core.options;
   const { offset, epoch } = core.log.end;
-  const { probe } = core.logMatch;
+  const { probeBatch } = core.logMatch;
   const partition = {
     partition: 0,
     currentLeaderEpoch: core.epoch,
-    fetchOffset: probe === undefined ? offset : baseOffset(probe, 0),
+    fetchOffset: probeBatch === undefined ? offset : baseOffset(probeBatch, 0),
     lastFetchedEpoch: epoch,
     replicaDirectoryId: directoryId,
     highWatermark: core.state.highWatermark ?? -1,
@@ -288,7 +288,7 @@ export function handleFetchResponse(core: RaftCore, source: RaftDestination, res
   const { divergingEpoch, snapshotId, highWatermark } = partition;
   if (divergingEpoch.epoch >= 0) {
     if (!truncate(core, state, { offset: divergingEpoch.endOffset, epoch: divergingEpoch.epoch })) return false;
-  } else if (core.logMatch.compare(partition.records)) {
+  } else if (core.logMatch.handleProbeResponse(partition.records)) {
     return true;
   } else if (snapshotId.epoch >= 0 || snapshotId.endOffset >= 0) {
     if (snapshotId.epoch < 0 || snapshotId.endOffset < 0) return false;

@@ -7,7 +7,7 @@ import { PartitionMetadataFile } from '../../log/directories/partition-metadata.
 import { LeaderEpochCache } from '../../log/leader-epoch-cache.ts';
 import { PartitionLog } from '../../log/partition-log.ts';
 import type { LogEnvironment, ReadResult } from '../../log/partition-log-types.ts';
-import { DamageRegistry, type DamageReport } from '../../log/recovery/damage-registry.ts';
+import { CorruptionRegistry, type CorruptionReport } from '../../log/recovery/damage-registry.ts';
 import { LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, offsetFileName, offsetOfFileName } from '../../log/segments/log-files.ts';
 import type { RaftConfig } from '../raft-config.ts';
 import type { OffsetAndEpoch, SnapshotContent } from '../raft-types.ts';
@@ -44,7 +44,7 @@ export class MetadataLog {
   readonly #environment: LogEnvironment;
   readonly #config: RaftConfig;
   readonly #directory: string;
-  readonly #damageRegistry: DamageRegistry;
+  readonly #corruptionRegistry: CorruptionRegistry;
   #loss: MetadataLoss | undefined;
   #endBeforeLoss: OffsetAndEpoch | undefined;
   /** The active segment, with its mtime at the last append or check. */
@@ -57,7 +57,7 @@ export class MetadataLog {
     this.#directory = directory;
     this.#config = config;
     this.#environment = environment;
-    this.#damageRegistry = new DamageRegistry(environment);
+    this.#corruptionRegistry = new CorruptionRegistry(environment);
     const { fileSystem } = environment;
     fileSystem.makeDirectory(directory);
     const epochsPath = join(directory, LEADER_EPOCH_CHECKPOINT);
@@ -72,17 +72,17 @@ export class MetadataLog {
     // that another node has them.
     this.#log = this.#open(recoveryPoint);
     this.snapshots = new SnapshotFiles(environment, directory);
-    const snapshotError = this.snapshots.find(this.#log.logStartOffset);
-    this.#dropDamageBeforeSnapshot();
-    const offset = this.#intactEndOffset();
+    const snapshotError = this.snapshots.recover(this.#log.logStartOffset);
+    this.#dropCorruptionBeforeSnapshot();
+    const offset = this.#validEndOffset();
     const isLost = offset < Math.max(recoveryPoint, this.startOffset) || (snapshotError !== undefined && offset === 0);
     if (!isLost) {
-      this.#continueFrom(offset);
+      this.#recoverTo(offset);
       return;
     }
     const expectedEndOffset = Math.max(recoveryPoint, this.#log.logEndOffset);
     const epoch = checkpointedEpochs?.epochForOffset(expectedEndOffset - 1) ?? this.lastEpoch;
-    const description = snapshotError ?? this.#describeDamageAt(offset);
+    const description = snapshotError ?? this.#describeCorruptionAt(offset);
     this.#loss = { offset, description, endBeforeLoss: { offset: expectedEndOffset, epoch } };
   }
 
@@ -104,7 +104,7 @@ export class MetadataLog {
       },
       // Kafka also recovers the whole metadata log at every start.
       hadCleanShutdown: false,
-      damageRegistry: this.#damageRegistry,
+      corruptionRegistry: this.#corruptionRegistry,
       mayTruncateAt: (endOffset) => endOffset >= minTruncationOffset,
       environment: this.#environment,
     });
@@ -116,21 +116,21 @@ export class MetadataLog {
   }
 
   /** The corruption at which the log was truncated when it was opened. */
-  get truncation(): DamageReport | undefined {
-    return this.#damageRegistry.all.findLast(({ kind }) => kind === 'truncated');
+  get truncation(): CorruptionReport | undefined {
+    return this.#corruptionRegistry.all.findLast(({ kind }) => kind === 'truncated');
   }
 
   /** Truncates the log to its valid prefix. The lost records must be fetched from a leader. */
   acceptLoss(): void {
     if (this.#loss === undefined) return;
     const { offset, endBeforeLoss, description } = this.#loss;
-    this.#damageRegistry.record(this.#log, { kind: 'truncated', firstOffset: offset, message: description });
+    this.#corruptionRegistry.record(this.#log, { kind: 'truncated', firstOffset: offset, message: description });
     this.#loss = undefined;
     this.#endBeforeLoss = endBeforeLoss;
     this.#log.close(false);
     this.#log = this.#open(0);
-    this.#dropDamageBeforeSnapshot();
-    this.#continueFrom(offset);
+    this.#dropCorruptionBeforeSnapshot();
+    this.#recoverTo(offset);
   }
 
   /** The end of this node's log before it was corrupted; undefined when the node has all its records (again). */
@@ -146,9 +146,9 @@ export class MetadataLog {
     return latest === undefined ? undefined : this.snapshots.load(latest);
   }
 
-  #describeDamageAt(offset: number): string {
-    const damage = this.#log.damage.find(({ nextOffset }) => nextOffset > offset);
-    if (damage !== undefined) return `${damage.path} is damaged at byte ${damage.position}`;
+  #describeCorruptionAt(offset: number): string {
+    const corruptRange = this.#log.corruptions.find(({ nextOffset }) => nextOffset > offset);
+    if (corruptRange !== undefined) return `${corruptRange.path} is damaged at byte ${corruptRange.position}`;
     const { fileSystem } = this.#environment;
     const containsOffset = (name: string): boolean =>
       name.endsWith(LOG_SUFFIX) && (offsetOfFileName(name) ?? 0) <= offset;
@@ -158,10 +158,10 @@ export class MetadataLog {
   }
 
   // Corrupt records do not matter if the latest snapshot covers them.
-  #dropDamageBeforeSnapshot(): void {
+  #dropCorruptionBeforeSnapshot(): void {
     const latest = this.snapshots.latest;
     if (latest === undefined || latest.offset > this.#log.logEndOffset) return;
-    if (!this.#log.damage.some(({ firstOffset }) => firstOffset < latest.offset)) return;
+    if (!this.#log.corruptions.some(({ firstOffset }) => firstOffset < latest.offset)) return;
     this.#log.updateHighWatermark(latest.offset);
     this.#startAtSnapshot(latest);
   }
@@ -172,48 +172,48 @@ export class MetadataLog {
   }
 
   /** The offset up to which the snapshot and the log have all records. */
-  #intactEndOffset(): number {
-    const covered = this.snapshots.latest?.offset ?? 0;
-    if (covered < this.startOffset) return 0;
-    if (covered > this.#log.logEndOffset) return covered;
-    const damage = this.#log.damage.find(({ nextOffset }) => nextOffset > this.startOffset);
-    const limit = damage?.firstOffset ?? this.#log.logEndOffset;
-    let expected = this.startOffset;
-    while (expected < limit) {
-      const next = this.#contiguousEnd(expected, limit);
-      if (next === expected) break;
-      expected = next;
+  #validEndOffset(): number {
+    const snapshotEndOffset = this.snapshots.latest?.offset ?? 0;
+    if (snapshotEndOffset < this.startOffset) return 0;
+    if (snapshotEndOffset > this.#log.logEndOffset) return snapshotEndOffset;
+    const corruptRange = this.#log.corruptions.find(({ nextOffset }) => nextOffset > this.startOffset);
+    const limit = corruptRange?.firstOffset ?? this.#log.logEndOffset;
+    let expectedOffset = this.startOffset;
+    while (expectedOffset < limit) {
+      const next = this.#contiguousEnd(expectedOffset, limit);
+      if (next === expectedOffset) break;
+      expectedOffset = next;
     }
-    return expected;
+    return expectedOffset;
   }
 
   /**
    * Recovers the log so that it ends at `offset`. A power failure can lose the unsynced end of a segment, but keep a
    * part of the next one. The records after this gap were never acknowledged and are truncated.
    */
-  #continueFrom(offset: number): void {
+  #recoverTo(offset: number): void {
     if (offset < this.#log.logEndOffset) {
-      const message = `${this.#describeDamageAt(offset)}; the metadata log has a gap at offset ${offset}: the records after it are removed`;
-      this.#damageRegistry.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
+      const message = `${this.#describeCorruptionAt(offset)}; the metadata log has a gap at offset ${offset}: the records after it are removed`;
+      this.#corruptionRegistry.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
       this.truncateTo(offset);
     }
     // The data of corrupt snapshots is also in an older snapshot and the log, or comes from a leader.
-    this.snapshots.removeDamaged();
+    this.snapshots.removeCorrupt();
     this.truncateToLatestSnapshot();
     this.#log.flush();
   }
 
   /** The offset after the batches that follow `offset` without a gap, within one read. */
   #contiguousEnd(offset: number, limit: number): number {
-    let expected = offset;
+    let expectedOffset = offset;
     for (const chunk of this.read(offset, MAX_BATCH_SIZE_BYTES, limit).chunks) {
       for (let at = 0; at < chunk.length; at += batch.batchSizeBytes(chunk, at)) {
-        const isFirst = expected === this.startOffset && batch.baseOffset(chunk, at) <= expected;
-        if (batch.baseOffset(chunk, at) !== expected && !isFirst) return expected;
-        expected = batch.lastOffset(chunk, at) + 1;
+        const isFirst = expectedOffset === this.startOffset && batch.baseOffset(chunk, at) <= expectedOffset;
+        if (batch.baseOffset(chunk, at) !== expectedOffset && !isFirst) return expectedOffset;
+        expectedOffset = batch.lastOffset(chunk, at) + 1;
       }
     }
-    return expected;
+    return expectedOffset;
   }
 
   get startOffset(): number {
@@ -258,7 +258,7 @@ export class MetadataLog {
     const path = this.#activePath;
     const modifiedMs = fileSystem.modifiedMs(path);
     const isKnown = path === this.#lastFileStat?.path && modifiedMs !== undefined;
-    if (isKnown && modifiedMs !== this.#lastFileStat?.modifiedMs && !this.#isTailIntact(path)) {
+    if (isKnown && modifiedMs !== this.#lastFileStat?.modifiedMs && !this.#isTailValid(path)) {
       if (this.#externalWriteMs === undefined) {
         logger.error(`another program has written to ${path}: was Apache Kafka started on this directory?`);
       }
@@ -268,22 +268,22 @@ export class MetadataLog {
   }
 
   // NFS and shared directories of virtual machines can change the mtime later, without a write.
-  #isTailIntact(path: string): boolean {
+  #isTailValid(path: string): boolean {
     const { logEndOffset } = this.#log;
     if (this.#environment.fileSystem.fileSizeBytes(path) !== this.#log.positionOf(logEndOffset).position) return false;
     try {
-      let expected = this.read(
+      let expectedOffset = this.read(
         Math.max(this.startOffset, logEndOffset - TAIL_CHECK_RECORDS),
         1,
         logEndOffset,
       ).baseOffset;
-      while (expected < logEndOffset) {
-        const { chunks } = this.read(expected, MAX_BATCH_SIZE_BYTES, logEndOffset);
+      while (expectedOffset < logEndOffset) {
+        const { chunks } = this.read(expectedOffset, MAX_BATCH_SIZE_BYTES, logEndOffset);
         const bytes = Buffer.concat(chunks);
         if (bytes.length === 0) return false;
         for (let at = 0; at < bytes.length; at += batch.batchSizeBytes(bytes, at)) {
-          if (batch.baseOffset(bytes, at) !== expected || !batch.hasValidCrc(bytes, at)) return false;
-          expected = batch.lastOffset(bytes, at) + 1;
+          if (batch.baseOffset(bytes, at) !== expectedOffset || !batch.hasValidCrc(bytes, at)) return false;
+          expectedOffset = batch.lastOffset(bytes, at) + 1;
         }
       }
       return true;

@@ -12,7 +12,7 @@ export class SnapshotFiles {
   readonly #directory: string;
   /** The ids of the valid snapshots, in the order of Kafka's OffsetAndEpoch. */
   #ids: OffsetAndEpoch[] = [];
-  readonly #damaged: OffsetAndEpoch[] = [];
+  readonly #corruptIds: OffsetAndEpoch[] = [];
 
   constructor(environment: LogEnvironment, directory: string) {
     this.#environment = environment;
@@ -39,7 +39,7 @@ export class SnapshotFiles {
    * Scans the directory for snapshots. Removes partial files and those that end before `logStartOffset`. Returns an
    * error message when the latest snapshot is corrupt. An older snapshot or the log then replaces it.
    */
-  find(logStartOffset: number): string | undefined {
+  recover(logStartOffset: number): string | undefined {
     const { fileSystem, logger } = this.#environment;
     for (const name of fileSystem.list(this.#directory)) {
       const parsed = parseSnapshotFileName(name);
@@ -61,15 +61,15 @@ export class SnapshotFiles {
         problem ??= `${this.#directory}: ${error.message}`;
         logger.error(`${this.#directory}: a metadata snapshot cannot be used`, error);
         this.#ids.pop();
-        this.#damaged.push(latest);
+        this.#corruptIds.push(latest);
       }
     }
     return problem;
   }
 
   /** Removes the corrupt snapshots that {@link recover} found. */
-  removeDamaged(): void {
-    for (const id of this.#damaged.splice(0)) this.#environment.fileSystem.remove(this.#path(id));
+  removeCorrupt(): void {
+    for (const id of this.#corruptIds.splice(0)) this.#environment.fileSystem.remove(this.#path(id));
   }
 
   has(id: OffsetAndEpoch): boolean {

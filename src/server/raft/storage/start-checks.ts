@@ -36,24 +36,24 @@ export function checkMetadataLoss(
   if (log.loss === undefined) return;
   const { description, offset, endBeforeLoss } = log.loss;
   const { canBecomeVoter, bootstrapServers, directory, logger } = options;
-  const hasOthers = voters.size > 0 ? !voters.isOnlyVoter(localKey) : bootstrapServers.length > 1;
-  const lost = `${description}: the metadata of the cluster from offset ${offset} to ${endBeforeLoss.offset} cannot be read`;
-  const removal = `remove recovery-point-offset-checkpoint from ${dirname(directory)}`;
+  const hasOtherControllers = voters.size > 0 ? !voters.isOnlyVoter(localKey) : bootstrapServers.length > 1;
+  const lossMessage = `${description}: the metadata of the cluster from offset ${offset} to ${endBeforeLoss.offset} cannot be read`;
+  const removeCheckpointHint = `remove recovery-point-offset-checkpoint from ${dirname(directory)}`;
   const dataLossHint =
     offset === 0
-      ? `move ${directory} away and ${removal} to start without topics, configs, users and ACLs: all partitions are set aside`
-      : `${removal} to continue without the latest changes: topics that they created are set aside`;
-  if (canBecomeVoter && !hasOthers) {
+      ? `move ${directory} away and ${removeCheckpointHint} to start without topics, configs, users and ACLs: all partitions are set aside`
+      : `${removeCheckpointHint} to continue without the latest changes: topics that they created are set aside`;
+  if (canBecomeVoter && !hasOtherControllers) {
     log.close(false);
     throw new KafkaError(
       'KAFKA_STORAGE_ERROR',
-      `${lost}, and no other controller has it. Restore the directory from a backup. Or ${dataLossHint}`,
+      `${lossMessage}, and no other controller has it. Restore the directory from a backup. Or ${dataLossHint}`,
     );
   }
   const quorumLossHint = canBecomeVoter
     ? `. If all of them have lost it, stop them, and for each one ${dataLossHint}`
     : '';
-  logger.error(`${lost}; it is fetched again from the other controllers${quorumLossHint}`);
+  logger.error(`${lossMessage}; it is fetched again from the other controllers${quorumLossHint}`);
   log.acceptLoss();
 }
 

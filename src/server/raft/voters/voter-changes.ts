@@ -137,10 +137,10 @@ export class VoterChanges {
     if (!sent.isSent) {
       throw new KafkaError('REQUEST_TIMED_OUT', `New voter ${replicaName(voter)} is not ready to receive requests`);
     }
-    this.#begin('add', voter, request.listeners, request.ackWhenCommitted, sent.waitMs, respond);
+    this.#startChange('add', voter, request.listeners, request.ackWhenCommitted, sent.waitMs, respond);
   }
 
-  #begin(
+  #startChange(
     kind: 'add' | 'remove',
     voter: ReplicaKey,
     endpoints: readonly RaftEndpoint[],
@@ -149,7 +149,7 @@ export class VoterChanges {
     reply: VoterChangeReply,
   ): PendingChange {
     const timer = this.#core.options.clock.schedule(timeoutMs, () => {
-      if (this.#pending?.timer === timer) this.#end('REQUEST_TIMED_OUT');
+      if (this.#pending?.timer === timer) this.#completeChange('REQUEST_TIMED_OUT');
     });
     this.#pending = {
       kind,
@@ -163,7 +163,7 @@ export class VoterChanges {
     return this.#pending;
   }
 
-  #end(error: ErrorName, message?: string): void {
+  #completeChange(error: ErrorName, message?: string): void {
     const pending = this.#pending;
     if (pending === undefined) return;
     this.#pending = undefined;
@@ -201,7 +201,7 @@ export class VoterChanges {
       pending.offset = this.#core.appendControl([{ type: 'kraftVoters', value: updated.encode() }]);
     } catch (error) {
       if (!(error instanceof KafkaError) || error.errorName === 'KAFKA_STORAGE_ERROR') throw error;
-      this.#end(errorNameOf(errorCodeOf(error)), error.message);
+      this.#completeChange(errorNameOf(errorCodeOf(error)), error.message);
       return;
     }
     if (pending.ackWhenCommitted) return;
@@ -255,7 +255,7 @@ export class VoterChanges {
         `Cannot remove voter ${replicaName(voter)} from the set of voters ${voters}`,
       );
     }
-    const pending = this.#begin('remove', voter, [], true, core.options.config.requestTimeoutMs, respond);
+    const pending = this.#startChange('remove', voter, [], true, core.options.config.requestTimeoutMs, respond);
     // With one remaining voter, the record may be committed before this call returns.
     pending.offset = core.log.endOffset;
     core.appendControl([{ type: 'kraftVoters', value: updated.encode() }]);
@@ -265,7 +265,7 @@ export class VoterChanges {
   onHighWatermarkUpdated(state: LeaderState): void {
     const pending = this.#pending;
     if (pending?.offset === undefined || (state.highWatermark ?? 0) <= pending.offset) return;
-    this.#end('NONE');
+    this.#completeChange('NONE');
     // A leader that removed itself leads until the other voters have committed the change. Then it resigns.
     if (pending.kind === 'remove' && !this.#core.isVoter) state.isResignRequested = true;
   }
@@ -273,7 +273,7 @@ export class VoterChanges {
   /** Ends the pending change, because this node is no longer the leader. */
   onLeadershipLost(): void {
     this.#volatileVoters = undefined;
-    this.#end('NOT_LEADER_OR_FOLLOWER');
+    this.#completeChange('NOT_LEADER_OR_FOLLOWER');
   }
 
   handleUpdate(request: UpdateRaftVoterRequest, context: RaftRequestContext): UpdateRaftVoterResponseInput {

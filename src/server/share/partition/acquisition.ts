@@ -85,7 +85,7 @@ export class Acquisition {
 
   #deliverNew(from: number, maxOffset: number): void {
     const { isRecordLimit, batchSize } = this.#request;
-    const end = Math.min(maxOffset, this.#batches.lastOfBatchWith(from + this.#remaining - 1)) + 1;
+    const end = Math.min(maxOffset, this.#batches.lastOffsetOfBatchAt(from + this.#remaining - 1)) + 1;
     const step = isRecordLimit ? end - from : Math.max(1, batchSize);
     for (let first = from; first < end; ) {
       const next = Math.min(end, this.#batches.baseOffsetAfter(first + step - 1));

@@ -33,7 +33,7 @@ export class DeadLetterBatchBuilder {
   readonly #cursor = new RecordCursor();
   #nextOffset = 0;
   /** The last offset of the cursor's batch. */
-  #readOffset = -1;
+  #batchLastOffset = -1;
   #readBytes = 0;
   #hasRecord = false;
 
@@ -55,13 +55,13 @@ export class DeadLetterBatchBuilder {
       if (records === undefined) break;
       const offset = Math.max(this.#nextOffset, records.firstOffset);
       const headers = this.#headers(records, offset);
-      const emptyBytes = headers.reduce(
+      const headersOnlyBytes = headers.reduce(
         (sum, { key, value }) => sum + key.length + value.length + HEADER_OVERHEAD,
         BatchBuilder.upperBound(0, 0),
       );
-      const fullBytes = this.#seek(offset) ? emptyBytes + cursor.headersStart - cursor.keyStart : maxBytes;
+      const fullBytes = this.#seek(offset) ? headersOnlyBytes + cursor.headersStart - cursor.keyStart : maxBytes;
       const isCopied = BATCH_HEADER_SIZE + fullBytes <= maxBytes;
-      if (builder.recordCount > 0 && builder.sizeBytes + (isCopied ? fullBytes : emptyBytes) > maxBytes) break;
+      if (builder.recordCount > 0 && builder.sizeBytes + (isCopied ? fullBytes : headersOnlyBytes) > maxBytes) break;
       builder.append(timestamp, isCopied ? cursor.key() : null, isCopied ? cursor.value() : null, headers);
       this.#nextOffset = offset + 1;
       if (offset >= records.lastOffset) this.#remaining.pop();
@@ -73,10 +73,10 @@ export class DeadLetterBatchBuilder {
   #seek(offset: number): boolean {
     const cursor = this.#cursor;
     try {
-      if (offset > this.#readOffset) {
+      if (offset > this.#batchLastOffset) {
         const batch = this.#source.readBatch?.(offset);
         if (batch === undefined) return false;
-        this.#readOffset = lastOffset(batch, 0);
+        this.#batchLastOffset = lastOffset(batch, 0);
         cursor.open(batch, 0);
         this.#readBytes += cursor.buffer.length;
         this.#hasRecord = cursor.next();

@@ -63,7 +63,7 @@ export class LogBatches implements InclusiveOffsetRange {
   }
 
   /** The last offset of the batch that contains `offset`; `offset` itself when compaction has removed that batch. */
-  lastOfBatchWith(offset: number): number {
+  lastOffsetOfBatchAt(offset: number): number {
     const at = this.#positions[this.#countUpTo(offset) - 1];
     return at === undefined ? offset : Math.max(offset, batch.lastOffset(this.#bytes, at));
   }

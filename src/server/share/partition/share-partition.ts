@@ -67,7 +67,7 @@ export class SharePartition {
   }
 
   /** True when no state write or dead-letter write is in flight. */
-  get isSettled(): boolean {
+  get hasNoPendingWrites(): boolean {
     return this.window.ranges.every(({ state, nextState }) => state !== 'archiving' && nextState === undefined);
   }
 
@@ -78,7 +78,7 @@ export class SharePartition {
   }
 
   /** Advances to the log start offset when the next record to deliver has been deleted. */
-  followLogStart(logStartOffset: number): void {
+  syncLogStartOffset(logStartOffset: number): void {
     const { window } = this;
     if (logStartOffset <= window.startOffset || logStartOffset <= window.nextOffset) return;
     window.dropBefore(logStartOffset);
@@ -102,14 +102,14 @@ export class SharePartition {
       range.lockDeadlineMs = lockDeadlineMs;
     });
     const { acquired, aborted } = separateAborted(deliveries, batches.aborted);
-    this.#skip(aborted);
+    this.#archiveInMemory(aborted);
     return acquired;
   }
 
   #skipCompacted(endOffset: number): void {
     this.window.extendTo(endOffset);
     const compacted = this.window.overlapping({ firstOffset: 0, lastOffset: endOffset - 1 }).filter(isAvailable);
-    this.#skip(
+    this.#archiveInMemory(
       compacted.map(({ firstOffset, lastOffset }) => ({
         firstOffset,
         lastOffset: Math.min(lastOffset, endOffset - 1),
@@ -118,7 +118,7 @@ export class SharePartition {
   }
 
   // Archives ranges in memory only: the next leader derives the same from the log.
-  #skip(ranges: readonly InclusiveOffsetRange[]): void {
+  #archiveInMemory(ranges: readonly InclusiveOffsetRange[]): void {
     this.window.splitAndVisit(ranges, (range) => {
       range.state = 'archived';
     });
@@ -213,11 +213,11 @@ export class SharePartition {
 
   #newLockDeadlineMs(): number {
     const deadlineMs = this.#host.clock.monotonicMs() + this.#host.settings().lockDurationMs;
-    this.#checkLocksAt(deadlineMs);
+    this.#scheduleLockExpiry(deadlineMs);
     return deadlineMs;
   }
 
-  #checkLocksAt(deadlineMs: number): void {
+  #scheduleLockExpiry(deadlineMs: number): void {
     if (deadlineMs >= this.#lockTimerDeadlineMs) return;
     const { clock } = this.#host;
     this.#lockTimer?.cancel();
@@ -233,7 +233,7 @@ export class SharePartition {
     const expired: Transition[] = [];
     for (const range of this.window.ranges.filter(isLocked)) {
       if (range.lockDeadlineMs <= nowMs) expired.push(this.#transition(range, AcknowledgeType.release));
-      else this.#checkLocksAt(range.lockDeadlineMs);
+      else this.#scheduleLockExpiry(range.lockDeadlineMs);
     }
     this.#write(expired);
   }

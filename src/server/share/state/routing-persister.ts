@@ -68,13 +68,13 @@ export class RoutingPersister implements Persister {
   }
 
   initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number, done: Callback<undefined>): void {
-    this.#add(this.#queueOf(key), done, (coordinator, reply) =>
+    this.#enqueue(this.#queueOf(key), done, (coordinator, reply) =>
       coordinator.initialize(key, stateEpoch, startOffset, reply),
     );
   }
 
   read(key: SharePartitionKey, leaderEpoch: number, done: Callback<StoredShareState>): void {
-    this.#add(this.#queueOf(key), done, (coordinator, reply) => coordinator.read(key, leaderEpoch, reply));
+    this.#enqueue(this.#queueOf(key), done, (coordinator, reply) => coordinator.read(key, leaderEpoch, reply));
   }
 
   write(key: SharePartitionKey, state: ShareStateWrite, done: Callback<undefined>): void {
@@ -89,25 +89,25 @@ export class RoutingPersister implements Persister {
     const completeAll: Callback<undefined> = (result) => {
       for (const callback of writes.callbacks) callback(result);
     };
-    this.#add(queue, completeAll, (coordinator, reply) => coordinator.write(key, writes.state, reply));
+    this.#enqueue(queue, completeAll, (coordinator, reply) => coordinator.write(key, writes.state, reply));
     queue.unsentWrites = writes;
   }
 
   delete(key: SharePartitionKey, done: Callback<undefined>): void {
-    this.#add(this.#queueOf(key), done, (coordinator, reply) => coordinator.delete(key, reply));
+    this.#enqueue(this.#queueOf(key), done, (coordinator, reply) => coordinator.delete(key, reply));
   }
 
   readSummary(key: SharePartitionKey, done: Callback<ShareStateSummary>): void {
-    this.#add(this.#queueOf(key), done, (coordinator, reply) => coordinator.readSummary(key, reply));
+    this.#enqueue(this.#queueOf(key), done, (coordinator, reply) => coordinator.readSummary(key, reply));
   }
 
   /**
    * Retries the calls whose coordinator has changed, without waiting for their backoff or for an unresponsive broker.
    */
-  leadersChanged(): void {
+  onLeadersChanged(): void {
     for (const queue of this.#queues.values()) {
       if (queue.attempt !== undefined && queue.attempt.coordinator !== this.#options.coordinatorOf(queue.name)) {
-        this.#attemptSoon(queue);
+        this.#scheduleAttempt(queue);
       }
     }
   }
@@ -131,7 +131,7 @@ export class RoutingPersister implements Persister {
     }));
   }
 
-  #add<R>(queue: CallQueue, done: Callback<R>, send: (coordinator: Persister, reply: Callback<R>) => void): void {
+  #enqueue<R>(queue: CallQueue, done: Callback<R>, send: (coordinator: Persister, reply: Callback<R>) => void): void {
     queue.unsentWrites = undefined;
     queue.calls.push({
       deadlineMs: this.#options.clock.monotonicMs() + RETRY_TIMEOUT_MS,
@@ -141,10 +141,10 @@ export class RoutingPersister implements Persister {
         }),
       fail: done,
     });
-    if (queue.calls.length === 1) this.#attemptSoon(queue);
+    if (queue.calls.length === 1) this.#scheduleAttempt(queue);
   }
 
-  #attemptSoon(queue: CallQueue): void {
+  #scheduleAttempt(queue: CallQueue): void {
     queue.retryTimer?.cancel();
     queue.attempt = undefined;
     scheduleMicrotask(() => this.#attempt(queue));
@@ -157,7 +157,7 @@ export class RoutingPersister implements Persister {
     const attempt = { coordinator: this.#options.coordinatorOf(queue.name) };
     queue.attempt = attempt;
     const tryComplete = (result: unknown): boolean =>
-      queue.attempt === attempt && !this.#isClosed && this.#settle(queue, call, result);
+      queue.attempt === attempt && !this.#isClosed && this.#retryOrComplete(queue, call, result);
     if (attempt.coordinator !== undefined) {
       call.attempt(attempt.coordinator, tryComplete);
       return;
@@ -167,7 +167,7 @@ export class RoutingPersister implements Persister {
   }
 
   /** Schedules a retry or the next call. Returns true when the call is complete. */
-  #settle(queue: CallQueue, call: Call, result: unknown): boolean {
+  #retryOrComplete(queue: CallQueue, call: Call, result: unknown): boolean {
     const { clock } = this.#options;
     if (result instanceof KafkaError && this.#isRetriable(result, queue.key) && clock.monotonicMs() < call.deadlineMs) {
       queue.retryTimer = clock.schedule(queue.backoffMs, () => this.#attempt(queue));
@@ -177,7 +177,7 @@ export class RoutingPersister implements Persister {
     queue.calls.shift();
     queue.backoffMs = FIRST_BACKOFF_MS;
     if (queue.calls.length === 0) this.#queues.delete(queue.name);
-    else this.#attemptSoon(queue);
+    else this.#scheduleAttempt(queue);
     return true;
   }
 

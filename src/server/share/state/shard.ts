@@ -67,8 +67,8 @@ export class ShareShard implements CoordinatorState {
   endTransaction(): void {}
 
   onLoaded(): void {
-    this.#repeat(this.#pruneTimer, this.#options.pruneIntervalMs, () => this.#prune());
-    this.#repeat(this.#snapshotTimer, this.#options.coldSnapshotIntervalMs, () => {
+    this.#schedulePeriodic(this.#pruneTimer, this.#options.pruneIntervalMs, () => this.#prune());
+    this.#schedulePeriodic(this.#snapshotTimer, this.#options.coldSnapshotIntervalMs, () => {
       // A topic may have been deleted while this partition had no leader.
       this.dropDeletedTopics();
       this.#snapshotColdPartitions();
@@ -85,10 +85,10 @@ export class ShareShard implements CoordinatorState {
     this.services.writeNonAtomic(deleted.map(({ key }) => newSnapshotRecord(key, null)));
   }
 
-  #repeat(timer: TimerSlot, intervalMs: number, work: () => void): void {
+  #schedulePeriodic(timer: TimerSlot, intervalMs: number, task: () => void): void {
     timer.set(this.services.timers, intervalMs, () => {
-      this.#repeat(timer, intervalMs, work);
-      work();
+      this.#schedulePeriodic(timer, intervalMs, task);
+      task();
     });
   }
 

@@ -124,15 +124,15 @@ export class ShareCoordinator implements Persister {
   #runOperation<R>(
     key: SharePartitionKey,
     done: Callback<R>,
-    decide: (stored: StoredSharePartition | undefined) => OperationResult<R>,
+    operation: (stored: StoredSharePartition | undefined) => OperationResult<R>,
   ): void {
     const name = sharePartitionName(key);
     this.runtime.runForKey<R | KafkaError>(name, done, toError, (shard, respond) => {
       requireNotNegative(key.partition, 'partition id');
-      const decision = decide(shard.partitions.get(name));
+      const operationResult = operation(shard.partitions.get(name));
       if (!this.#options.exists(key)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
-      shard.services.write(decision, (error) =>
-        respond(error === undefined ? decision.result : coordinatorError(error)),
+      shard.services.write(operationResult, (error) =>
+        respond(error === undefined ? operationResult.result : coordinatorError(error)),
       );
     });
   }

@@ -9,7 +9,7 @@ import { messageOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { hostPortText } from '../../../common/network/tunnels.ts';
 import { readClientConfigFile } from '../../../common/security/client-settings/client-file.ts';
-import { kafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../../common/security/client-settings/kafka-settings.ts';
 import { parseJaasConfig } from '../../../common/security/sasl/jaas.ts';
 import type { ClientSecurityInfo } from '../../../common/security/setup/client-settings.ts';
 import { deleteTopicsById, topicIdsOf } from '../changes.ts';
@@ -40,14 +40,14 @@ export function externalClusterSettings(env: Environment, cwd: string): External
   const [address, path] = [addresses.join(), env['OTTLA_COMMAND_CONFIG']];
   try {
     const layers = path ? [{ origin: path, properties: readClientConfigFile(path, cwd), isShared: true }] : [];
-    return { address, properties: kafkaSettings(layers, cwd).set('bootstrap.servers', address) };
+    return { address, properties: toKafkaSettings(layers, cwd).set('bootstrap.servers', address) };
   } catch (error) {
     throw new KafkaError('INVALID_CONFIG', `OTTLA_USE cannot read OTTLA_COMMAND_CONFIG: ${messageOf(error)}`);
   }
 }
 
 /** The settings that non-Java clients can use: a user name and password, and a CA certificate in PEM. */
-function accessOf({ properties }: ExternalClusterSettings): ClientSecurityInfo {
+function securityInfoOf({ properties }: ExternalClusterSettings): ClientSecurityInfo {
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? '';
   const jaas = protocol.startsWith('SASL') ? properties.get('sasl.jaas.config') : undefined;
   const jaasOptions = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
@@ -69,7 +69,7 @@ export function externalTestCluster(
   return {
     kind: 'cluster',
     external,
-    connectionInfo: () => ({ bootstrapServers: settings.address, access: accessOf(settings) }),
+    connectionInfo: () => ({ bootstrapServers: settings.address, access: securityInfoOf(settings) }),
     clientProperties: () => settings.properties,
     directory: () => run.directory,
     // Every call that needs more than Kafka's protocol asks for the brokers first.
@@ -92,7 +92,7 @@ export interface ExternalRun {
 
 async function removeOwnedResources(target: TestCluster, external: ExternalCluster): Promise<void> {
   const journal = new RunJournal(external.directory);
-  const names = [...new Set(journal.all('creating'))];
+  const names = [...new Set(journal.valuesOf('creating'))];
   if (names.length === 0) return;
   await new TestApiSession(target).withClient(async (client) => {
     // A CreateTopics response may have been lost. A topic that the run does not own is rejected, which is not an error
@@ -106,7 +106,7 @@ async function removeOwnedResources(target: TestCluster, external: ExternalClust
     } finally {
       await deleteTopicsById(client, (await listOwnedTopics(client, target)) ?? new Map());
     }
-    for (const name of (await topicIdsOf(client, journal.all('created'))).keys())
+    for (const name of (await topicIdsOf(client, journal.valuesOf('created'))).keys())
       external.warn(
         `the topic ${name} stays in the Kafka of OTTLA_USE, because it is not the one that this run has created`,
       );

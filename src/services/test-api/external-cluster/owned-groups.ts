@@ -35,7 +35,10 @@ async function hasNoAuthorizer(client: KafkaClient): Promise<boolean> {
  * The partitions in which each group has committed offsets, as visible to this user. Groups whose request fails are
  * left out.
  */
-async function commitsOf(client: KafkaClient, ids: readonly string[]): Promise<Map<string, TopicPartition[]>> {
+async function committedPartitionsOf(
+  client: KafkaClient,
+  ids: readonly string[],
+): Promise<Map<string, TopicPartition[]>> {
   const results = successfulResults(await listConsumerGroupOffsets(client, new Map(ids.map((id) => [id, undefined]))));
   return new Map(
     Array.from(results, ([id, offsets]) => [id, [...offsets.values()].filter(({ committed }) => committed !== null)]),
@@ -50,7 +53,7 @@ export async function checkOwnedGroups(
 ): Promise<void> {
   const owned = ids.length === 0 ? undefined : await listOwnedTopics(client, target);
   if (owned === undefined) return;
-  const groups = await commitsOf(client, ids);
+  const groups = await committedPartitionsOf(client, ids);
   const existing = new Set((await listTopics(client)).map(({ name }) => name));
   for (const [id, partitions] of groups) {
     const unowned = partitions.find(({ topic }) => !owned.has(topic) && existing.has(topic));
@@ -86,7 +89,7 @@ export async function clearOwnedGroups(
 ): Promise<void> {
   const { groups } = await listGroups(client, { states: ['Empty'] });
   const ids = groups.flatMap(({ groupId, groupType }) => (groupType.toLowerCase() === 'share' ? [] : groupId));
-  const commits = await commitsOf(client, ids);
+  const commits = await committedPartitionsOf(client, ids);
   let owned = await listOwnedTopics(client, target);
   const isOwned = ({ topic }: TopicPartition): boolean => owned?.has(topic) === true;
   for (const [id, partitions] of commits) {
@@ -97,9 +100,9 @@ export async function clearOwnedGroups(
     if (partitions.some(isOwned))
       await ignoreKafkaError(deleteConsumerGroupOffsets(client, id, partitions.filter(isOwned)));
   }
-  const createdIds = new RunJournal(external.directory).all('group').filter((id) => commits.has(id));
+  const createdIds = new RunJournal(external.directory).valuesOf('group').filter((id) => commits.has(id));
   if (createdIds.length === 0 || !(await hasNoAuthorizer(client))) return;
-  const empty = [...(await commitsOf(client, [...new Set(createdIds)]))].flatMap(([id, { length }]) =>
+  const empty = [...(await committedPartitionsOf(client, [...new Set(createdIds)]))].flatMap(([id, { length }]) =>
     length > 0 ? [] : id,
   );
   await ignoreKafkaError(deleteEmptyGroups(client, empty));
@@ -116,7 +119,7 @@ export async function abortOwnedTransactions(
 ): Promise<void> {
   const ids = await transactionalIds(client, { states: ['Ongoing'] });
   if (ids.length === 0) return;
-  const isCertain = await hasNoAuthorizer(client);
+  const seesAllTopics = await hasNoAuthorizer(client);
   const described = successfulResults(await describeTransactions(client, ids));
   const owned = await listOwnedTopics(client, target);
   const aborted = [...described].flatMap(([id, { topicPartitions }]) => {
@@ -125,7 +128,7 @@ export async function abortOwnedTransactions(
     if (blockedTopic === undefined) return [];
     // Transactional offset commits are invisible until the transaction ends, so `__consumer_offsets` counts as not
     // owned.
-    if (isCertain && topics.every((topic) => owned?.has(topic))) return id;
+    if (seesAllTopics && topics.every((topic) => owned?.has(topic))) return id;
     const reason = 'It may have records or offsets of others, so it stays open until its timeout';
     external.warn(
       `the transaction ${safeLine(id)} is open in ${blockedTopic}, and blocks its read_committed consumers. ${reason}`,

@@ -31,8 +31,8 @@ export function withRunMarker(
   configs: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
   if (external === undefined || [...configs.values()].includes(external.runMarker)) return configs;
-  const free = MARKER_CONFIGS.find((name) => !configs.has(name));
-  if (free !== undefined) return new Map([...configs, [free, external.runMarker]]);
+  const unusedConfig = MARKER_CONFIGS.find((name) => !configs.has(name));
+  if (unusedConfig !== undefined) return new Map([...configs, [unusedConfig, external.runMarker]]);
   const problem = `with OTTLA_USE a topic cannot have both ${MARKER_CONFIGS.join(' and ')}; one of them marks it as a test's`;
   throw new KafkaError('INVALID_CONFIG', problem);
 }
@@ -41,10 +41,10 @@ export function withRunMarker(
 export async function listOwnedTopics(client: KafkaClient, { external }: TestCluster): Promise<TopicIds | undefined> {
   if (external === undefined) return undefined;
   const journal = new RunJournal(external.directory);
-  const ids = new Set(journal.all('topic-id'));
+  const ids = new Set(journal.valuesOf('topic-id'));
   return ids.size === 0
     ? new Map()
-    : filterTopics(await topicIdsOf(client, journal.all('creating')), (_, id) => ids.has(id));
+    : filterTopics(await topicIdsOf(client, journal.valuesOf('creating')), (_, id) => ids.has(id));
 }
 
 function filterTopics(topics: TopicIds, predicate: (name: string, id: string) => boolean): TopicIds {
@@ -142,7 +142,9 @@ async function markersOf(client: KafkaClient, topics: TopicIds): Promise<Map<str
 }
 
 function hasCreated(journal: RunJournal, name: string, id: string, marker: string | undefined): boolean {
-  return journal.all('topic-id').includes(id) || (journal.isCreating(name) && journal.all('mark')[0] === marker);
+  return (
+    journal.valuesOf('topic-id').includes(id) || (journal.isCreating(name) && journal.valuesOf('mark')[0] === marker)
+  );
 }
 
 /**
@@ -156,7 +158,7 @@ export async function claimTopics(
 ): Promise<void> {
   if (external === undefined || names.length === 0) return;
   const existing = await topicIdsOf(client, names);
-  const ownIds = new RunJournal(external.directory).all('topic-id');
+  const ownIds = new RunJournal(external.directory).valuesOf('topic-id');
   const unknown = filterTopics(existing, (_, id) => !ownIds.includes(id));
   if (unknown.size === 0) return;
   const markers = await markersOf(client, unknown);
@@ -171,7 +173,7 @@ export async function claimTopics(
     }
     const owner = others.find((run) => hasCreated(run.journal, name, id, marker));
     if (owner?.isDead !== true) throw notOwnedError(external, name, owner !== undefined, marker !== undefined);
-    appendToJournal(external.directory, 'group', owner.journal.all('group'));
+    appendToJournal(external.directory, 'group', owner.journal.valuesOf('group'));
     return true;
   });
   await deleteTopicsById(client, orphaned);
@@ -199,11 +201,13 @@ export async function ensureOwnedTopic(client: KafkaClient, target: TestCluster,
 
 /** Removes the journals of dead runs on this cluster whose topics are all gone. */
 export async function removeDeadRuns(client: KafkaClient, { directory, address }: ExternalCluster): Promise<void> {
-  const dead = otherRuns(directory).filter(({ isDead, journal }) => isDead && journal.all('address')[0] === address);
+  const dead = otherRuns(directory).filter(
+    ({ isDead, journal }) => isDead && journal.valuesOf('address')[0] === address,
+  );
   if (dead.length === 0) return;
   const existing = await listTopics(client);
   for (const { directory: deadDirectory, journal } of dead) {
-    const ids = journal.all('topic-id');
+    const ids = journal.valuesOf('topic-id');
     if (!existing.some(({ name, topicId }) => ids.includes(topicId) || journal.isCreating(name)))
       removeRunDirectory(deadDirectory);
   }

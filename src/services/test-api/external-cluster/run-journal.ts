@@ -48,7 +48,7 @@ export class RunJournal {
     this.#lines = nodeFileSystem.readFile(join(directory, JOURNAL_FILE_NAME)).toString().split('\n').slice(0, -1);
   }
 
-  all(kind: EntryKind): string[] {
+  valuesOf(kind: EntryKind): string[] {
     return this.#lines.flatMap((line) => (line.startsWith(`${kind} `) ? JSON.parse(line.slice(kind.length)) : []));
   }
 
@@ -57,7 +57,7 @@ export class RunJournal {
    * created it.
    */
   isCreating(name: string): boolean {
-    const count = (kind: EntryKind): number => this.all(kind).filter((other) => other === name).length;
+    const count = (kind: EntryKind): number => this.valuesOf(kind).filter((other) => other === name).length;
     return count('creating') > count('answered');
   }
 }

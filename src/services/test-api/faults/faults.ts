@@ -6,11 +6,11 @@
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { waitText } from '../../../common/base/text/durations.ts';
+import { formatWaitTime } from '../../../common/base/text/durations.ts';
 import type { FaultRule, FaultState } from '../../../server/broker/faults/types.ts';
 import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../test-cluster.ts';
-import { waitUntil, withSimilarTopic } from '../waiting.ts';
+import { rethrowWithTopicHint, waitUntil } from '../waiting.ts';
 
 /** The longest single long poll, so that the wait soon fails over to another broker when one dies. */
 const MAX_WAIT_MS = 250;
@@ -96,10 +96,10 @@ export async function waitForHits(
     return state.hits >= hits ? state : undefined;
   };
   const timeoutMessage = (): string =>
-    `fault ${id} has ${pluralize(state.hits, 'hit')} after ${waitText(timeoutMs)}, expected ${hits}; it ${state.description}`;
+    `fault ${id} has ${pluralize(state.hits, 'hit')} after ${formatWaitTime(timeoutMs)}, expected ${hits}; it ${state.description}`;
   const about = { ...(topic !== undefined && { topic }), ...(group !== undefined && { group }) };
   const waiting = session.using(client, () =>
     waitUntil(session, { client, timeoutMs, about, attempt, timeoutMessage }),
   );
-  return topic === undefined ? waiting : waiting.catch((error) => withSimilarTopic(session, topic, error));
+  return topic === undefined ? waiting : waiting.catch((error) => rethrowWithTopicHint(session, topic, error));
 }

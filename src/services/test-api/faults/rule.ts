@@ -17,7 +17,7 @@ import { booleanField, enumField, integerField, nameField } from '../fields.ts';
 import { formatInput } from '../options.ts';
 
 const MAX_SEED = 0xffffffff;
-const CHANCE = 'a number above 0 and at most 1';
+const CHANCE_MESSAGE = 'a number above 0 and at most 1';
 /** Clients send these before they are authenticated. */
 const PRE_AUTH_APIS: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
 
@@ -37,7 +37,12 @@ export const RULE_FIELDS = {
   skip: v.optional(integerField('The number of matching requests that pass before the first hit.')),
   times: v.optional(integerField('The maximum number of hits. The default is no limit.', 1, Number.MAX_SAFE_INTEGER)),
   chance: v.optional(
-    v.pipe(v.number(CHANCE), v.gtValue(0, CHANCE), v.maxValue(1, CHANCE), v.description('The probability of a hit.')),
+    v.pipe(
+      v.number(CHANCE_MESSAGE),
+      v.gtValue(0, CHANCE_MESSAGE),
+      v.maxValue(1, CHANCE_MESSAGE),
+      v.description('The probability of a hit.'),
+    ),
   ),
   seed: v.optional(integerField('The random seed that makes chance repeatable. The default is random.', 0, MAX_SEED)),
   error: v.optional(

@@ -150,7 +150,7 @@ export function leaderOf(
  * Runs an operation on the coordinator of a key. It avoids FindCoordinator, which would create the internal topic.
  * @param notFound the error for a cluster that has no such topic yet
  */
-export function atCoordinator<T>(
+export function runOnCoordinator<T>(
   session: TestApiSession,
   { topic, key, notFound }: { readonly topic: string; readonly key: string; readonly notFound: KafkaError },
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,

@@ -10,7 +10,7 @@ import { integerField, nameField, WARNINGS } from '../fields.ts';
 import { applyRetention, compact } from './cleanup.ts';
 import { moveGroupCoordinator, moveTransactionCoordinator } from './move-coordinator.ts';
 import { moveLeader } from './move-leader.ts';
-import { atGroupCoordinator, expireLocks, expireTransaction } from './timeouts.ts';
+import { expireLocks, expireTransaction, runOnGroupCoordinator } from './timeouts.ts';
 import type { Cleanup } from './types.ts';
 
 const group = nameField('The id of the group.');
@@ -65,7 +65,7 @@ export const FORCE_CALLS = {
     fields: { group },
     output: v.object({ members: v.array(member) }),
     run: async (session, { group }) => ({
-      members: await atGroupCoordinator(session, group, (broker) => broker.rebalance(group)),
+      members: await runOnGroupCoordinator(session, group, (broker) => broker.rebalance(group)),
     }),
   }),
 
@@ -82,7 +82,7 @@ export const FORCE_CALLS = {
     },
     output: member,
     run: (session, { group: groupId, ...selector }) =>
-      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, selector })),
+      runOnGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, selector })),
   }),
 
   expireLocks: defineCall({

@@ -6,7 +6,7 @@ import { callBroker, leaderOf, requireTopology, retryTransient } from './brokers
 import type { Cleanup } from './types.ts';
 
 /** Waits until all partitions have a leader, so that a call changes all of them or none. */
-function prepare(
+function awaitLeaders(
   session: TestApiSession,
   topic: string,
 ): Promise<{ brokers: AsyncOperations[]; highWatermarks: number[] }> {
@@ -23,16 +23,16 @@ function resultOf(cleaned: readonly CleanedPartition[][]): Cleanup {
 }
 
 export async function compact(session: TestApiSession, topic: string, afterMs: number): Promise<Cleanup> {
-  const { brokers, highWatermarks: offsets } = await prepare(session, topic);
-  const compactAt = (broker: AsyncOperations) =>
+  const { brokers, highWatermarks: offsets } = await awaitLeaders(session, topic);
+  const compactOn = (broker: AsyncOperations) =>
     retryTransient(session, () => broker.compact({ topic, afterMs, offsets }));
-  return resultOf(await Promise.all(brokers.map(compactAt)));
+  return resultOf(await Promise.all(brokers.map(compactOn)));
 }
 
 export async function applyRetention(session: TestApiSession, topic: string, afterMs: number): Promise<Cleanup> {
-  const { brokers, highWatermarks } = await prepare(session, topic);
-  const applyAt = (broker: AsyncOperations) => callBroker(session, () => broker.applyRetention({ topic, afterMs }));
-  const result = resultOf(await Promise.all(brokers.map(applyAt)));
+  const { brokers, highWatermarks } = await awaitLeaders(session, topic);
+  const applyOn = (broker: AsyncOperations) => callBroker(session, () => broker.applyRetention({ topic, afterMs }));
+  const result = resultOf(await Promise.all(brokers.map(applyOn)));
   // Consumers may read from followers, whose next fetch can be half a second away.
   const offsets = highWatermarks.map(() => 0);
   for (const { partition, logStartOffset } of result.partitions) offsets[partition] = logStartOffset;

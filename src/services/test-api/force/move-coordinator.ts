@@ -7,7 +7,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import type { TestApiSession } from '../session.ts';
 import type { TopicTopology } from './brokers.ts';
 import { moveLeader } from './move-leader.ts';
-import { atGroupCoordinator, atTransactionCoordinator } from './timeouts.ts';
+import { runOnGroupCoordinator, runOnTransactionCoordinator } from './timeouts.ts';
 import type { CoordinatorMove } from './types.ts';
 
 export function moveGroupCoordinator(
@@ -16,7 +16,7 @@ export function moveGroupCoordinator(
   node?: number,
 ): Promise<CoordinatorMove> {
   return move(session, groupId, node, () =>
-    atGroupCoordinator(session, groupId, (coordinator, topology) =>
+    runOnGroupCoordinator(session, groupId, (coordinator, topology) =>
       coordinator.groupType(groupId).then(() => topology),
     ),
   );
@@ -28,7 +28,7 @@ export function moveTransactionCoordinator(
   node?: number,
 ): Promise<CoordinatorMove> {
   return move(session, id, node, () =>
-    atTransactionCoordinator(session, id, async (_coordinator, topology) => {
+    runOnTransactionCoordinator(session, id, async (_coordinator, topology) => {
       const described = (await session.withClient((client) => describeTransactions(client, [id]))).get(id);
       if (!(described instanceof KafkaError)) return topology;
       if (described.errorName !== 'TRANSACTIONAL_ID_NOT_FOUND') throw described;

@@ -23,7 +23,7 @@ export async function moveLeader(
     leaderOf(await requireTopology(session, topicPartition.topic), topicPartition.partition);
   const before = await retryTransient(session, read);
   const leader = chooseLeader(name, before, node);
-  const replicas = startingWith(leader, before.replicas);
+  const replicas = rotateToFront(leader, before.replicas);
   await session.withClient((client) => elect(client, topicPartition, replicas, before.replicas));
   await retryTransient(session, async () => {
     if ((await read()).leader === leader) return;
@@ -33,7 +33,7 @@ export async function moveLeader(
 }
 
 /** Rotates the replicas, so that repeated moves visit all of them. */
-function startingWith(id: number, replicas: readonly number[]): number[] {
+function rotateToFront(id: number, replicas: readonly number[]): number[] {
   const index = replicas.indexOf(id);
   return [...replicas.slice(index), ...replicas.slice(0, index)];
 }
@@ -45,7 +45,7 @@ function chooseLeader(name: string, partition: PartitionView, node: number | und
     const problem = `node ${node} has no replica of ${name}; its replicas are on ${replicas.join(', ')}`;
     throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', problem);
   }
-  const chosen = node ?? startingWith(leader, replicas).find((id) => id !== leader && isr.includes(id));
+  const chosen = node ?? rotateToFront(leader, replicas).find((id) => id !== leader && isr.includes(id));
   if (chosen !== undefined && isr.includes(chosen)) return chosen;
   const subject =
     node === undefined ? `no other replica of ${name} is` : `the replica of ${name} on node ${node} is not`;

@@ -5,19 +5,19 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations } from '../test-cluster.ts';
-import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
+import { callBroker, runOnCoordinator, type TopicTopology } from './brokers.ts';
 import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
 
-export function atGroupCoordinator<T>(
+export function runOnGroupCoordinator<T>(
   session: TestApiSession,
   groupId: string,
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
   const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
-  return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, operation);
+  return runOnCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, operation);
 }
 
-export function atTransactionCoordinator<T>(
+export function runOnTransactionCoordinator<T>(
   session: TestApiSession,
   transactionalId: string,
   operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
@@ -26,11 +26,11 @@ export function atTransactionCoordinator<T>(
     'TRANSACTIONAL_ID_NOT_FOUND',
     `there is no transactional id ${safeLine(transactionalId)}`,
   );
-  return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, operation);
+  return runOnCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, operation);
 }
 
 export async function expireTransaction(session: TestApiSession, transactionalId: string): Promise<ExpiredTransaction> {
-  const partitions = await atTransactionCoordinator(session, transactionalId, (broker) =>
+  const partitions = await runOnTransactionCoordinator(session, transactionalId, (broker) =>
     broker.expireTransaction(transactionalId),
   );
   return { partitions: sorted(partitions) };
@@ -38,13 +38,13 @@ export async function expireTransaction(session: TestApiSession, transactionalId
 
 /** Partition leaders hold the locks, so the operation goes to every broker. */
 export async function expireLocks(session: TestApiSession, groupId: string): Promise<ExpiredLocks> {
-  const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, topology) => {
+  const { brokers } = await runOnGroupCoordinator(session, groupId, async (coordinator, topology) => {
     const type = await coordinator.groupType(groupId);
     if (type === 'share') return topology;
     throw new KafkaError('GROUP_ID_NOT_FOUND', `${safeLine(groupId)} is a ${type} group; only share groups have locks`);
   });
-  const expireAt = (broker: AsyncOperations) => callBroker(session, () => broker.expireLocks(groupId));
-  const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
+  const expireOn = (broker: AsyncOperations) => callBroker(session, () => broker.expireLocks(groupId));
+  const partitions = (await Promise.all(Array.from(brokers.values(), expireOn))).flat();
   if (partitions.length === 0)
     throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${safeLine(groupId)} holds a record`);
   return { records: partitions.reduce((sum, { records }) => sum + records, 0), partitions: sorted(partitions) };

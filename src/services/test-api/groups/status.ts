@@ -136,7 +136,7 @@ export function toGroupWaitJson(
  * True when the group has only offsets from a seed (a test fixture) and another topic has records. Its consumers may
  * still join and subscribe to that topic.
  */
-export async function awaitsApplication(
+export async function mayConsumersStillJoin(
   client: KafkaClient,
   { group, diagnostics }: GroupPollResult,
 ): Promise<boolean> {

@@ -4,17 +4,17 @@ import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { waitText } from '../../../common/base/text/durations.ts';
+import { formatWaitTime } from '../../../common/base/text/durations.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
 import type { TestApiSession } from '../session.ts';
 import { StaleMemberGuard } from '../snapshots/stale-members.ts';
 import { waitUntil } from '../waiting.ts';
 import {
-  awaitsApplication,
   createGroupPoller,
   type GroupExpectation,
   type GroupPollResult,
+  mayConsumersStillJoin,
   type PolledGroupStatus,
   readGroup,
 } from './status.ts';
@@ -39,10 +39,10 @@ export function waitForGroup(
 ): Promise<GroupPollResult> {
   const { clock } = session;
   const startMs = clock.nowMs();
-  let mismatch: string | undefined;
+  let mismatchMessage: string | undefined;
   let lastLag = 0;
   /** Set once the group is in the expected state, while some members have yet to resolve their position. */
-  let reached: { readonly result: GroupPollResult; readonly sinceMs: number } | undefined;
+  let provisional: { readonly result: GroupPollResult; readonly sinceMs: number } | undefined;
   return session.withClient((client) => {
     const source = timedDiagnosticsSource(session, client, clock.monotonicMs() + timeoutMs);
     const staleMembers = new StaleMemberGuard(session, client, timeoutMs);
@@ -52,13 +52,13 @@ export function waitForGroup(
       const { group, status } = result;
       lastLag = status.lag ?? lastLag;
       if (!isExpected(status, expected)) {
-        reached = undefined;
+        provisional = undefined;
         const lacksEndOffset = expected.lag !== undefined && group?.partitions.some(({ log }) => log === undefined);
         // On timeout the client is closed mid-poll, so keep the more informative message of an earlier poll.
         if (lacksEndOffset)
-          mismatch ??= `the lag of the group ${groupId} is unknown, because not every leader has returned its end offset,`;
+          mismatchMessage ??= `the lag of the group ${groupId} is unknown, because not every leader has returned its end offset,`;
         else
-          mismatch = statusText(
+          mismatchMessage = statusText(
             groupId,
             status,
             expected,
@@ -67,15 +67,15 @@ export function waitForGroup(
         return undefined;
       }
       if (await staleMembers.shouldKeepWaiting(group, expected.members !== undefined)) {
-        reached = undefined;
-        mismatch = `the group ${groupId} lacks a member of this test`;
+        provisional = undefined;
+        mismatchMessage = `the group ${groupId} lacks a member of this test`;
         return undefined;
       }
-      const { sinceMs } = reached ?? { sinceMs: clock.nowMs() };
+      const { sinceMs } = provisional ?? { sinceMs: clock.nowMs() };
       const isInJoinGrace =
         expected.lag !== undefined && expected.members === undefined && clock.nowMs() - startMs < JOIN_GRACE_MS;
-      if (isInJoinGrace && (await awaitsApplication(client, result))) {
-        reached = { result, sinceMs };
+      if (isInJoinGrace && (await mayConsumersStillJoin(client, result))) {
+        provisional = { result, sinceMs };
         return undefined;
       }
       const topics = [
@@ -91,9 +91,9 @@ export function waitForGroup(
       );
       if (missing.length === 0) return result;
       const blockedByFault = missing.filter(({ blockedUntilMs }) => nowMs - blockedUntilMs < FIRST_FETCH_TIMEOUT_MS);
-      reached = blockedByFault.length === 0 ? { result, sinceMs } : undefined;
+      provisional = blockedByFault.length === 0 ? { result, sinceMs } : undefined;
       const names = formatList(blockedByFault, nameOfPartition);
-      mismatch = `a fault keeps the group ${groupId} from its position in ${names}, so it could miss the next record,`;
+      mismatchMessage = `a fault keeps the group ${groupId} from its position in ${names}, so it could miss the next record,`;
       return undefined;
     };
     return waitUntil(session, {
@@ -101,8 +101,8 @@ export function waitForGroup(
       timeoutMs,
       about: { group: groupId },
       timeoutMessage: () =>
-        `${mismatch ?? `no broker responded about the group ${groupId}`} after ${waitText(timeoutMs)}${staleMembers.errorSuffix}`,
-      resultOnTimeout: () => reached?.result,
+        `${mismatchMessage ?? `no broker responded about the group ${groupId}`} after ${formatWaitTime(timeoutMs)}${staleMembers.errorSuffix}`,
+      resultOnTimeout: () => provisional?.result,
       describeGroupStatus: () => session.withClient((other) => groupStatusMessage(session, other, groupId, lastLag)),
       attempt: async () => (await check()) ?? client.sleep(POLL_MS).then(() => undefined),
     });
@@ -141,9 +141,11 @@ async function groupStatusMessage(
     await new GroupObserver(timedDiagnosticsSource(session, client), terminal).observe(client, [group])
   ).statuses.get(groupId);
   if (status === undefined) return undefined;
-  const isJustLate =
+  const caughtUpAfterTimeout =
     lastLag > 0 && status.kind === 'caught-up' && status.records.waiting + status.records.unknown === 0;
-  const hint = isJustLate ? ' It has caught up just after the time limit, so give the wait a longer timeout.' : '';
+  const hint = caughtUpAfterTimeout
+    ? ' It has caught up just after the time limit, so give the wait a longer timeout.'
+    : '';
   return [status.sentence + hint, ...suggestionLines(status)].join('\n  ');
 }
 

@@ -27,7 +27,7 @@ export interface TestApiContext {
   /** The operations on that broker. */
   readonly localBroker: LocalBroker | undefined;
   /** The HTTP endpoint of another broker of the cluster, with this broker's credentials; undefined when it is gone. */
-  httpOf(nodeId: number): HttpTarget | undefined;
+  httpTargetOf(nodeId: number): HttpTarget | undefined;
   /** The directory of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
 }
@@ -35,7 +35,7 @@ export interface TestApiContext {
 export interface LocalBroker {
   readonly operations: BrokerOperations;
   /** True when the broker is ephemeral, or calls that destroy data or disrupt clients were enabled at startup. */
-  readonly allowsControl: boolean;
+  readonly allowsDisruptiveCalls: boolean;
   /** Runs the doctor on this broker. */
   findings(): Promise<readonly Finding[]>;
 }
@@ -75,5 +75,5 @@ export function nodeControlForRequest(context: TestApiContext, request: RouteReq
 export function permissionOf(context: TestApiContext): TestApiPermission {
   const cluster = findCluster(context);
   const { isForAll = false, key = '' } = (cluster && readTestApiPermission(cluster.layout)) ?? {};
-  return { isForAll: isForAll || context.localBroker?.allowsControl === true, key };
+  return { isForAll: isForAll || context.localBroker?.allowsDisruptiveCalls === true, key };
 }

@@ -28,7 +28,7 @@ const UNEXPECTED = {
 };
 
 /** The HTTP response for an error; undefined for an unexpected one. */
-function failureOf(error: unknown): { status: number; json: object } | undefined {
+function errorResponseOf(error: unknown): { status: number; json: object } | undefined {
   if (!(error instanceof Error)) return undefined;
   const defaultStatus = error instanceof ClusterError ? 422 : statusOf(error);
   if (defaultStatus === undefined) return undefined;
@@ -51,7 +51,7 @@ function failureOf(error: unknown): { status: number; json: object } | undefined
  * complete.
  */
 function errorTrailer(error: unknown): string {
-  return `\n${JSON.stringify(failureOf(error)?.json ?? UNEXPECTED)}\n`;
+  return `\n${JSON.stringify(errorResponseOf(error)?.json ?? UNEXPECTED)}\n`;
 }
 
 /** Responds with the handler's result as JSON, or with the error that it throws. */
@@ -63,7 +63,7 @@ export async function toHttpResult(handler: () => Promise<unknown>): Promise<Htt
       ? { jsonChunks: result.jsonChunks(), errorTrailer }
       : { json: result.buffered };
   } catch (error) {
-    const failure = failureOf(error);
+    const failure = errorResponseOf(error);
     if (failure === undefined) throw error;
     return failure;
   }

@@ -37,7 +37,7 @@ function bodyFields(call: TestApiCall, text: string): Readonly<Record<string, un
   } catch (error) {
     throw new HttpError(400, `the body is not JSON: ${messageOf(error)}`);
   }
-  if (isObject(fields)) return { ...fields, ...call.exactFields?.(text) };
+  if (isObject(fields)) return { ...fields, ...call.parseRawFields?.(text) };
   throw new HttpError(400, `the body must be a JSON object, received ${formatInput(fields)}`);
 }
 

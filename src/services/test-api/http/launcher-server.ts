@@ -38,7 +38,11 @@ export class LauncherServer {
     this.#options = options;
     // The cluster of `ottla exec` is ephemeral.
     const routes = testApiRoutes({ targetOf: () => target, permission: () => ({ isForAll: true, key: '' }) });
-    const calls: Mount = { owns: ({ path }) => isTestApiPath(path), access: 'everybody', handler: new Router(routes) };
+    const calls: Mount = {
+      matches: ({ path }) => isTestApiPath(path),
+      access: 'everybody',
+      handler: new Router(routes),
+    };
     const redirect = ({ path, query }: CheckedRequest) => {
       if (target.external !== undefined)
         throw new HttpError(404, needsOttlaBrokerError(target.external, 'this address').message);
@@ -47,14 +51,14 @@ export class LauncherServer {
       };
       return { status: 307, content: '', contentType: 'text/plain', headers };
     };
-    const others: Mount = { owns: () => true, access: 'everybody', handler: { handle: redirect } };
+    const others: Mount = { matches: () => true, access: 'everybody', handler: { handle: redirect } };
     this.#server = new HttpServer({
       clock,
       logger,
       allowedHosts: new Set(),
       scheme: keyStore === undefined ? 'http' : 'https',
       guard: { authorize: async (request, mount) => (mount === calls ? this.#authorize(request) : undefined) },
-      mountOf: async (request) => (calls.owns(request) ? calls : others),
+      mountOf: async (request) => (calls.matches(request) ? calls : others),
     });
   }
 

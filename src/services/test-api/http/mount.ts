@@ -37,7 +37,7 @@ export function testApiMount(context: TestApiContext): Mount {
     return [...testApiRoutes({ targetOf, permission }), brokerOperationRoute(operations, permission)];
   };
   return {
-    owns: ({ path }) => isTestApiPath(path) || path.startsWith(OPERATIONS_PATH),
+    matches: ({ path }) => isTestApiPath(path) || path.startsWith(OPERATIONS_PATH),
     access: ACCESS,
     handler: new Router(broker && localBroker ? routesOf(broker, localBroker) : []),
   };
@@ -84,7 +84,7 @@ function testClusterForRequest(context: TestApiContext, broker: BrokerView, requ
     const { localBroker } = context;
     if (id === node.nodeId && localBroker)
       return [{ id, operations: localOperations(localBroker.operations), findings: localBroker.findings }];
-    const other = context.httpOf(id);
+    const other = context.httpTargetOf(id);
     return other === undefined ? [] : [remoteBroker(id, async () => other)];
   };
   return {

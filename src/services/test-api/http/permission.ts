@@ -1,7 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { HttpError, type RequestHead } from '../../../http/route.ts';
 import type { TestApiPermission } from '../../../local/cluster/test-api-permission.ts';
-import { KEY_HEADER } from '../remote.ts';
+import { LAUNCHER_KEY_HEADER } from '../remote.ts';
 
 /** Compares in constant time. */
 export function isSameSecret(candidate: string, secret: string): boolean {
@@ -10,7 +10,7 @@ export function isSameSecret(candidate: string, secret: string): boolean {
 }
 
 export function hasLauncherKey({ headers }: RequestHead, key: string): boolean {
-  return key !== '' && isSameSecret(String(headers[KEY_HEADER] ?? ''), key);
+  return key !== '' && isSameSecret(String(headers[LAUNCHER_KEY_HEADER] ?? ''), key);
 }
 
 /** Throws HttpError 403 unless the caller may destroy data and disrupt clients. */

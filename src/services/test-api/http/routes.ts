@@ -5,7 +5,7 @@ import { credentialsOf } from '../../../http/authenticator.ts';
 import { HttpError, type Route, type RouteRequest, TEST_API_PATH } from '../../../http/route.ts';
 import type { TestApiPermission } from '../../../local/cluster/test-api-permission.ts';
 import type { BrokerOperations } from '../../../server/broker/operations.ts';
-import { invoke, type TestApiCall } from '../call.ts';
+import { invokeCall, type TestApiCall } from '../call.ts';
 import { CALLS } from '../calls.ts';
 import { OPERATION_NAMES, OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { uploadRoute } from '../seeds/upload-route.ts';
@@ -50,7 +50,7 @@ export function testApiRoutes({ targetOf, permission }: TestApiRoutesOptions): R
     const session = new TestApiSession(withCallerCredentials(targetOf(request), request));
     // Cancel any wait when the HTTP client disconnects.
     request.onClose(session.end);
-    return invoke(name, call, session, await inputOf(call, request));
+    return invokeCall(name, call, session, await inputOf(call, request));
   };
   const routes = Object.entries<TestApiCall>(CALLS).map(
     ([name, call]): Route => ({

@@ -3,7 +3,7 @@ import { jsonMembers } from '../../../common/base/text/json-members.ts';
 import { defineCall } from '../call.ts';
 import { arrayField, integerField, nameField, timeoutMs } from '../fields.ts';
 import { producerRecord, recordToWrite } from './fields.ts';
-import { allowStringRecords, exactRecords, storedRecord, streamedRecordList } from './json.ts';
+import { allowStringRecords, parseRecordsLossless, storedRecord, streamedRecordList } from './json.ts';
 import { RECORD_OVERHEAD_BYTES, sizeLimit } from './list-limit.ts';
 import { produce } from './produce.ts';
 import { readRecordChunks } from './read.ts';
@@ -31,10 +31,10 @@ export const RECORD_CALLS = {
     isDisruptive: false,
     fields: { topic, records: arrayField('The records, in their order.', recordToWrite) },
     output: v.object({ count: integerField('The number of written records.') }),
-    exactFields: (body) =>
+    parseRawFields: (body) =>
       Object.fromEntries(
         [...jsonMembers(body)].flatMap((member) =>
-          member.name === 'records' ? [['records', exactRecords(member.text)]] : [],
+          member.name === 'records' ? [['records', parseRecordsLossless(member.text)]] : [],
         ),
       ),
     bodySchema: allowStringRecords,

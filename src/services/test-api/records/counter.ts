@@ -4,15 +4,15 @@ import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { PartitionRange } from './partition-buffer.ts';
 import { hasOnlyGrown, isUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 import {
-  FETCH_BYTES,
-  FETCH_PARTITIONS,
+  FETCH_MAX_BYTES,
   type FetchedBatches,
+  MAX_FETCH_PARTITIONS,
   type ReaderPosition,
   type TopicReader,
 } from './topic-reader.ts';
 
 /** The number of records that {@link TopicRecordCounter.lastBatches} is sure to contain. */
-export const LAST_RECORDS = 5;
+export const LAST_RECORD_COUNT = 5;
 /** A fetch cannot wait for a topic that does not exist. */
 const TOPIC_POLL_MS = 2;
 /** Kept short, because a long poll on one leader delays the records from the others. */
@@ -21,7 +21,7 @@ const FETCH_WAIT_MS = 5;
 interface CountedPartition extends ReaderPosition {
   fetchOffset: number;
   /** The highest record timestamp so far. */
-  latestMs: number;
+  maxTimestampMs: number;
 }
 
 /** A batch, with the timestamp by which its last record sorts in the merged topic. */
@@ -65,7 +65,7 @@ export class TopicRecordCounter {
           fetchOffset < (offsets.partitions[partition]?.endOffset ?? 0);
         for (let behind = this.#partitions.filter(isBehind); behind.length > 0; behind = behind.filter(isBehind)) {
           if (this.count >= targetCount) break;
-          await this.#reader.fetch(behind.slice(0, FETCH_PARTITIONS), FETCH_BYTES);
+          await this.#reader.fetch(behind.slice(0, MAX_FETCH_PARTITIONS), FETCH_MAX_BYTES);
         }
         return offsets;
       } catch (error) {
@@ -84,7 +84,11 @@ export class TopicRecordCounter {
     const hasOneLeader = new Set(this.#offsets.partitions.map(({ leaderId }) => leaderId)).size === 1;
     try {
       await pollUntil({ clock, timeoutMs: POLL_MS, ...WITHOUT_PAUSE }, async () => {
-        const failure = await reader.tryFetch(this.#partitions, FETCH_BYTES, hasOneLeader ? POLL_MS : FETCH_WAIT_MS);
+        const failure = await reader.tryFetch(
+          this.#partitions,
+          FETCH_MAX_BYTES,
+          hasOneLeader ? POLL_MS : FETCH_WAIT_MS,
+        );
         if (failure !== undefined) await reader.client.sleep(FETCH_WAIT_MS);
         return failure !== undefined || this.count !== count;
       });
@@ -100,7 +104,7 @@ export class TopicRecordCounter {
       this.reset();
       this.#partitions = current.partitions.map(({ partition, startOffset }) => {
         const onFetched = (fetched: FetchedBatches): void => this.#add(state, fetched);
-        const state = { partition, fetchOffset: startOffset, latestMs: Number.NEGATIVE_INFINITY, onFetched };
+        const state = { partition, fetchOffset: startOffset, maxTimestampMs: Number.NEGATIVE_INFINITY, onFetched };
         return state;
       });
     }
@@ -108,23 +112,23 @@ export class TopicRecordCounter {
     return current;
   }
 
-  #add(state: CountedPartition, { bytes, starts, nextOffset }: FetchedBatches): void {
+  #add(state: CountedPartition, { bytes, batchPositions, nextOffset }: FetchedBatches): void {
     const { partition, fetchOffset } = state;
     const last = [...this.lastBatches];
-    for (const [i, at] of starts.entries()) {
-      const { latestMs } = state;
+    for (const [i, at] of batchPositions.entries()) {
+      const { maxTimestampMs } = state;
       const count = countFrom(fetchOffset, bytes, at);
       this.count += count;
-      state.latestMs = Math.max(latestMs, batch.maxTimestamp(bytes, at));
-      if (i < starts.length - LAST_RECORDS || count === 0) continue;
+      state.maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp(bytes, at));
+      if (i < batchPositions.length - LAST_RECORD_COUNT || count === 0) continue;
       const startOffset = Math.max(fetchOffset, batch.baseOffset(bytes, at));
       const endOffset = batch.lastOffset(bytes, at) + 1;
-      last.push({ partition, startOffset, endOffset, latestMs, count, sortTimestampMs: state.latestMs });
+      last.push({ partition, startOffset, endOffset, maxTimestampMs, count, sortTimestampMs: state.maxTimestampMs });
     }
     last.sort(
       (a, b) => b.sortTimestampMs - a.sortTimestampMs || b.partition - a.partition || b.endOffset - a.endOffset,
     );
-    this.lastBatches = last.slice(0, LAST_RECORDS);
+    this.lastBatches = last.slice(0, LAST_RECORD_COUNT);
     state.fetchOffset = nextOffset;
   }
 }

@@ -15,7 +15,7 @@ const isWellFormed = (text: unknown): boolean => typeof text !== 'string' || tex
 const WELL_FORMED = 'a string without an unpaired surrogate, which UTF-8 cannot encode';
 
 /** Any JSON value. It is converted to a string, bytes or null before validation. */
-function content(description: string): v.GenericSchema<unknown> {
+function contentField(description: string): v.GenericSchema<unknown> {
   return v.pipe(
     v.unknown(),
     v.check(isWellFormed, WELL_FORMED),
@@ -32,8 +32,8 @@ export const headerBytes = arrayField(
 );
 
 export const recordFields = objectOf({
-  key: v.optional(content('The key.')),
-  value: v.optional(content('The value.')),
+  key: v.optional(contentField('The key.')),
+  value: v.optional(contentField('The value.')),
   headers: v.optional(
     v.pipe(
       v.unknown(),
@@ -59,7 +59,7 @@ export const recordFields = objectOf({
 
 type CheckedRecord = v.InferOutput<typeof recordFields>;
 
-const PAIRS = [
+const EXCLUSIVE_FIELD_PAIRS = [
   ['key', 'keyBytes'],
   ['value', 'valueBytes'],
   ['headers', 'headerBytes'],
@@ -69,7 +69,10 @@ const PAIRS = [
 export const recordToWrite: v.GenericSchema<CheckedRecord> = v.pipe(
   recordFields,
   v.check(
-    (record) => PAIRS.every(([text, bytesField]) => record[text] === undefined || record[bytesField] === undefined),
+    (record) =>
+      EXCLUSIVE_FIELD_PAIRS.every(
+        ([text, bytesField]) => record[text] === undefined || record[bytesField] === undefined,
+      ),
     'a record with only one of key and keyBytes, of value and valueBytes, and of headers and headerBytes',
   ),
   v.description('A record. A string in its place is a record with this value.'),

@@ -9,7 +9,7 @@ import { base64Field, headerBytes } from './fields.ts';
 import type { ConsumedTestRecord } from './records.ts';
 
 /** Parses one record from valid JSON. Non-string keys, values and headers keep their source text. */
-function exactRecord(json: string): unknown {
+function parseRecordLossless(json: string): unknown {
   if (json.startsWith('"')) return { value: JSON.parse(json) };
   if (!json.startsWith('{')) return JSON.parse(json);
   const fields = Array.from(jsonMembers(json), ({ name, text }) => {
@@ -21,8 +21,10 @@ function exactRecord(json: string): unknown {
 }
 
 /** Parses a valid JSON array of records into the form that validation expects. */
-export function exactRecords(json: string): unknown {
-  return json.startsWith('[') ? Array.from(jsonMembers(json), ({ text }) => exactRecord(text)) : JSON.parse(json);
+export function parseRecordsLossless(json: string): unknown {
+  return json.startsWith('[')
+    ? Array.from(jsonMembers(json), ({ text }) => parseRecordLossless(text))
+    : JSON.parse(json);
 }
 
 /** Extends a body schema to allow a string as a record, as {@link parseRecordsLossless} does. */

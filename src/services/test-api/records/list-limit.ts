@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 const RESERVED_HEAP_BYTES = 8 * MIB;
 
 /** The memory limit for a list of records. */
-export interface ListLimit {
+export interface ListMemoryLimit {
   readonly maxBytes: number;
   bytesOf(record: RecordCursor): number;
   /** For the error message: a description of the limit, and how to avoid it. */
@@ -25,7 +25,7 @@ export function recordSizeBytes({ start, end }: RecordCursor): number {
 }
 
 /** A limit set by an HTTP caller. */
-export function sizeLimit(maxBytes: number): ListLimit {
+export function sizeLimit(maxBytes: number): ListMemoryLimit {
   return {
     maxBytes,
     bytesOf: recordSizeBytes,
@@ -60,7 +60,7 @@ function oldSpaceBytes(limitBytes: number): number {
 }
 
 /** The limit set by this process's heap. A larger list would crash the process. */
-export async function heapLimit(): Promise<ListLimit> {
+export async function heapLimit(): Promise<ListMemoryLimit> {
   const { getHeapStatistics } = await import('node:v8');
   const limitBytes = getHeapStatistics().heap_size_limit;
   const maxBytes = Math.max(oldSpaceBytes(limitBytes) - RESERVED_HEAP_BYTES, RESERVED_HEAP_BYTES);
@@ -73,7 +73,7 @@ export async function heapLimit(): Promise<ListLimit> {
 }
 
 /** @param count the number of records at which the limit was exceeded */
-export function listTooLargeError(topic: string, count: number, { name, hint }: ListLimit): KafkaError {
+export function listTooLargeError(topic: string, count: number, { name, hint }: ListMemoryLimit): KafkaError {
   const text = `${topic} is too large for one list: its first ${count} records need more than ${name}`;
   return new KafkaError('MESSAGE_TOO_LARGE', `${text}; give a limit, or ${hint}`);
 }

@@ -1,12 +1,12 @@
 import type { RecordCursor } from '../../../common/records/record-cursor.ts';
 import { recordSizeBytes } from './list-limit.ts';
 import { PartitionBuffer, type PartitionRange } from './partition-buffer.ts';
-import { FETCH_BYTES, FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
+import { FETCH_MAX_BYTES, MAX_FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
 
 /** The memory budget, split equally among the partition buffers. */
-const SHARED_BYTES = 6 * 1024 * 1024;
+const TOTAL_BUDGET_BYTES = 6 * 1024 * 1024;
 /** Extra memory for the most recent oversized batches, whose records are often consecutive in the merge. */
-const SPARE_BYTES = 2 * 1024 * 1024;
+const OVERSIZED_BUDGET_BYTES = 2 * 1024 * 1024;
 /** The record bytes per step. Beyond this, their JSON goes to V8's large object space, which is freed later. */
 const STEP_BYTES = 16 * 1024;
 
@@ -37,7 +37,7 @@ export class PartitionMerger {
     this.#reader = reader;
     this.#limit = limit;
     const nonEmpty = ranges.filter(({ startOffset, endOffset }) => startOffset < endOffset);
-    this.#budgetBytes = Math.min(FETCH_BYTES, Math.ceil(SHARED_BYTES / nonEmpty.length));
+    this.#budgetBytes = Math.min(FETCH_MAX_BYTES, Math.ceil(TOTAL_BUDGET_BYTES / nonEmpty.length));
     this.#buffers = nonEmpty.map((range) => new PartitionBuffer(range, this.#budgetBytes, this.#enforceBudget));
   }
 
@@ -68,8 +68,8 @@ export class PartitionMerger {
 
   async #begin(): Promise<void> {
     this.#hasBegun = true;
-    for (let i = 0; i < this.#buffers.length; i += FETCH_PARTITIONS)
-      await this.#fetch(this.#buffers.slice(i, i + FETCH_PARTITIONS));
+    for (let i = 0; i < this.#buffers.length; i += MAX_FETCH_PARTITIONS)
+      await this.#fetch(this.#buffers.slice(i, i + MAX_FETCH_PARTITIONS));
     this.#buffers.sort(compare);
   }
 
@@ -83,7 +83,7 @@ export class PartitionMerger {
     const { bufferedBytes } = buffer;
     if (bufferedBytes <= this.#budgetBytes) return;
     for (const other of this.#oversized.keys()) {
-      if (this.#oversizedBytes + bufferedBytes <= SPARE_BYTES) break;
+      if (this.#oversizedBytes + bufferedBytes <= OVERSIZED_BUDGET_BYTES) break;
       other.shrink();
       this.#untrack(other);
     }

@@ -10,7 +10,7 @@ export interface PartitionRange {
   readonly startOffset: number;
   readonly endOffset: number;
   /** The highest timestamp of the preceding records, when the range does not begin at the log start offset. */
-  readonly latestMs?: number;
+  readonly maxTimestampMs?: number;
 }
 
 /**
@@ -35,18 +35,18 @@ export class PartitionBuffer implements ReaderPosition {
   #firstOffset = 0;
   #bytes: Buffer = EMPTY_BUFFER;
   /** The positions of the unopened batches in `#bytes`, the next one last. */
-  #starts: number[] = [];
+  #batchPositions: number[] = [];
   #batchPosition = 0;
 
   /** @param onBatch called after opening a batch, when the buffer may exceed its memory budget */
   constructor(
-    { partition, startOffset, endOffset, latestMs }: PartitionRange,
+    { partition, startOffset, endOffset, maxTimestampMs }: PartitionRange,
     budgetBytes: number,
     onBatch: (buffer: PartitionBuffer) => void,
   ) {
     this.partition = partition;
     this.fetchOffset = startOffset;
-    this.sortTimestampMs = latestMs ?? Number.NEGATIVE_INFINITY;
+    this.sortTimestampMs = maxTimestampMs ?? Number.NEGATIVE_INFINITY;
     this.#endOffset = endOffset;
     this.#budgetBytes = budgetBytes;
     this.#onBatch = onBatch;
@@ -61,11 +61,11 @@ export class PartitionBuffer implements ReaderPosition {
     return this.#bytes.length + (this.cursor.buffer === this.#bytes ? 0 : this.cursor.buffer.length);
   }
 
-  onFetched({ bytes, starts, nextOffset }: FetchedBatches): void {
+  onFetched({ bytes, batchPositions, nextOffset }: FetchedBatches): void {
     this.#firstOffset = this.fetchOffset;
     this.fetchOffset = nextOffset;
-    this.#starts = starts.toReversed();
-    const [last] = this.#starts;
+    this.#batchPositions = batchPositions.toReversed();
+    const [last] = this.#batchPositions;
     if (last !== undefined) {
       const sizeBytes = last + batch.batchSizeBytes(bytes, last);
       this.#bytes = sizeBytes <= this.#budgetBytes ? this.#allocate(sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
@@ -83,7 +83,7 @@ export class PartitionBuffer implements ReaderPosition {
         if (cursor.offset >= this.#firstOffset) break;
         continue;
       }
-      const at = this.#starts.pop();
+      const at = this.#batchPositions.pop();
       if (at === undefined) {
         this.#release();
         return;
@@ -128,7 +128,7 @@ export class PartitionBuffer implements ReaderPosition {
   #release(): void {
     this.hasRecord = false;
     this.#bytes = EMPTY_BUFFER;
-    this.#starts = [];
+    this.#batchPositions = [];
     this.cursor.release();
   }
 }

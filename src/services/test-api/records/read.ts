@@ -2,7 +2,7 @@
 import type { TestApiSession } from '../session.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import { TopicRecordCounter } from './counter.ts';
-import { heapLimit, type ListLimit, listTooLargeError, recordSizeBytes } from './list-limit.ts';
+import { heapLimit, type ListMemoryLimit, listTooLargeError, recordSizeBytes } from './list-limit.ts';
 import { PartitionMerger } from './merge.ts';
 import { ConsumedTestRecord } from './records.ts';
 import { ignoreUnknownTopic, TopicChangedError } from './topic-offsets.ts';
@@ -20,7 +20,7 @@ export interface ReadRequest {
   /** Reads only the first this many records. */
   readonly limit?: number | undefined;
   /** When set, the total size is checked against it before the first record is yielded. */
-  readonly listLimit?: ListLimit | undefined;
+  readonly listLimit?: ListMemoryLimit | undefined;
 }
 
 /** Lazily yields the records in timestamp order, in non-empty chunks. Throws KafkaError. */
@@ -83,7 +83,7 @@ async function* readOnce(
 }
 
 /** Measures the records without retaining them, and throws as soon as the limit is exceeded. */
-async function checkListLimit(topic: string, merge: PartitionMerger, listLimit: ListLimit): Promise<void> {
+async function checkListLimit(topic: string, merge: PartitionMerger, listLimit: ListMemoryLimit): Promise<void> {
   let sizeBytes = 0;
   while (!merge.isFinished) {
     await merge.step((cursor) => {

@@ -23,11 +23,11 @@ import { listOwnedTopics } from '../external-cluster/ownership.ts';
 import { callBroker } from '../force/brokers.ts';
 import type { TestApiSession } from '../session.ts';
 
-const POLICY = 'cleanup.policy';
+const CLEANUP_POLICY = 'cleanup.policy';
 const POLL_MS = 2;
 const RETRY_MS = 20;
 /** A crashed follower leaves the ISR within this time. */
-const CATCH_UP_MS = 30_000;
+const CATCH_UP_TIMEOUT_MS = 30_000;
 /** A paused broker does not respond, and catches up with its leaders when it resumes. */
 const OPERATION_TIMEOUT_MS = 2500;
 
@@ -47,7 +47,7 @@ export async function advanceLogStartOffsets(
   await Promise.all(
     target.brokers().map(async ({ id, operations }) => {
       let error: Partial<KafkaError> | undefined;
-      const hasCompleted = await pollUntil({ clock, timeoutMs: CATCH_UP_MS, pauseMs: POLL_MS }, async () => {
+      const hasCompleted = await pollUntil({ clock, timeoutMs: CATCH_UP_TIMEOUT_MS, pauseMs: POLL_MS }, async () => {
         error = await callBroker(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).then(
           () => undefined,
           (failure: Partial<KafkaError>) => failure,
@@ -80,7 +80,7 @@ async function findNonEmpty(client: KafkaClient, topics: TopicIds): Promise<NonE
 
 /** Empties the topics that this test run owns in the external cluster (OTTLA_USE), optionally only the named ones. */
 export function removeOwnedRecords(session: TestApiSession, names?: readonly string[]): Promise<void> {
-  return removeByProtocol(session, async (client) => {
+  return removeWithDeleteRecords(session, async (client) => {
     const ownedTopics = [...((await listOwnedTopics(client, session.target)) ?? [])];
     return new Map(ownedTopics.filter(([name]) => names?.includes(name) !== false));
   });
@@ -97,20 +97,20 @@ export async function removeRecords(session: TestApiSession, client: KafkaClient
     ({ topic, partition }) => !appliedBrokerIds.has(client.metadata.leader(topic, partition)?.id ?? -1),
   );
   const names = rest.map(({ topic }) => topic);
-  if (rest.length > 0) await removeByProtocol(session, (noRetryClient) => topicIdsOf(noRetryClient, names));
+  if (rest.length > 0) await removeWithDeleteRecords(session, (noRetryClient) => topicIdsOf(noRetryClient, names));
 }
 
-type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
+type TopicIdLookup = (client: KafkaClient) => Promise<TopicIds>;
 
 /**
  * DeleteRecords and config changes identify a topic only by name, so the topic id is checked right before each request
  * and each retry.
  */
-function removeByProtocol(session: TestApiSession, topicsOf: TopicsOf): Promise<void> {
+function removeWithDeleteRecords(session: TestApiSession, lookUpTopicIds: TopicIdLookup): Promise<void> {
   const isTransient = (error: unknown): boolean =>
-    hasName(error, 'POLICY_VIOLATION') || hasName(error, 'OFFSET_OUT_OF_RANGE');
+    hasErrorName(error, 'POLICY_VIOLATION') || hasErrorName(error, 'OFFSET_OUT_OF_RANGE');
   return session.withClient(
-    (client) => withRetries(client, () => tryRemoval(client, topicsOf), isTransient),
+    (client) => withRetries(client, () => tryRemoval(client, lookUpTopicIds), isTransient),
     [['retries', '0']],
   );
 }
@@ -121,7 +121,7 @@ async function withRetries(
   action: () => Promise<void>,
   isTransient = (_error: unknown): boolean => false,
 ): Promise<void> {
-  const polling = client.polling(client.config.defaultApiTimeoutMs, RETRY_MS);
+  const polling = client.pollOptions(client.config.defaultApiTimeoutMs, RETRY_MS);
   let lastError: unknown;
   const isDone = await pollUntil(polling, () =>
     action().then(
@@ -135,35 +135,35 @@ async function withRetries(
   if (!isDone) throw lastError;
 }
 
-function hasName(error: unknown, errorName: string): boolean {
+function hasErrorName(error: unknown, errorName: string): boolean {
   return error instanceof KafkaError && error.errorName === errorName;
 }
 
-async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void> {
-  let nonEmpty = await findNonEmpty(client, await topicsOf(client));
-  const check = async (): Promise<void> => {
-    const currentIds = nonEmpty.length === 0 ? undefined : await topicsOf(client);
+async function tryRemoval(client: KafkaClient, lookUpTopicIds: TopicIdLookup): Promise<void> {
+  let nonEmpty = await findNonEmpty(client, await lookUpTopicIds(client));
+  const dropRecreatedTopics = async (): Promise<void> => {
+    const currentIds = nonEmpty.length === 0 ? undefined : await lookUpTopicIds(client);
     nonEmpty = nonEmpty.filter(({ topic, topicId }) => currentIds?.get(topic) === topicId);
   };
   /** Leaves in `nonEmpty` the partitions whose deletion was rejected because they are compacted. */
   const remove = async (): Promise<KafkaError | undefined> => {
-    await check();
+    await dropRecreatedTopics();
     const logs = nonEmpty.map((found) => ({ ...found, endOffset: found.offset }));
     const results = await purgePartitions({ client }, logs);
     const reports = logs.map((log) => {
       const result = results.get(nameOfPartition(log)) ?? { outcome: 'done' };
       return resourceReport({ client }, 'topic', log.topic, 'emptied', result);
     });
-    throwUnlessDone(reports, (failure) => hasName(failure, 'POLICY_VIOLATION'));
+    throwUnlessDone(reports, (failure) => hasErrorName(failure, 'POLICY_VIOLATION'));
     nonEmpty = nonEmpty.filter((_, i) => reports[i]?.outcome !== 'done');
     return reports.find(({ failure }) => failure !== undefined)?.failure;
   };
   if ((await remove()) === undefined) return;
   // Kafka does not delete records of topics that are only compacted, so `delete` is added to their policy for a moment.
-  const policies = await policiesOf(client, [...new Set(nonEmpty.map(({ topic }) => topic))]);
-  await check();
+  const policies = await policyRestoreOps(client, [...new Set(nonEmpty.map(({ topic }) => topic))]);
+  await dropRecreatedTopics();
   const changed = new Map(nonEmpty.flatMap(({ topic, topicId }) => (policies.has(topic) ? [[topic, topicId]] : [])));
-  const ops = [{ name: POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
+  const ops = [{ name: CLEANUP_POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
   try {
     await alterConfigsAndWait(client, new Map(Array.from(changed.keys(), (topic) => [topic, ops])));
     // A broker reports a new config shortly before its logs apply it.
@@ -179,7 +179,7 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
     });
     if (rejection !== undefined) throw rejection;
   } finally {
-    await restorePolicies(client, topicsOf, changed, policies);
+    await restorePolicies(client, lookUpTopicIds, changed, policies);
   }
 }
 
@@ -187,15 +187,15 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
  * The operations that restore the current policies. A policy with `delete` is skipped: a concurrent call added it, and
  * will revert it.
  */
-async function policiesOf(client: KafkaClient, topics: readonly string[]): Promise<Map<string, AlterConfigOp>> {
+async function policyRestoreOps(client: KafkaClient, topics: readonly string[]): Promise<Map<string, AlterConfigOp>> {
   const resources = topics.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
   const policies = new Map<string, AlterConfigOp>();
-  for (const { resource, error, entries } of await describeConfigs(client, resources, { names: [POLICY] })) {
+  for (const { resource, error, entries } of await describeConfigs(client, resources, { names: [CLEANUP_POLICY] })) {
     if (error !== undefined) throw error;
     const { source, value = null } = entries[0] ?? {};
     const isTopicOverride = source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
     const op = isTopicOverride ? { op: AlterConfigOpType.SET, value } : { op: AlterConfigOpType.DELETE, value: null };
-    if (value?.includes('delete') === false) policies.set(resource.name, { name: POLICY, ...op });
+    if (value?.includes('delete') === false) policies.set(resource.name, { name: CLEANUP_POLICY, ...op });
   }
   return policies;
 }
@@ -203,13 +203,13 @@ async function policiesOf(client: KafkaClient, topics: readonly string[]): Promi
 /** Retries, because otherwise the next attempt would take the temporary policy for the original one. */
 async function restorePolicies(
   client: KafkaClient,
-  topicsOf: TopicsOf,
+  lookUpTopicIds: TopicIdLookup,
   changed: TopicIds,
   policies: ReadonlyMap<string, AlterConfigOp>,
 ): Promise<void> {
   if (changed.size === 0) return;
   await withRetries(client, async () => {
-    const currentIds = await topicsOf(client);
+    const currentIds = await lookUpTopicIds(client);
     const remaining = [...policies].filter(
       ([topic]) => changed.has(topic) && currentIds.get(topic) === changed.get(topic),
     );

@@ -17,21 +17,21 @@ import { openDecoder } from './schemas.ts';
 import { ignoreUnknownTopic, readTopicOffsets, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 
 /** The size of a response, unless its first batch is larger. */
-export const FETCH_BYTES = 512 * 1024;
+export const FETCH_MAX_BYTES = 512 * 1024;
 /** The number of partitions in one fetch of a read. */
-export const FETCH_PARTITIONS = 100;
+export const MAX_FETCH_PARTITIONS = 100;
 /** The leader of a new topic may not serve it yet. */
 const RETRY_MS = 5;
 const MAX_RETRY_MS = 100;
 /** After this time the metadata is refreshed, in case the partition has a new leader. */
-const CONNECT_MS = 500;
+const CONNECT_TIMEOUT_MS = 500;
 
 /** The committed batches that a fetch has found in one partition. */
 export interface FetchedBatches {
   /** Reused by the next response. */
   readonly bytes: Buffer;
   /** The positions of the batches in `bytes`. The first one may begin before the offset that was asked for. */
-  readonly starts: readonly number[];
+  readonly batchPositions: readonly number[];
   readonly nextOffset: number;
 }
 
@@ -107,9 +107,9 @@ export class TopicReader {
       first.onFetched(fetched);
     };
     let failure: unknown;
-    const pauseMs = (pauses: number): number => Math.min(RETRY_MS * 2 ** pauses, MAX_RETRY_MS);
-    await pollUntil(this.client.polling(this.client.config.defaultApiTimeoutMs, pauseMs), async (_, pauses) => {
-      if (pauses > 0) await this.#checkUnchanged(partition, fetchOffset);
+    const pauseMs = (retries: number): number => Math.min(RETRY_MS * 2 ** retries, MAX_RETRY_MS);
+    await pollUntil(this.client.pollOptions(this.client.config.defaultApiTimeoutMs, pauseMs), async (_, retries) => {
+      if (retries > 0) await this.#checkUnchanged(partition, fetchOffset);
       failure = await this.tryFetch([{ partition, fetchOffset, onFetched }, ...others.splice(0)], partitionMaxBytes, 0);
       return isServed;
     });
@@ -150,9 +150,14 @@ export class TopicReader {
     const { topic, client } = this;
     if (leaderId < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `a partition of ${topic} has no leader`);
     const { topicId } = this.#offsets;
-    const connection = await client.assignNode(leaderId, this.#session.clock.nowMs() + CONNECT_MS, 'fetch');
+    const connection = await client.assignNode(leaderId, this.#session.clock.nowMs() + CONNECT_TIMEOUT_MS, 'fetch');
     const fetches = leaderPositions.map(({ partition, fetchOffset }) => ({ topic, topicId, partition, fetchOffset }));
-    const limits = { maxBytes: FETCH_BYTES, partitionMaxBytes, maxWaitMs, timeoutMs: client.config.requestTimeoutMs };
+    const limits = {
+      maxBytes: FETCH_MAX_BYTES,
+      partitionMaxBytes,
+      maxWaitMs,
+      timeoutMs: client.config.requestTimeoutMs,
+    };
     await fetchOnce(connection, fetches, { ...limits, mode: 'committed' }, (result) =>
       this.#deliver(result, leaderPositions),
     );
@@ -185,13 +190,13 @@ export class TopicReader {
     if (complete instanceof KafkaError) throw complete;
     const { records: bytes, nextOffset } = complete;
     const filter = new BatchFilter(data.abortedTransactions ?? []);
-    const starts: number[] = [];
+    const batchPositions: number[] = [];
     for (const at of batch.batchesIn(bytes)) {
       checkBatch(name, bytes, at, true);
       const isWanted = batch.recordCount(bytes, at) > 0 && batch.lastOffset(bytes, at) >= fetchOffset;
-      if (filter.hasVisibleRecords(bytes, at) && isWanted) starts.push(at);
+      if (filter.hasVisibleRecords(bytes, at) && isWanted) batchPositions.push(at);
     }
-    if (nextOffset > fetchOffset) position.onFetched({ bytes, starts, nextOffset });
+    if (nextOffset > fetchOffset) position.onFetched({ bytes, batchPositions, nextOffset });
   }
 
   /** Decodes schema-encoded records in place. */

@@ -1,11 +1,11 @@
 /** Waits until a topic has a given number of records, counting them without decoding. */
 
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
-import { waitText } from '../../../common/base/text/durations.ts';
+import { formatWaitTime } from '../../../common/base/text/durations.ts';
 import { formatInput } from '../options.ts';
 import type { TestApiSession } from '../session.ts';
-import { waitUntil, withSimilarTopic } from '../waiting.ts';
-import { type CountedBatch, LAST_RECORDS, TopicRecordCounter } from './counter.ts';
+import { rethrowWithTopicHint, waitUntil } from '../waiting.ts';
+import { type CountedBatch, LAST_RECORD_COUNT, TopicRecordCounter } from './counter.ts';
 import { PartitionMerger } from './merge.ts';
 import type { PartitionRange } from './partition-buffer.ts';
 import { ConsumedTestRecord } from './records.ts';
@@ -36,26 +36,26 @@ export function waitForCount(
   let describedBatches: readonly CountedBatch[] | undefined;
   let isEmpty = false;
   const finalPollsFromMs = session.clock.monotonicMs() + timeoutMs - 2 * POLL_MS;
-  let hasEarlierRecords = false;
+  let hasStaleCount = false;
   const waiting = waitUntil(session, {
     client: reader,
     timeoutMs,
     about: { topic },
     timeoutMessage() {
       const hint = reader.unstablePartitions.size > 0 ? '; an open transaction holds back further records' : '';
-      return `${reader.leaderlessMessage ?? statusText ?? progressText()} after ${waitText(timeoutMs)}, expected ${count}${hint}`;
+      return `${reader.leaderlessMessage ?? statusText ?? progressText()} after ${formatWaitTime(timeoutMs)}, expected ${count}${hint}`;
     },
     async attempt() {
       let offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
-      const mayEnd = counter.count >= count || session.clock.monotonicMs() > finalPollsFromMs;
-      if (mayEnd && hasEarlierRecords) {
+      const mayBeLastPoll = counter.count >= count || session.clock.monotonicMs() > finalPollsFromMs;
+      if (mayBeLastPoll && hasStaleCount) {
         // Only a recount shows whether compaction has removed records that an earlier poll counted.
         counter.reset();
         offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
       }
       if (offsets !== undefined && counter.count >= count) return offsets;
       isEmpty = counter.count === 0;
-      hasEarlierRecords = !isEmpty;
+      hasStaleCount = !isEmpty;
       if (offsets === undefined) statusText = `there is no topic ${topic}`;
       else if (describedBatches !== counter.lastBatches) statusText = await describe(reader, counter);
       describedBatches = offsets && counter.lastBatches;
@@ -63,7 +63,7 @@ export function waitForCount(
       return undefined;
     },
   });
-  return waiting.catch((error) => (isEmpty ? withSimilarTopic(session, topic, error) : Promise.reject(error)));
+  return waiting.catch((error) => (isEmpty ? rethrowWithTopicHint(session, topic, error) : Promise.reject(error)));
 }
 
 async function describe(reader: TopicReader, { count, lastBatches }: TopicRecordCounter): Promise<string> {
@@ -87,7 +87,7 @@ async function lastRecords(reader: TopicReader, lastBatches: readonly CountedBat
   const records: ConsumedTestRecord[] = [];
   while (!merge.isFinished) {
     await merge.step((cursor, partition) => {
-      if (merge.count > count - LAST_RECORDS) records.push(new ConsumedTestRecord(cursor, partition));
+      if (merge.count > count - LAST_RECORD_COUNT) records.push(new ConsumedTestRecord(cursor, partition));
     });
   }
   await reader.decode(records);

@@ -43,7 +43,7 @@ export const SEED_CALLS = {
     }),
     bodySchema: seedBodySchema,
     // The seed parser validates the raw body, as it does a file.
-    exactFields(body) {
+    parseRawFields(body) {
       const names = Array.from(jsonMembers(body), (member) => member.name);
       if (names.length === 1 && names[0] === 'source') return {};
       return { topics: undefined, schemas: undefined, groups: undefined, source: { text: body } };

@@ -8,7 +8,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
-import { type ClearOptions, clearWith } from '../clear.ts';
+import { type ClearOptions, clearData } from '../clear.ts';
 import { checkOwnedGroups } from '../external-cluster/owned-groups.ts';
 import { claimTopics } from '../external-cluster/ownership.ts';
 import type { TestApiSession } from '../session.ts';
@@ -189,7 +189,7 @@ export async function reseed(
     );
     const failed = (outcome: string) => rethrowWithContext(session, outcome, '. Reseed again');
     await withPendingMarker(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
-      await clearWith(session, client, { ...options, keepsFaults });
+      await clearData(session, client, { ...options, keepsFaults });
       await restoreTopicSpecs(client, target, specs).catch(failed('the records are cleared, but no seed is written'));
       for (const [i, seed] of seeds.entries()) {
         await planSeed(session, client, seed, { skipsTopicCheck: true, counts: counts[i] })

@@ -34,10 +34,10 @@ const MAX_WAIT_MS = 600_000;
 /** Waits until no other node is running the pending operation, and returns its marker if it is still there. */
 async function awaitAbandonedMarker({ target, clock }: TestApiSession): Promise<PendingMarker | undefined> {
   await pollUntil({ clock, timeoutMs: MAX_WAIT_MS, pauseMs: 50 }, () => {
-    const { pid = process.pid, untilMs = 0 } = readPendingMarker(target) ?? {};
+    const { pid = process.pid, activeUntilMs = 0 } = readPendingMarker(target) ?? {};
     return (
       pid === process.pid ||
-      Math.abs(clock.nowMs() - untilMs) > HEARTBEAT_TIMEOUT_MS ||
+      Math.abs(clock.nowMs() - activeUntilMs) > HEARTBEAT_TIMEOUT_MS ||
       identifyProcess(pid) === undefined
     );
   });
@@ -50,11 +50,11 @@ async function awaitAbandonedMarker({ target, clock }: TestApiSession): Promise<
  */
 async function reasonNotToResume(
   session: TestApiSession,
-  { left: contentDigest, untilMs }: PendingMarker,
+  { left: contentDigest, activeUntilMs }: PendingMarker,
 ): Promise<string | undefined> {
   const { kind, nodes, idleSinceMs = Infinity, brokers } = session.target;
   const reason = `the ${kind} has run on since, and later changes would be lost`;
-  if (nodes !== undefined) return contentDigest === undefined && idleSinceMs <= untilMs ? undefined : reason;
+  if (nodes !== undefined) return contentDigest === undefined && idleSinceMs <= activeUntilMs ? undefined : reason;
   if (!(await brokers()[0]?.operations.health())?.isOnlyBroker) return 'other brokers may have run on since';
   // With a single broker the operation runs in the broker's process, so both ended together.
   if (contentDigest === undefined) return undefined;
@@ -95,11 +95,11 @@ export function resumeAtStartup(session: TestApiSession, startedMs: number): Pro
   return withClusterLock(session, async () => {
     const pending = await awaitAbandonedMarker(session);
     if (pending === undefined) return [];
-    const { work: operation, untilMs } = pending;
+    const { work: operation, activeUntilMs } = pending;
     if (operation === undefined) return [interruptedMessage(pending, 'its progress file is damaged')];
     let isSafe = false;
     try {
-      const topic = await topicWrittenBetween(session, operation, untilMs, startedMs);
+      const topic = await topicWrittenBetween(session, operation, activeUntilMs, startedMs);
       if (topic !== undefined)
         return [interruptedMessage(pending, `the topic ${topic} has received other records since`)];
       const reason = operation.kind === 'seed' ? undefined : await reasonNotToResume(session, pending);

@@ -78,7 +78,7 @@ export function seed(session: TestApiSession, input: SeedSource): Promise<SeedRe
     const resumeFrom = isSame ? before.unfinished : undefined;
     if (before !== undefined && !isSame)
       await checkReplaceable(client, await openPreviousVersion(target, before), parsed);
-    const options = { resumeFrom, fillsOnlyEmpty: before !== undefined && resumeFrom === undefined };
+    const options = { resumeFrom, skipsNonEmptyTopics: before !== undefined && resumeFrom === undefined };
     const plan = await planSeed(session, client, parsed, options);
     const pending = readPendingMarker(target);
     const interruptedWarning =
@@ -108,7 +108,7 @@ export function seed(session: TestApiSession, input: SeedSource): Promise<SeedRe
  * Returns warnings, including one when topics or groups that an earlier startup wrote have changed in the seed. Throws
  * KafkaError.
  */
-export function seedAtStart(session: TestApiSession, input: SeedSource): Promise<readonly string[]> {
+export function seedAtStartup(session: TestApiSession, input: SeedSource): Promise<readonly string[]> {
   const { target } = session;
   return withSeed(session, input, async (client, source) => {
     const find = () => readSeedStore(target).seeds.find(isVersionOf({ origin: 'start', source }));

@@ -6,7 +6,7 @@ const base64 = (view: ArrayBufferView): string =>
   Buffer.from(view.buffer, view.byteOffset, view.byteLength).toString('base64');
 
 /** Throws KafkaError INVALID_REQUEST for a value that JSON would change or lose. */
-function exactJson(value: unknown): string {
+function stringifyLossless(value: unknown): string {
   const throwInvalid = (name: string, problem: string): never => {
     throw new KafkaError('INVALID_REQUEST', `the seed has ${problem}${name === '' ? '' : ` in ${name}`}`);
   };
@@ -30,7 +30,7 @@ function exactJson(value: unknown): string {
 function headerOf([name, value]: [string, unknown]): object {
   if (value === null || value === undefined) return { name, value: null };
   if (ArrayBuffer.isView(value)) return { name, value: base64(value) };
-  return { name, value: base64(Buffer.from(typeof value === 'string' ? value : exactJson(value))) };
+  return { name, value: base64(Buffer.from(typeof value === 'string' ? value : stringifyLossless(value))) };
 }
 
 function serializableRecord(record: unknown): unknown {
@@ -56,7 +56,10 @@ function serializableTopic(topic: unknown): unknown {
 /** The seed as JSON. Throws KafkaError INVALID_REQUEST. */
 export function seedJson(seed: unknown): string {
   if (!isObject(seed))
-    throw new KafkaError('INVALID_REQUEST', `a seed is the path of a file or an object, received ${exactJson(seed)}`);
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `a seed is the path of a file or an object, received ${stringifyLossless(seed)}`,
+    );
   const { topics } = seed;
-  return exactJson(Array.isArray(topics) ? { ...seed, topics: topics.map(serializableTopic) } : seed);
+  return stringifyLossless(Array.isArray(topics) ? { ...seed, topics: topics.map(serializableTopic) } : seed);
 }

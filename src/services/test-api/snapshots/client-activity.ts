@@ -15,14 +15,14 @@ import { RESTORE_TIMEOUT_MS } from './types.ts';
 const POLL_MS = 5;
 const SLOW_POLL_MS = 25;
 /** The time without a new record or commit after which the wait ends, unless an application is processing a record. */
-const QUIET_MS = 1000;
+const NO_PROGRESS_TIMEOUT_MS = 1000;
 /**
  * The same limit while an application is processing a record, when the caller gave no timeout. Jest times out a hook
  * after 5 s.
  */
-export const DEFAULT_PROCESSING_MS = 3500;
+export const DEFAULT_PROCESSING_TIMEOUT_MS = 3500;
 /** Members learn of a rebalance with their next heartbeat, by default after up to 5 s. */
-const REBALANCE_MS = 6000;
+const REBALANCE_WAIT_MS = 6000;
 /** An application may commit before its producer has sent the results. Kafka's producer waits 5 ms by default. */
 const LINGER_MS = 25;
 /** After this many timed-out waits, a group is no longer waited for, even when it has committed in between. */
@@ -80,40 +80,41 @@ export async function awaitIdle(
     lags.size > 0 || isRebalancing || hasTransactions;
   let activity = await read(false);
   if (!isBusy(activity) && !activity.isSettling) return activity.lags;
-  const processingMs = timeoutMs ?? DEFAULT_PROCESSING_MS;
+  const processingTimeoutMs = timeoutMs ?? DEFAULT_PROCESSING_TIMEOUT_MS;
   const stalls = (readCached(target, 'stalls', '') ?? []) as readonly Stall[];
   const stallOf = ({ groupId, members }: ProcessingGroup): Stall | undefined =>
     stalls.find((stall) => stall.groupId === groupId && stall.members === members);
   const mayFinish = (group: ProcessingGroup): boolean => {
     const { waitedMs = 0, commits, count = 0 } = stallOf(group) ?? {};
-    return waitedMs < processingMs || (commits !== group.commits && count < MAX_STALLS);
+    return waitedMs < processingTimeoutMs || (commits !== group.commits && count < MAX_STALLS);
   };
   let lastProgressMs = clock.monotonicMs();
   /** Undefined until there has been no progress for a while. */
   let processingGroups: readonly ProcessingGroup[] | undefined;
-  const polling = (await context.client()).polling(timeoutMs ?? RESTORE_TIMEOUT_MS, () =>
+  const polling = (await context.client()).pollOptions(timeoutMs ?? RESTORE_TIMEOUT_MS, () =>
     processingGroups ? SLOW_POLL_MS : POLL_MS,
   );
-  await pollUntil(polling, async (_, pauses) => {
+  await pollUntil(polling, async (_, pollIndex) => {
     const before = activity;
     // Only a read that began after a quiet period proves that there was no progress in it.
-    const readMs = pauses > 0 ? clock.monotonicMs() : lastProgressMs;
-    if (pauses > 0) activity = await read(true);
+    const readMs = pollIndex > 0 ? clock.monotonicMs() : lastProgressMs;
+    if (pollIndex > 0) activity = await read(true);
     if (activity.progress !== before.progress || activity.isRebalancing !== before.isRebalancing) {
       const finished = processingGroups?.filter(({ groupId }) => !activity.lags.has(groupId)) ?? [];
       warnOfAutoCommit(context, finished, clock.monotonicMs() - lastProgressMs);
       [lastProgressMs, processingGroups] = [clock.monotonicMs(), undefined];
     }
     const idleMs = readMs - lastProgressMs;
-    if (idleMs < (isBusy(activity) ? (activity.isRebalancing ? REBALANCE_MS : QUIET_MS) : LINGER_MS)) return false;
+    if (idleMs < (isBusy(activity) ? (activity.isRebalancing ? REBALANCE_WAIT_MS : NO_PROGRESS_TIMEOUT_MS) : LINGER_MS))
+      return false;
     processingGroups ??= activity.lags.size === 0 ? [] : (await activity.findProcessingGroups()).filter(mayFinish);
-    return processingGroups.length === 0 || idleMs >= processingMs;
+    return processingGroups.length === 0 || idleMs >= processingTimeoutMs;
   });
   // A group that made progress for most of the time is just slow, not stalled.
-  const isStalled = clock.monotonicMs() - lastProgressMs >= processingMs / 2;
+  const isStalled = clock.monotonicMs() - lastProgressMs >= processingTimeoutMs / 2;
   const stalled = ((isStalled && processingGroups) || []).map((it) => ({
     ...it,
-    waitedMs: processingMs,
+    waitedMs: processingTimeoutMs,
     count: (stallOf(it)?.count ?? 0) + 1,
   }));
   if (stalled.length > 0) writeCached(target, 'stalls', '', [...stalled, ...stalls].slice(0, MAX_SAVED_STALLS));
@@ -140,7 +141,7 @@ export function warnOfBusyGroups(context: SnapshotContext, lags: ClientActivity[
 }
 
 /** The uncommitted offset ranges of the topics that a group consumes. */
-function uncommitted({ topics, offsets }: GroupView, logs: readonly PartitionLogRange[]): PartitionLogRange[] {
+function uncommittedRanges({ topics, offsets }: GroupView, logs: readonly PartitionLogRange[]): PartitionLogRange[] {
   const commits = new Map(offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]));
   return logs.flatMap((log) => {
     const start = Math.max(log.start, commits.get(nameOfPartition(log)) ?? 0);
@@ -164,7 +165,7 @@ export async function readActivity(
   const lags = new Map<string, number>();
   let hasQueried = false;
   for (const group of groups) {
-    const offsetLag = uncommitted(group, logs).reduce((sum, { start, end }) => sum + end - start, 0);
+    const offsetLag = uncommittedRanges(group, logs).reduce((sum, { start, end }) => sum + end - start, 0);
     if (offsetLag === 0) continue;
     hasQueried = true;
     const status = await readGroupStatus(await context.client(), group.groupId, { lag: 0 });
@@ -173,7 +174,7 @@ export async function readActivity(
     if (lag > 0 || REBALANCING.has(status.state)) lags.set(group.groupId, lag || offsetLag);
   }
   // A group that has caught up since the view has written records that the view lacks.
-  const progress = progressOf(hasQueried ? await context.refresh() : view);
+  const progress = progressFingerprint(hasQueried ? await context.refresh() : view);
   // A stale member (`yields`) was left unclosed by an earlier test, and never completes its rebalance.
   const isStale = ({ members, polledIds }: GroupView): boolean =>
     polledIds.length === 0 && members.every(({ yields }) => yields);
@@ -182,7 +183,7 @@ export async function readActivity(
     lags,
     isRebalancing: groups.some((group) => REBALANCING.has(group.state) && !isStale(group)),
     hasTransactions: groups.length > 0 && transactionalIds.length > 0,
-    isSettling: isSettling || progress !== progressOf(view),
+    isSettling: isSettling || progress !== progressFingerprint(view),
     progress: progress + JSON.stringify([...lags]),
     findProcessingGroups: () => findProcessingGroups(view, snapshot, busy),
   };
@@ -207,13 +208,14 @@ async function findProcessingGroups(
         (history) => history.topic === topic && history.partition === partition && history.sentOffset > start,
       );
     // Brokers keep no fetch history for share groups.
-    if (members.length === 0 || (group.type !== 'share' && !uncommitted(group, view.logs).some(isFetched))) return [];
+    if (members.length === 0 || (group.type !== 'share' && !uncommittedRanges(group, view.logs).some(isFetched)))
+      return [];
     const digest = (value: unknown): string => digestOf(JSON.stringify(value));
     const memberIds = members.map(({ memberId }) => memberId).sort();
     return { groupId: group.groupId, members: digest(memberIds), commits: digest(group.offsets) };
   });
 }
 
-function progressOf({ logs, groups }: ClusterStateView): string {
+function progressFingerprint({ logs, groups }: ClusterStateView): string {
   return JSON.stringify([logs, groups.map(({ offsets }) => offsets)]);
 }

@@ -57,14 +57,14 @@ export class SnapshotContext {
   /**
    * Polls until the view includes all committed changes and passes `check`. On timeout, throws KafkaError with the last
    * unmet condition.
-   * @param fullDiskMs how long until it throws FullDiskError, when a disk is full
+   * @param fullDiskTimeoutMs how long until it throws FullDiskError, when a disk is full
    */
   async refresh(
     check: ReadinessCheck = () => undefined,
-    fullDiskMs = FREE_SPACE_DETECTION_MS,
+    fullDiskTimeoutMs = FREE_SPACE_DETECTION_MS,
   ): Promise<ClusterStateView> {
     const { clock } = this.session;
-    const committedOffset = await this.#committedOffset();
+    const committedOffset = await this.#committedMetadataOffset();
     const startMs = clock.monotonicMs();
     const attempt = async (): Promise<ClusterStateView> => {
       const { newest, brokers } = await queryActiveBrokers(this.session, (operations) => operations.viewState());
@@ -77,7 +77,7 @@ export class SnapshotContext {
       const problem =
         lagging === undefined ? check(view) : `broker ${lagging.view.nodeId} does not serve its partitions yet`;
       if (problem === undefined) return view;
-      const disks = clock.monotonicMs() - startMs < fullDiskMs ? [] : await findFullDisks(this.session);
+      const disks = clock.monotonicMs() - startMs < fullDiskTimeoutMs ? [] : await findFullDisks(this.session);
       throw disks.length > 0 ? new FullDiskError(problem, disks) : new KafkaError('BROKER_NOT_AVAILABLE', problem);
     };
     this.#view = await retryTransient(this.session, attempt, TIMEOUT_MS);
@@ -85,7 +85,7 @@ export class SnapshotContext {
   }
 
   /** The active controller confirms a change before the brokers know it, unless it is a broker itself. */
-  async #committedOffset(): Promise<number> {
+  async #committedMetadataOffset(): Promise<number> {
     const { kind, nodes } = this.session.target;
     if (nodes?.nodes.every(({ roles }) => roles.includes('broker')) ?? kind === 'broker') return -1;
     return (await describeMetadataQuorum(await this.client(), { timeoutMs: TIMEOUT_MS })).highWatermark - 1;

@@ -3,7 +3,7 @@
 import { type DescribedGroup, describeGroups } from '../../../admin/inspect/groups.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { successfulResults } from '../../../client/results.ts';
-import { clearWith } from '../clear.ts';
+import { clearData } from '../clear.ts';
 import { deleteOwnedTopics, listOwnedTopics } from '../external-cluster/ownership.ts';
 import { readGroupStatus } from '../groups/status.ts';
 import { removeOwnedRecords } from '../records/removal.ts';
@@ -61,7 +61,7 @@ export async function restoreExternal(
   };
   warnOfBusyGroups(context, await awaitIdle(context, readActivity, timeoutMs));
   const seeded = topicsSeededSince(target, snapshot);
-  await (keepRecords ? removeOwnedRecords(session, seeded) : clearWith(session, client, {}));
+  await (keepRecords ? removeOwnedRecords(session, seeded) : clearData(session, client, {}));
   const added = ownedNames.filter(
     (name) => !snapshot.ownTopics.has(name) && !isTopicInUse(name, consumingGroups, context.warnings),
   );

@@ -22,7 +22,7 @@ export function nodesOf({ nodes, networkPartitions }: TestCluster): ClusterSnaps
 export async function repairNodes(
   context: SnapshotContext,
   snapshot: ClusterSnapshot,
-  fullDiskMs?: number,
+  fullDiskTimeoutMs?: number,
 ): Promise<void> {
   const { nodes: control, networkPartitions } = context.session.target;
   const nodes = control?.nodes ?? [];
@@ -41,7 +41,7 @@ export async function repairNodes(
   await context.refresh((view) => {
     const absent = brokerIds.find((id) => !view.activeIds.includes(id));
     return absent === undefined ? describeOutOfSync(view, false) : `broker ${absent} has not rejoined the cluster`;
-  }, fullDiskMs);
+  }, fullDiskTimeoutMs);
 }
 
 /** Names a replica on an active broker that is not in sync. */

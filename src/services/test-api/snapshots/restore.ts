@@ -13,7 +13,7 @@ import { callBroker } from '../force/brokers.ts';
 import { FullDiskError, findFullDisks, freeDiskSpace } from '../records/full-disks.ts';
 import { type PendingRestore, readPendingMarker, withPendingMarker } from '../seeds/store/pending.ts';
 import type { TestApiSession } from '../session.ts';
-import { awaitIdle, DEFAULT_PROCESSING_MS, readActivity, warnOfBusyGroups } from './client-activity.ts';
+import { awaitIdle, DEFAULT_PROCESSING_TIMEOUT_MS, readActivity, warnOfBusyGroups } from './client-activity.ts';
 import { type ClusterStateView, SnapshotContext } from './context.ts';
 import { restoreExternal } from './external-cluster.ts';
 import { restoreGroups } from './groups.ts';
@@ -35,7 +35,7 @@ import { emptyTopics, nonEmptyPartitions, restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
 
 /** A restore frees a full disk when a broker has not served for this long. */
-const FULL_DISK_MS = 500;
+const FULL_DISK_TIMEOUT_MS = 500;
 
 export function restore(session: TestApiSession, id: string, options: RestoreOptions): Promise<Restored> {
   const snapshot = loadSnapshot(session.target, id);
@@ -55,16 +55,16 @@ async function restoreCluster(
   options: RestoreOptions,
 ): Promise<void> {
   try {
-    await repairNodes(context, snapshot, options.keepRecords ? undefined : FULL_DISK_MS);
+    await repairNodes(context, snapshot, options.keepRecords ? undefined : FULL_DISK_TIMEOUT_MS);
   } catch (error) {
     if (!(error instanceof FullDiskError) || options.keepRecords) throw error;
-    return restoreFullCluster(context, id, snapshot, options);
+    return restoreWithFullDisks(context, id, snapshot, options);
   }
-  await restoreRepaired(context, id, snapshot, options);
+  await restoreAfterNodeRepair(context, id, snapshot, options);
 }
 
 /** The records on a full disk must be deleted first, so the pending marker covers all steps. */
-async function restoreFullCluster(
+async function restoreWithFullDisks(
   context: SnapshotContext,
   id: string,
   snapshot: ClusterSnapshot,
@@ -77,7 +77,7 @@ async function restoreFullCluster(
   const steps = async (): Promise<void> => {
     await freeDiskSpace(session, disks);
     await repairNodes(context, snapshot);
-    await restoreRepaired(context, id, snapshot, options);
+    await restoreAfterNodeRepair(context, id, snapshot, options);
   };
   await withPendingMarker(
     session,
@@ -87,7 +87,7 @@ async function restoreFullCluster(
   );
 }
 
-async function restoreRepaired(
+async function restoreAfterNodeRepair(
   context: SnapshotContext,
   id: string,
   snapshot: ClusterSnapshot,
@@ -103,7 +103,7 @@ async function restoreRepaired(
   await drainClients(context, snapshot, mayHaveDelayed, timeoutMs);
   await restoreSettings(context, snapshot);
   const existingTopics = context.view.topics.map(({ name }) => name);
-  const only = keepRecords ? topicsToRefill(context, snapshot) : undefined;
+  const only = keepRecords ? topicsToReseed(context, snapshot) : undefined;
   const operation = { kind: 'restore', state: id, present: existingTopics, only } as const;
   await restoreData(context, snapshot, operation, {
     timeoutMs,
@@ -136,7 +136,7 @@ async function drainClients(
       );
     await context.refresh();
     // The transaction may have been blocking a group, which now receives the records after it.
-    const remainingMs = Math.max(0, (timeoutMs ?? DEFAULT_PROCESSING_MS) - (clock.monotonicMs() - startMs));
+    const remainingMs = Math.max(0, (timeoutMs ?? DEFAULT_PROCESSING_TIMEOUT_MS) - (clock.monotonicMs() - startMs));
     if (lags.size > 0)
       lags = await awaitIdle(context, (shouldRefresh) => readActivity(context, snapshot, shouldRefresh), remainingMs);
   }
@@ -144,7 +144,7 @@ async function drainClients(
 }
 
 /** The topics that are emptied despite `keepRecords`: those that are recreated, or may be partly seeded. */
-function topicsToRefill({ view, session: { target } }: SnapshotContext, snapshot: ClusterSnapshot): string[] {
+function topicsToReseed({ view, session: { target } }: SnapshotContext, snapshot: ClusterSnapshot): string[] {
   const counts = new Map(view.topics.map(({ name, partitions }) => [name, partitions.length]));
   const created = [...snapshot.topics].flatMap(([name, { length }]) =>
     (counts.get(name) ?? Infinity) > length ? name : [],
@@ -178,7 +178,7 @@ function restoreData(
     await restoreSubjects(context, snapshot);
     const previousIds = new Set(view.topics.map(({ id }) => id));
     const created = context.view.topics.flatMap(({ name, id }) => (previousIds.has(id) ? [] : name));
-    await restoreContent(context, snapshot, operation.only && [...operation.only, ...created], timeoutMs);
+    await restoreRecordsAndOffsets(context, snapshot, operation.only && [...operation.only, ...created], timeoutMs);
   };
   return withPendingMarker(context.session, operation, steps, snapshot.seeds.size > 0);
 }
@@ -213,7 +213,7 @@ async function setFaults({ brokers }: ClusterStateView, faults: readonly FaultSn
  * Removes the records, brings back the offsets of groups, and writes the seeds.
  * @param only the topics to empty and to seed; the default is all
  */
-async function restoreContent(
+async function restoreRecordsAndOffsets(
   context: SnapshotContext,
   snapshot: ClusterSnapshot,
   only?: readonly string[],

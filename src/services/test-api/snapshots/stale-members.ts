@@ -19,9 +19,9 @@ const GRACE_MS = 2000;
 /** The time that it gets when no probe is possible. A client that commits every 5 s has shown by then that it is polled. */
 const UNPROBED_GRACE_MS = 6000;
 /** A probe starts only while this much of the wait remains for its result. */
-const PROBE_RESULT_MS = 700;
+const PROBE_RESULT_WAIT_MS = 700;
 /** How long the coordinator keeps a probe armed. */
-const ARM_MS = 300;
+const PROBE_WINDOW_MS = 300;
 /** A poll that ends this close to the deadline may be the last one. */
 const FINAL_POLL_MS = 300;
 
@@ -59,23 +59,24 @@ export class StaleMemberGuard {
     if (memberIds.length === 0)
       return (
         this.#suspected !== undefined &&
-        clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_MS &&
+        clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_WAIT_MS &&
         !this.#isFinalPoll()
       );
     const query = (armMs: number) =>
-      this.#atCoordinator(group, (it) => it.findSuspectMembers({ groupId, memberIds, armMs }));
+      this.#queryCoordinator(group, (it) => it.findSuspectMembers({ groupId, memberIds, armMs }));
     const suspects = await query(0);
     if (suspects === undefined || suspects.memberIds.length < (needsExactCount ? 1 : memberIds.length)) return false;
     const nowMs = clock.monotonicMs();
     this.#suspected = { firstMs: this.#suspected?.firstMs ?? nowMs, lastMs: nowMs };
     const waitedMs = nowMs - this.#suspected.firstMs;
     // 'unasked': not probed yet. 'unpolled': a probe has shown that no application polls the member.
-    const mayProbe = suspects.pollStatus === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
+    const mayProbe = suspects.pollStatus === 'unasked' && !suspects.wereStarting && (await this.#isCaughtUp(group));
     if (suspects.pollStatus !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
-      if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.markMembersPolled({ groupId, memberIds }));
+      if (waitedMs >= GRACE_MS)
+        await this.#queryCoordinator(group, (it) => it.markMembersPolled({ groupId, memberIds }));
       return false;
     }
-    if (mayProbe) await query(Math.min(ARM_MS, this.#deadlineMs - clock.monotonicMs() - PROBE_RESULT_MS));
+    if (mayProbe) await query(Math.min(PROBE_WINDOW_MS, this.#deadlineMs - clock.monotonicMs() - PROBE_RESULT_WAIT_MS));
     return true;
   }
 
@@ -84,7 +85,7 @@ export class StaleMemberGuard {
   }
 
   /** True when the group has partitions, and has committed all their records. A probe then repeats no record, and loses none. */
-  async #isIdle({ partitions }: GroupInfo): Promise<boolean> {
+  async #isCaughtUp({ partitions }: GroupInfo): Promise<boolean> {
     const assigned = partitions.filter(({ member }) => member !== undefined);
     const logs = successfulResults(await readLogOffsets(this.#client, assigned));
     return (
@@ -100,7 +101,7 @@ export class StaleMemberGuard {
    * Undefined when the coordinator is not ottla's, rejects the operation, or does not respond; no restore can have
    * marked members there.
    */
-  async #atCoordinator<T>(
+  async #queryCoordinator<T>(
     group: GroupInfo,
     query: (operations: AsyncOperations) => Promise<T>,
   ): Promise<T | undefined> {

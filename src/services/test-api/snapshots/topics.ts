@@ -77,23 +77,23 @@ async function restorePartitionCounts(
   const desired = [...snapshot.topics].filter(([name]) => isUserTopic(name));
   const countOf = (name: string): number => currentTopics.get(name)?.partitions.length ?? 0;
   // Kafka cannot remove partitions, so a topic with too many is recreated.
-  const created = desired.filter(([name, { length }]) => countOf(name) === 0 || countOf(name) > length);
-  const grown = desired.filter(([name, { length }]) => countOf(name) > 0 && countOf(name) < length);
-  const deleted = [...added, ...created.flatMap(([name]) => currentTopics.get(name) ?? [])];
-  if (deleted.length + created.length + grown.length === 0) return false;
+  const toCreate = desired.filter(([name, { length }]) => countOf(name) === 0 || countOf(name) > length);
+  const toExpand = desired.filter(([name, { length }]) => countOf(name) > 0 && countOf(name) < length);
+  const toDelete = [...added, ...toCreate.flatMap(([name]) => currentTopics.get(name) ?? [])];
+  if (toDelete.length + toCreate.length + toExpand.length === 0) return false;
   for (const { groupId, topics } of context.view.groups) {
-    for (const [name] of created.filter(([name]) => topics.includes(name)))
+    for (const [name] of toCreate.filter(([name]) => topics.includes(name)))
       context.warnings.push(
         `the topic ${name} had grown and is created again; the group ${safeLine(groupId)} may miss its next records`,
       );
   }
   // The files of a deleted topic stay for file.delete.delay.ms, so those of many restores would pile up.
-  const names = new Set(deleted.map(({ name }) => name));
+  const names = new Set(toDelete.map(({ name }) => name));
   await emptyTopics(context, (name) => names.has(name));
   const client = await context.client();
-  await deleteTopicsById(client, new Map(deleted.map(({ name, id }) => [name, id])));
+  await deleteTopicsById(client, new Map(toDelete.map(({ name, id }) => [name, id])));
   const configs = [...snapshot.configs.values()].filter(({ type }) => type === ConfigResourceType.TOPIC);
-  const topics = created.map(([name, partitions]) => ({
+  const topics = toCreate.map(([name, partitions]) => ({
     name,
     replicaAssignments: new Map(partitions.map(({ replicas }, partition) => [partition, replicas])),
     configs: new Map(configs.flatMap((config) => (config.resource === name ? [[config.name, config.value]] : []))),
@@ -106,7 +106,7 @@ async function restorePartitionCounts(
     await (await planTopicCreation({ client }, topics, { skipValidation: true })).apply(),
     isTopicExistsError,
   );
-  await addPartitionsAndWait(client, new Map(grown.map(([name, { length }]) => [name, length])));
+  await addPartitionsAndWait(client, new Map(toExpand.map(([name, { length }]) => [name, length])));
   await context.refresh();
   return true;
 }

@@ -72,7 +72,7 @@ export async function fetchBrokerHistories(
   const histories = await Promise.all(
     [...broker.metadata.brokers.keys()].map(async (id): Promise<BrokerHistory[]> => {
       if (id === broker.node.nodeId) return [localHistory(broker, query)];
-      const target = context.httpOf(id);
+      const target = context.httpTargetOf(id);
       const response = target && (await sendRequest(target, call).catch(() => undefined));
       return response?.status === 200 ? [JSON.parse(response.body) as BrokerHistory] : [];
     }),

@@ -95,7 +95,7 @@ function missingRebalanceNotes(broker: BrokerView, histories: readonly BrokerHis
 }
 
 /** Returns a predicate that tells whether a broker led a partition of the topic during a step. */
-function hasLed(
+function leadershipPredicate(
   broker: BrokerView,
   histories: readonly BrokerHistory[],
   topic: string,
@@ -121,23 +121,25 @@ async function topicCharts(
   const histories = await fetchBrokerHistories(context, broker, query);
   const leaders = [...broker.metadata.brokers.keys()].map((id) => ({
     id,
-    ledIn: hasLed(broker, histories, topic, id),
+    wasLeaderIn: leadershipPredicate(broker, histories, topic, id),
   }));
   const missing = new Set<number>();
   const rows = Array.from({ length: STEP_COUNT }, (_, index): number[] | undefined => {
     const step = steps[0] + index;
     const known = histories.filter(({ sums }) => sums !== null && sums.firstKnownStep <= step);
     if (known.length === 0) return undefined;
-    const lost = leaders.filter(({ id, ledIn }) => !known.some(({ nodeId }) => nodeId === id) && ledIn(step));
+    const lost = leaders.filter(
+      ({ id, wasLeaderIn }) => !known.some(({ nodeId }) => nodeId === id) && wasLeaderIn(step),
+    );
     for (const { id } of lost) missing.add(id);
     if (lost.length > 0) return undefined;
-    const growth = (sum: TimeSeries | undefined): number => (sum ? valueAt(sum, index + 1) - valueAt(sum, index) : 0);
+    const delta = (sum: TimeSeries | undefined): number => (sum ? valueAt(sum, index + 1) - valueAt(sum, index) : 0);
     return [0, 1, 2, 3].map(
-      (column) => (known.reduce((total, { sums }) => total + growth(sums?.sums[column]), 0) * 1000) / STEP_MS,
+      (column) => (known.reduce((total, { sums }) => total + delta(sums?.sums[column]), 0) * 1000) / STEP_MS,
     );
   });
   const column = (at: number): (number | null)[] => rows.map((row) => row?.[at] ?? null);
-  const derivedRates = missing.size > 0 ? await offsetRates(context, broker, topic, steps) : [];
+  const derivedRates = missing.size > 0 ? await produceRatesFromOffsets(context, broker, topic, steps) : [];
   const recordsIn = column(0).map((rate, index) => rate ?? derivedRates[index] ?? null);
   return {
     timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
@@ -157,7 +159,7 @@ async function topicCharts(
  * The topic's produce rate in each step, derived from end offsets, which followers still have after the leader has
  * died.
  */
-async function offsetRates(
+async function produceRatesFromOffsets(
   context: WebUiContext,
   broker: BrokerView,
   topic: string,
@@ -181,15 +183,15 @@ async function offsetRates(
       return ends;
     };
     const [before, after] = [endsAt(index), endsAt(index + 1)];
-    let growth = after.size === state?.partitions.length ? 0 : Number.NaN;
+    let delta = after.size === state?.partitions.length ? 0 : Number.NaN;
     for (const [partition, endOffset] of after)
-      growth += recordCounterOf(context).count({
+      delta += recordCounterOf(context).count({
         topic,
         partition,
         offset: before.get(partition) ?? 0,
         endOffset,
       }).count;
-    return growth >= 0 ? (growth * 1000) / STEP_MS : null;
+    return delta >= 0 ? (delta * 1000) / STEP_MS : null;
   });
 }
 
@@ -217,8 +219,8 @@ async function lagChart(context: WebUiContext, broker: BrokerView, groupId: stri
   const firstKnownStep = coordinator?.positions[0]?.firstKnownStep ?? Number.POSITIVE_INFINITY;
   const sources = consumed.map(({ topic, partition, committed, shareLag, consumption }) => {
     const logs = replicas.get(`${topic} ${partition}`) ?? [];
-    const finished = shareLag === undefined ? 0 : Math.max(...logs.map(({ end }) => end.present)) - shareLag;
-    const current = Math.max(committed ?? consumption?.next ?? 0, finished);
+    const sharePosition = shareLag === undefined ? 0 : Math.max(...logs.map(({ end }) => end.present)) - shareLag;
+    const current = Math.max(committed ?? consumption?.next ?? 0, sharePosition);
     const hasCommit = committed !== null;
     return {
       topic,

@@ -29,7 +29,7 @@ interface Sample {
    * The leader id of each partition, or a group's member ids joined into one string. A change adds a chart marker.
    * Empty = unknown.
    */
-  readonly owners: readonly (number | string)[];
+  readonly leaderOrMemberIds: readonly (number | string)[];
 }
 
 interface Point {
@@ -49,31 +49,31 @@ function topicSampler(context: WebUiContext, topic: string): () => Promise<Sampl
   let last: { readonly state: TopicState; readonly timeMs: number } | undefined;
   return async () => {
     const [state] = await readTopicStates(context, [topic]);
-    const owners = state?.partitions.map(({ leader }) => leader) ?? [];
+    const leaderIds = state?.partitions.map(({ leader }) => leader) ?? [];
     const before = last;
     const timeMs = context.clock.nowMs();
     last = state?.partitions.every(({ hasOffsets }) => hasOffsets) ? { state, timeMs } : undefined;
     if (last === undefined || before?.state.topicId !== last.state.topicId || timeMs <= before.timeMs)
-      return { value: null, owners };
+      return { value: null, leaderOrMemberIds: leaderIds };
     const { count, isExact } = recordCounterOf(context).total(
       last.state.partitions.map(({ partition, endOffset }) => {
         return { topic, partition, startOffset: before.state.partitions[partition]?.endOffset ?? 0, endOffset };
       }),
     );
-    return { value: (count * 1000) / (timeMs - before.timeMs), isEstimate: !isExact, owners };
+    return { value: (count * 1000) / (timeMs - before.timeMs), isEstimate: !isExact, leaderOrMemberIds: leaderIds };
   };
 }
 
 async function sampleGroup(context: WebUiContext, groupId: string): Promise<Sample> {
   const [group] = await readGroups(await context.admin(), groupId);
-  if (group?.coordinator === undefined) return { value: null, owners: [] };
+  if (group?.coordinator === undefined) return { value: null, leaderOrMemberIds: [] };
   const partitions = await partitionsWithLag(context, group);
   const { lag, isLagEstimate = false } = consumptionTotalsOf(partitions);
-  const members = group.members.map(({ memberId }) => memberId).sort();
+  const memberIds = group.members.map(({ memberId }) => memberId).sort();
   return {
     value: partitions.every(({ log }) => log !== undefined) ? lag : null,
     isEstimate: isLagEstimate,
-    owners: [members.join()],
+    leaderOrMemberIds: [memberIds.join()],
   };
 }
 
@@ -86,7 +86,7 @@ class Sampler {
   readonly #takeSample: () => Promise<Sample>;
   readonly #points: Point[] = [];
   readonly #firstPoll: Promise<void>;
-  #owners: Sample['owners'] = [];
+  #lastLeaderOrMemberIds: Sample['leaderOrMemberIds'] = [];
   #errorMessage: string | undefined;
   #timer: Timer | undefined;
   isStopped = false;
@@ -123,7 +123,7 @@ class Sampler {
 
   async #poll(): Promise<void> {
     const { clock } = this.#context;
-    let sample: Sample = { value: null, owners: [] };
+    let sample: Sample = { value: null, leaderOrMemberIds: [] };
     try {
       sample = await this.#takeSample();
       this.#errorMessage = undefined;
@@ -139,13 +139,13 @@ class Sampler {
       marker: this.#markerFor(sample, timeMs),
     });
     while (points.length > STEP_COUNT + 1 || (points[0]?.timeMs ?? timeMs) < timeMs - RETENTION_MS) points.shift();
-    if (sample.owners.length > 0) this.#owners = sample.owners;
+    if (sample.leaderOrMemberIds.length > 0) this.#lastLeaderOrMemberIds = sample.leaderOrMemberIds;
     if (clock.monotonicMs() - this.lastRequestedMs > RETENTION_MS) this.stop();
     if (!this.isStopped) this.#timer = clock.schedule(STEP_MS, () => void this.#poll(), true);
   }
 
-  #markerFor({ owners }: Sample, timeMs: number): ChartMarker | undefined {
-    const changeCount = owners.filter((owner, at) => owner !== (this.#owners[at] ?? owner)).length;
+  #markerFor({ leaderOrMemberIds }: Sample, timeMs: number): ChartMarker | undefined {
+    const changeCount = leaderOrMemberIds.filter((id, at) => id !== (this.#lastLeaderOrMemberIds[at] ?? id)).length;
     if (changeCount === 0) return undefined;
     return this.#kind === 'topic'
       ? { timeMs, kind: 'failover', text: `the leader of ${pluralize(changeCount, 'partition')} has changed` }

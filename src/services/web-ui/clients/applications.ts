@@ -65,9 +65,9 @@ function mergeByKey(
     parents[start] = root;
     return root;
   };
-  const owners = new Map<string, number>();
+  const firstSetByKey = new Map<string, number>();
   sets.forEach((set, i) => {
-    for (const key of keysOf(set)) parents[rootOf(i)] = rootOf(getOrInsert(owners, key, () => i));
+    for (const key of keysOf(set)) parents[rootOf(i)] = rootOf(getOrInsert(firstSetByKey, key, () => i));
   });
   return bucketBy(sets, (_, i) => String(rootOf(i))).map((bucket) => bucket.flat());
 }
@@ -141,14 +141,14 @@ function mergeUnlessPipeline(
 
 function nameOf(set: ConnectionSet): string {
   const names = distinctNames(set.map(({ name }) => name));
-  const [stem, otherStem] = distinctNames(names.map(withoutRole));
+  const [baseName, otherBaseName] = distinctNames(names.map(withoutRole));
   if (names.length === 1) return names[0] ?? '';
-  if (stem !== undefined && otherStem === undefined) return stem;
+  if (baseName !== undefined && otherBaseName === undefined) return baseName;
   const groups = groupsOf(set).filter((groupId) => !/^(?:console|perf)-consumer-\d+$/.test(groupId));
   const ids = distinctNames(set.map(({ summary }) => summary.clientId));
   const [program] = programsOf(set);
   const tool = ids.find((id) => /^(?:console|ottla|perf)-/.test(id));
-  const fallback = stem ?? tool ?? program ?? groups[0] ?? ids[0] ?? `unnamed client at ${set[0]?.host}`;
+  const fallback = baseName ?? tool ?? program ?? groups[0] ?? ids[0] ?? `unnamed client at ${set[0]?.host}`;
   return groups.length === 1 ? (groups[0] ?? '') : fallback;
 }
 
@@ -157,12 +157,12 @@ function mergeRelatedNames(
   sets: readonly ConnectionSet[],
   topicsOf: (set: ConnectionSet) => string[],
 ): ConnectionSet[] {
-  const stemKey = (set: ConnectionSet, i: number): string => {
+  const baseNameKey = (set: ConnectionSet, i: number): string => {
     const named = set.find(({ name }) => name !== '');
     return named === undefined ? String(i) : keyOf(originOf(named), withoutRole(named.name));
   };
-  const byStem = bucketBy(sets, stemKey).flatMap((bucket) => mergeUnlessPipeline(bucket, topicsOf));
-  return bucketBy(byStem, ([first], i) => first?.process?.key ?? String(i)).flatMap((ofProcess) => {
+  const byBaseName = bucketBy(sets, baseNameKey).flatMap((bucket) => mergeUnlessPipeline(bucket, topicsOf));
+  return bucketBy(byBaseName, ([first], i) => first?.process?.key ?? String(i)).flatMap((ofProcess) => {
     const active = ofProcess.filter((set) => topicsOf(set).length + producedTopicsOf(set).length > 0);
     const [consumer, otherConsumer] = active.filter((set) => topicsOf(set).length > 0);
     const isSingleStage =

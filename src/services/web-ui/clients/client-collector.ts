@@ -56,8 +56,8 @@ export class ClientCollector {
   }
 
   /** Waits for the initial data, so that a new browser does not get a partial view. */
-  async prepare(): Promise<void> {
-    await Promise.all([this.#lagSnapshot, ...this.#sources().values()].map((source) => source.prepare()));
+  async warmUp(): Promise<void> {
+    await Promise.all([this.#lagSnapshot, ...this.#sources().values()].map((source) => source.warmUp()));
   }
 
   async collect(): Promise<ClientsSnapshot> {
@@ -89,7 +89,7 @@ export class ClientCollector {
 
   async #connectionsOf(nodeId: number): Promise<readonly ObservedConnection[] | null> {
     if (nodeId === this.#context.broker?.node.nodeId) return this.localConnections();
-    const target = this.#context.httpOf(nodeId);
+    const target = this.#context.httpTargetOf(nodeId);
     const path = `/_/connections${this.errorViewerCount > 0 ? '?errors' : ''}`;
     const response = target && (await getJson(target, path, PEER_TIMEOUT_MS));
     return (response?.json as ConnectionsResponse | undefined)?.connections ?? null;

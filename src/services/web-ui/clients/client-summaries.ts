@@ -46,7 +46,7 @@ export function summarizeConnection(
     user: info.principal.name === ANONYMOUS.name ? null : info.principal.name.slice(0, 300),
     connectedMs: info.connectedMs,
     writes: limitNames(written.flatMap((topicId) => broker.metadata.topicById(topicId)?.name ?? [])),
-    reads: limitNames(Array.from(info.fetched).flatMap(({ topicName }) => topicName ?? [])),
+    reads: limitNames(Array.from(info.fetchedPartitions).flatMap(({ topicName }) => topicName ?? [])),
     groups: limitNames([...groups, ...requestedGroups].map((groupId) => groupId.slice(0, 300))),
     requestCount,
     errorCount,

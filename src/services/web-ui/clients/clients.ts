@@ -3,7 +3,7 @@ import { type EventStream, HttpError, type HttpResult, type RouteRequest } from 
 import type { BrokerView, ConnectionView } from '../../../server/broker/broker-view.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
-import { LiveLoop, liveEvent } from '../live-loop.ts';
+import { LiveLoop, liveStateLoop } from '../live-loop.ts';
 import type { ConnectionsResponse, RequestLogResponse } from './api.ts';
 import { ClientCollector } from './client-collector.ts';
 import { listClients } from './client-list.ts';
@@ -23,7 +23,7 @@ export const clientRoutes: RouteFactory = (context) => {
   const screen = new ClientsScreen(context, broker);
   return [
     { method: 'GET', path: '/_/clients/live', handle: () => screen.list() },
-    { method: 'GET', path: '/_/clients/:connection/live', handle: (request) => screen.follow(request) },
+    { method: 'GET', path: '/_/clients/:connection/live', handle: (request) => screen.streamRequests(request) },
     { method: 'GET', path: '/_/clients/:connection/export', handle: (request) => screen.export(request) },
     { method: 'GET', path: '/_/clients/:connection/requests', handle: (request) => screen.requests(request) },
     { method: 'GET', path: '/_/connections', handle: (request) => screen.connections(request) },
@@ -68,8 +68,8 @@ class ClientsScreen {
 
   async list(): Promise<HttpResult> {
     const collector = ClientCollector.of(this.#context);
-    const [tap] = await Promise.all([this.#tap(), collector.prepare()]);
-    this.#list ??= liveEvent<ClientsEvent>(this.#context, 'clients', async () =>
+    const [tap] = await Promise.all([this.#tap(), collector.warmUp()]);
+    this.#list ??= liveStateLoop<ClientsEvent>(this.#context, 'clients', async () =>
       listClients(await collector.collect()),
     );
     return tappedStream(tap, (stream) => {
@@ -79,7 +79,7 @@ class ClientsScreen {
     });
   }
 
-  async follow(request: RouteRequest): Promise<HttpResult> {
+  async streamRequests(request: RouteRequest): Promise<HttpResult> {
     const nodeId = this.#otherNode(request);
     if (nodeId !== undefined) {
       return { events: (stream) => streamRemoteRequests(this.#context, nodeId, idOf(request), stream) };
@@ -88,7 +88,7 @@ class ClientsScreen {
     const info = findConnection(this.#broker, idOf(request));
     return tappedStream(tap, (stream) => {
       if (info === undefined) stream.send('client', null);
-      else followClient(this.#context, this.#broker, tap, info, stream);
+      else streamLocalRequests(this.#context, this.#broker, tap, info, stream);
     });
   }
 
@@ -158,7 +158,7 @@ function tappedStream(tap: RequestTap, follow: (stream: EventStream) => void): H
   };
 }
 
-function followClient(
+function streamLocalRequests(
   context: WebUiContext,
   broker: BrokerView,
   tap: RequestTap,

@@ -113,7 +113,7 @@ export class ConnectionTracker {
         reads,
       });
     }
-    this.#rates.keepOnly(new Set(measuredSince.keys()));
+    this.#rates.retainAll(new Set(measuredSince.keys()));
     this.#measuredSince = measuredSince;
     this.#lastPollMs = nowMs;
     return observed;
@@ -130,7 +130,7 @@ export class ConnectionTracker {
       logs.set(partitionName(topic, partition), { topic, topicId, partition, startOffset, endOffset, sizeBytes });
     };
     for (const info of connections.filter((connection) => connectionKindOf(connection) === 'client')) {
-      for (const { topicName, partition } of info.fetched) add(topicName ?? '', partition);
+      for (const { topicName, partition } of info.fetchedPartitions) add(topicName ?? '', partition);
       for (const [topic, { positions }] of this.#states.get(info)?.reads ?? [])
         for (const partition of positions.keys()) add(topic, partition);
     }
@@ -175,7 +175,7 @@ export class ConnectionTracker {
     if (connectionKindOf(info) !== 'client') return [];
     const fetchedMs = info.lastFetchMs;
     const counter = recordCounterOf(this.#context);
-    for (const { topicName = '', partition, fetchOffset } of info.fetched) {
+    for (const { topicName = '', partition, fetchOffset } of info.fetchedPartitions) {
       const log = logs.get(partitionName(topicName, partition));
       if (log === undefined) continue;
       // Later offsets are counted in the next poll.

@@ -18,7 +18,7 @@ export async function fetchRequestLog(
   id: string,
   from: number,
 ): Promise<RequestLogResponse> {
-  const target = context.httpOf(nodeId);
+  const target = context.httpTargetOf(nodeId);
   if (target === undefined) return { client: null, requests: [], skippedCount: 0 };
   const { json } = await getJson(target, `/_/clients/${encodeURIComponent(id)}/requests?from=${from}`, TIMEOUT_MS);
   if (json === undefined) throw new HttpError(503, `Broker ${nodeId} is unreachable.`);

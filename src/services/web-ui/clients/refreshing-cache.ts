@@ -38,7 +38,7 @@ export class RefreshingCache<T> {
   }
 
   /** Waits for an initial value when a viewer connects. */
-  async prepare(): Promise<void> {
+  async warmUp(): Promise<void> {
     if (this.#clock.monotonicMs() - this.#loadedMs < STALE_MS) return;
     this.#value = undefined;
     await this.#refresh(INITIAL_WAIT_MS);

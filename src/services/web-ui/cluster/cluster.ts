@@ -19,7 +19,7 @@ export const clusterRoutes: RouteFactory = (context) => {
         const text = query.get('offset') ?? '';
         if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `offset must be a whole number, received "${text}"`);
         if (history === undefined) throw new HttpError(404, 'only an ottla broker can show earlier metadata');
-        return { json: await history.at(Number(text)) };
+        return { json: await history.overviewAt(Number(text)) };
       },
     },
     {

@@ -56,7 +56,7 @@ export class MetadataHistory {
     const endOffset = Math.max(0, this.#quorum().highWatermark);
     const newEvents: ClusterEvent[] = [];
     try {
-      this.#liveReplay ??= await this.#startForList(endOffset);
+      this.#liveReplay ??= await this.#startLiveReplay(endOffset);
       await this.#liveReplay.advance(
         endOffset,
         new EventWriter(newEvents, (election) => this.#recordElection(election)),
@@ -70,7 +70,7 @@ export class MetadataHistory {
     return newEvents.slice(-MAX_EVENTS);
   }
 
-  async #startForList(endOffset: number): Promise<MetadataReplay> {
+  async #startLiveReplay(endOffset: number): Promise<MetadataReplay> {
     const replay = new MetadataReplay(this.#files, this.#clock);
     const hasFullLog = this.#quorum().logStartOffset === 0;
     const snapshots = this.#files.snapshots();
@@ -89,7 +89,7 @@ export class MetadataHistory {
   }
 
   /** The cluster after the record with this offset. Throws {@link HttpError} when the log no longer has it. */
-  at(offset: number): Promise<ClusterOverview> {
+  overviewAt(offset: number): Promise<ClusterOverview> {
     const view = this.#replayQueue.then(() => this.#replayTo(offset));
     this.#replayQueue = view.catch(() => {});
     return view;

@@ -5,7 +5,7 @@ import type { TopicActivity, TopicFetchActivity } from '../clients/api.ts';
 import { type Application, distinctNames, programsOf } from '../clients/applications.ts';
 import { ClientCollector } from '../clients/client-collector.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
-import { type LiveLoop, liveEvent } from '../live-loop.ts';
+import { type LiveLoop, liveStateLoop } from '../live-loop.ts';
 import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
 import { faultsOfApplication, faultsOfEdge, isDisruptive } from './fault-matching.ts';
 import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './lag-monitor.ts';
@@ -13,13 +13,13 @@ import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './lag-moni
 /** A consumer without a group has no status. It is stuck when its fetch offset has not advanced for this long. */
 const STUCK_MS = 10_000;
 const MAX_NAMES = 20;
-const STATE_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
+const STREAMS_INTERNAL_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
 
 type Edge = Omit<FlowEdge, 'application' | 'faults'>;
 type Rate = Pick<FlowEdge, 'recordsPerSecond' | 'isRateUnknown'>;
 
 /** The fetches of an application from one topic. */
-interface Fetches extends Rate {
+interface FetchStats extends Rate {
   readonly lag: number;
   readonly isLagEstimate: boolean;
   readonly stalledMs: number;
@@ -34,16 +34,16 @@ function totalRate(rates: readonly Rate[]): Rate {
 }
 
 /** The rate of a group's commits, else that of its fetches. */
-function groupRate({ members }: MonitoredGroup, read: GroupTopicProgress, fetches: Fetches | undefined): Rate {
+function groupRate({ members }: MonitoredGroup, read: GroupTopicProgress, fetches: FetchStats | undefined): Rate {
   if (read.recordsPerSecond !== null) return { recordsPerSecond: read.recordsPerSecond };
   if (fetches !== undefined) return totalRate([fetches]);
   return { recordsPerSecond: 0, isRateUnknown: (members.length > 0 && !read.isRateKnown) || undefined };
 }
 
-function fetchesOf({ clients }: Application): Map<string, Fetches> {
+function fetchStatsOf({ clients }: Application): Map<string, FetchStats> {
   const byTopic = new Map<string, TopicFetchActivity[]>();
   for (const read of clients.flatMap(({ reads }) => reads)) getOrInsert(byTopic, read.topic, () => []).push(read);
-  const sumUp = (reads: readonly TopicFetchActivity[]): Fetches => {
+  const sumUp = (reads: readonly TopicFetchActivity[]): FetchStats => {
     // After a new leader or a rebalance, only the latest fetch from a partition has its position.
     const oldestFirst = reads.flatMap(({ partitions }) => partitions).sort((a, b) => b.idleMs - a.idleMs);
     const latest = [...new Map(oldestFirst.map((entry) => [entry.partition, entry])).values()];
@@ -73,7 +73,7 @@ function blocksConsumers({ clients }: Application, { kind, topic }: Edge, { grou
   return isBlocking || undefined;
 }
 
-function stallLabel(fetches: Fetches | undefined): string | null {
+function stallLabel(fetches: FetchStats | undefined): string | null {
   return fetches !== undefined && fetches.stalledMs >= STUCK_MS ? 'stalled' : null;
 }
 
@@ -85,7 +85,7 @@ function edgesOf(application: Application, groups: readonly MonitoredGroup[]): E
   const edges = [...produced].map(
     ([topic, writes]): Edge => ({ ...defaults, kind: 'write', topic, ...totalRate(writes) }),
   );
-  const fetched = fetchesOf(application);
+  const fetched = fetchStatsOf(application);
   const ungrouped = new Map(fetched);
   for (const group of groups) {
     for (const read of group.reads) {
@@ -107,7 +107,7 @@ function edgesOf(application: Application, groups: readonly MonitoredGroup[]): E
     const { recordsPerSecond, isRateUnknown, lag } = fetches;
     const isLagEstimate = fetches.isLagEstimate || undefined;
     // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
-    if (!STATE_TOPIC.test(topic) || groups.length === 0)
+    if (!STREAMS_INTERNAL_TOPIC.test(topic) || groups.length === 0)
       edges.push({
         ...defaults,
         kind: 'read',
@@ -123,7 +123,7 @@ function edgesOf(application: Application, groups: readonly MonitoredGroup[]): E
   return edges;
 }
 
-function describe(
+function describeApplication(
   application: Application,
   groups: readonly MonitoredGroup[],
   faults: readonly FaultState[],
@@ -156,16 +156,16 @@ function graphOf(
   const faults = allFaults.filter(isDisruptive);
   const groups = new Map(lagSnapshot.groups.map((group) => [group.groupId, group]));
   const claimedGroups = new Set(observed.flatMap((application) => application.groups));
-  const others = [...groups.keys()]
+  const groupOnlyApplications = [...groups.keys()]
     .filter((groupId) => !claimedGroups.has(groupId))
     .map((groupId): Application => ({ id: `group:${groupId}`, name: groupId, groups: [groupId], clients: [] }));
   const names = new Set(lagSnapshot.topics.map(({ name }) => name));
   const applications: FlowApplication[] = [];
   const edges: FlowEdge[] = [];
-  for (const application of [...observed, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+  for (const application of [...observed, ...groupOnlyApplications].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     const applicationGroups = application.groups.flatMap((groupId) => groups.get(groupId) ?? []);
     const found = edgesOf(application, applicationGroups).filter(({ topic }) => names.has(topic));
-    if (found.length > 0) applications.push(describe(application, applicationGroups, faults));
+    if (found.length > 0) applications.push(describeApplication(application, applicationGroups, faults));
     for (const edge of found.sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic))) {
       const faultIds = faultsOfEdge(faults, edge, application.clients);
       edges.push({
@@ -178,12 +178,12 @@ function graphOf(
     }
   }
   const streams = lagSnapshot.groups.filter(({ isStreams }) => isStreams);
-  const isStateTopic = (name: string): boolean =>
-    STATE_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
+  const isStreamsInternalTopic = (name: string): boolean =>
+    STREAMS_INTERNAL_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
   const topics = lagSnapshot.topics.map(
     ({ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline, isInternal }) => ({
       ...{ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline },
-      isInternal: isInternal || isStateTopic(name),
+      isInternal: isInternal || isStreamsInternalTopic(name),
       faults: faults.filter(({ topic }) => topic === name).map(({ id }) => id),
     }),
   );
@@ -195,8 +195,8 @@ function graphOf(
 export const flowRoutes: RouteFactory = (context) => {
   let loop: LiveLoop | undefined;
   const handle = async (): Promise<HttpResult> => {
-    await ClientCollector.of(context).prepare();
-    loop ??= liveEvent(context, 'flow', () => readFlow(context));
+    await ClientCollector.of(context).warmUp();
+    loop ??= liveStateLoop(context, 'flow', () => readFlow(context));
     return { events: (stream) => loop?.add(stream) };
   };
   return [{ method: 'GET', path: '/_/flow/live', handle }];

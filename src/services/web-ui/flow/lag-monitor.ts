@@ -56,12 +56,12 @@ export class CommitRateTracker {
   }
 
   sample(topic: string, partitions: readonly GroupPartitionInfo[], nowMs: number): GroupTopicProgress {
-    let added = 0;
+    let newlyCommitted = 0;
     for (const { partition, committed } of partitions) {
       const last = this.#positions.get(partition);
       this.#positions.set(partition, committed);
       if (committed !== null)
-        added += this.#counter.count({
+        newlyCommitted += this.#counter.count({
           topic,
           partition,
           offset: last ?? committed,
@@ -69,20 +69,20 @@ export class CommitRateTracker {
         }).count;
     }
     const { lag, isLagEstimate = false } = consumptionTotalsOf(partitions);
-    const recordsPerSecond = this.#rate(added, nowMs);
+    const recordsPerSecond = this.#rate(newlyCommitted, nowMs);
     const isRateKnown = recordsPerSecond !== null || nowMs - this.#sampledSinceMs >= COMMIT_WINDOW_MS;
     return { topic, lag, isLagEstimate, recordsPerSecond, isRateKnown };
   }
 
   // Consumers commit in steps, so a rate is measured from one commit to another.
-  #rate(added: number, nowMs: number): number | null {
+  #rate(newlyCommitted: number, nowMs: number): number | null {
     const hasSamplingGap = nowMs - this.#lastSampleMs > COMMIT_WINDOW_MS;
     this.#lastSampleMs = nowMs;
     if (hasSamplingGap) this.#sampledSinceMs = nowMs;
     // The time of these commits is not known.
     if (hasSamplingGap) this.#commits = [];
-    else if (added > 0) {
-      const recordCount = (this.#commits.at(-1)?.recordCount ?? 0) + added;
+    else if (newlyCommitted > 0) {
+      const recordCount = (this.#commits.at(-1)?.recordCount ?? 0) + newlyCommitted;
       const recent = this.#commits.filter(
         ({ atMs }, i, all) => nowMs - atMs <= COMMIT_WINDOW_MS || i === all.length - 1,
       );
@@ -113,7 +113,7 @@ export class LagMonitor {
     const states = await readTopicStates(this.#context);
     const nowMs = this.#context.clock.monotonicMs();
     const topics = states.map((state) => summarizeTopic(this.#context, state, [], this.#rates));
-    this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
+    this.#rates.retainAll(new Set(states.map(({ topicId }) => topicId)));
     const progress = new Map<string, CommitRateTracker>();
     const { groups: groupInfos, statuses } = await observeGroups(this.#context, found, states);
     const groups = groupInfos.map((group) => this.#sampleGroup(group, statuses.get(group.groupId), progress, nowMs));

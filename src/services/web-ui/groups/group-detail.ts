@@ -24,7 +24,7 @@ const GROUP_PERMISSIONS = [
   ['Read', 'READ'],
   ['Delete', 'DELETE'],
 ] as const;
-const MAX_DRAWN_TOPICS = 3;
+const MAX_CHARTED_TOPICS = 3;
 /** The doctor may query unresponsive brokers. The screen waits only this long for it. */
 const FINDINGS_WAIT_MS = 500;
 
@@ -88,7 +88,7 @@ export async function readGroupDetail(
     partitions: partitionDetails(context, info),
     logs: summary.topics
       .filter((topic) => states.some(({ name }) => name === topic))
-      .slice(0, MAX_DRAWN_TOPICS)
+      .slice(0, MAX_CHARTED_TOPICS)
       .map((topic) => ({ topic, ...positionsOf(topic, states, [info]) })),
     offsetLag: summary.lag === null ? null : offsetLagOf(info),
     findings: [...findings, ...statusFindings(status ?? undefined, clock.nowMs())].filter(
@@ -129,7 +129,7 @@ function notReadyReason(
 async function readDeliveries(context: WebUiContext, info: GroupInfo): Promise<GroupDetail['deliveries']> {
   if (context.broker === undefined || info.groupType !== 'share') return null;
   const { groupId } = info;
-  const peers = otherWebUis(context).flatMap(({ nodeId }) => context.httpOf(nodeId) ?? []);
+  const peers = otherWebUis(context).flatMap(({ nodeId }) => context.httpTargetOf(nodeId) ?? []);
   const others = await fetchDeliveries(peers, groupId);
   const local = context.broker.shareDeliveries(groupId);
   return explainDeliveries([...local, ...others], info.members);
@@ -155,7 +155,7 @@ function partitionDetails(context: WebUiContext, info: GroupInfo): GroupPartitio
 function fetchTimes({ broker, clock }: WebUiContext) {
   const fetchers = new Map<string, ConnectionView[]>();
   for (const info of broker?.connections() ?? []) {
-    for (const { topicName, partition } of info.fetched) {
+    for (const { topicName, partition } of info.fetchedPartitions) {
       getOrInsert(fetchers, partitionName(topicName ?? '', partition), () => []).push(info);
     }
   }

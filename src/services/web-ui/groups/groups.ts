@@ -7,7 +7,7 @@ import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
 import { runAdminChange, singleItemResult } from '../changes.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { observeGroups } from '../group-status.ts';
-import { type LiveLoop, liveEvent } from '../live-loop.ts';
+import { type LiveLoop, liveStateLoop } from '../live-loop.ts';
 import { RateTracker } from '../rates.ts';
 import { recordCounterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
@@ -31,7 +31,7 @@ export const groupRoutes: RouteFactory = (context) => {
     {
       method: 'GET',
       path: '/_/groups/:group/live',
-      handle: (request) => ({ events: (stream) => followGroup(context, idOf(request), stream) }),
+      handle: (request) => ({ events: (stream) => streamGroupDetail(context, idOf(request), stream) }),
     },
     {
       method: 'GET',
@@ -83,7 +83,7 @@ async function withCounts(context: WebUiContext, changes: readonly OffsetChange[
 
 function groupList(context: WebUiContext): LiveLoop {
   const rates = new RateTracker(RATE_WINDOW_MS);
-  return liveEvent<GroupsEvent>(context, 'groups', async () => {
+  return liveStateLoop<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
     const states = await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOfGroup(group)]))]);
     const [counter, nowMs] = [recordCounterOf(context), context.clock.monotonicMs()];
@@ -92,23 +92,23 @@ function groupList(context: WebUiContext): LiveLoop {
       ...summarizeGroup(group, rates, counter, nowMs),
       verdict: statuses.get(group.groupId) ?? null,
     }));
-    rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
+    rates.retainAll(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
     return { groups: summaries };
   });
 }
 
-function followGroup(context: WebUiContext, groupId: string, stream: EventStream): void {
+function streamGroupDetail(context: WebUiContext, groupId: string, stream: EventStream): void {
   const rates = new RateTracker(RATE_WINDOW_MS);
   const findingsOf = groupDoctor(context, groupId);
   /** The number of the last event that the browser has got; undefined before the first message. */
-  let lastNumber: number | undefined;
-  liveEvent(context, 'group', async () => {
+  let lastEventNumber: number | undefined;
+  liveStateLoop(context, 'group', async () => {
     // Only the coordinator has the events of a group.
-    const events = context.broker?.groupEvents(groupId, lastNumber ?? -1);
-    if (events !== undefined && (events.length > 0 || lastNumber === undefined)) {
-      const update: TimelineEvent = { isFirst: lastNumber === undefined, events };
-      if (stream.send('timeline', update)) lastNumber = events.at(-1)?.number ?? -1;
+    const events = context.broker?.groupEvents(groupId, lastEventNumber ?? -1);
+    if (events !== undefined && (events.length > 0 || lastEventNumber === undefined)) {
+      const update: TimelineEvent = { isFirst: lastEventNumber === undefined, events };
+      if (stream.send('timeline', update)) lastEventNumber = events.at(-1)?.number ?? -1;
     }
     return readGroupDetail(context, groupId, rates, findingsOf);
   }).add(stream);

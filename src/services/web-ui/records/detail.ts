@@ -175,14 +175,14 @@ export async function groupsOf(
 export function produceCommandFor(record: ConsumerRecordView, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];
-  const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));
+  const isSingleLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));
   const hasPlainHeaders = headers.every(
     (header) => header.value !== null && !/[:,]/.test(`${header.key}${header.value}`),
   );
   // printf generates the tabs, because a literal tab pasted into a terminal would trigger completion.
   const printf = (...columns: string[]): string =>
     `printf '${columns.map(() => '%s').join('\\t')}\\n' ${columns.map((column) => shellWord(column, 'sh')).join(' ')}`;
-  if (!isLine || !hasPlainHeaders || value === null) {
+  if (!isSingleLine || !hasPlainHeaders || value === null) {
     return `${printf(safeLine(recordToJson(record)))} | ${command} produce ${connectOptions} --input json`;
   }
   const columns = [value.toString()];

@@ -10,7 +10,7 @@ import type { ScanRange } from './newest-first.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 
 const READ_BYTES = 256 * 1024;
-const WRITE_CHARACTERS = 64 * 1024;
+const FLUSH_THRESHOLD_CHARS = 64 * 1024;
 
 /** Writes all records that match a query as lines of JSON, each partition from its first to its last record. */
 export async function exportRecords(
@@ -28,7 +28,7 @@ export async function exportRecords(
       if (!query.matches(record)) continue;
     }
     lines += `${recordToJson(record)}\n`;
-    if (lines.length < WRITE_CHARACTERS) continue;
+    if (lines.length < FLUSH_THRESHOLD_CHARS) continue;
     if (!(await file.write(lines))) return;
     lines = '';
   }

@@ -35,7 +35,7 @@ class RecordRoutes {
   readonly #decoder: LazyDecoder;
   readonly #live: LiveRecords;
   readonly routes: readonly Route[] = [
-    { method: 'GET', path: '/_/records/live', handle: (request) => this.#follow(request) },
+    { method: 'GET', path: '/_/records/live', handle: (request) => this.#tail(request) },
     { method: 'GET', path: '/_/records/search', handle: (request) => this.#search(request) },
     { method: 'GET', path: '/_/records/export', handle: (request) => this.#export(request) },
     { method: 'GET', path: '/_/records/:topic/:partition/:offset', handle: (request) => this.#describe(request) },
@@ -50,7 +50,7 @@ class RecordRoutes {
       handle: (request) => this.#transaction(request),
     },
     { method: 'POST', path: '/_/records/transactions', handle: (request) => this.#transactionStates(request) },
-    { method: 'POST', path: '/_/records', handle: (request) => this.#send(request) },
+    { method: 'POST', path: '/_/records', handle: (request) => this.#produce(request) },
   ];
 
   constructor(context: WebUiContext) {
@@ -82,7 +82,7 @@ class RecordRoutes {
     }
   }
 
-  #follow(request: RouteRequest): Promise<HttpResult> {
+  #tail(request: RouteRequest): Promise<HttpResult> {
     return this.#withQuery(request, (query, text) => ({
       events: (stream) => {
         if (query.notes.length > 0) stream.send('notes', query.notes);
@@ -174,7 +174,7 @@ class RecordRoutes {
     };
   }
 
-  async #send(request: RouteRequest): Promise<HttpResult> {
+  async #produce(request: RouteRequest): Promise<HttpResult> {
     const toSend = await readNewRecord(await request.json(), {
       findOriginal: async ({ topic, partition, offset }) => {
         return (await this.#find(String(topic), Number(partition), Number(offset))).record;
@@ -202,7 +202,7 @@ function recordTotals(context: WebUiContext, logs: ClusterLogs): LiveOptions['to
       ({ name }) => !isInternalTopic(name) && !unreadable.has(name),
     );
     const topics = states.map((state) => summarizeTopic(context, state, [], rates));
-    rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
+    rates.retainAll(new Set(states.map(({ topicId }) => topicId)));
     return {
       recordsPerSecond: Math.round(topics.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0)),
       recordCount: topics.reduce((sum, { recordCount }) => sum + recordCount, 0),

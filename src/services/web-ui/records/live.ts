@@ -28,7 +28,7 @@ const MAX_DELAY_MS = 2000;
 const IDLE_FACTOR = 40;
 const STATUS_INTERVAL_MS = 1000;
 
-interface Tab {
+interface BrowserTab {
   readonly stream: EventStream;
   /** New records that arrive before the existing ones were sent; undefined afterwards. */
   buffered: RecordsEvent[] | undefined;
@@ -39,7 +39,7 @@ interface Tab {
 /** The tabs that show the same query. */
 interface Subscription {
   readonly query: Query;
-  readonly tabs: Set<Tab>;
+  readonly tabs: Set<BrowserTab>;
 }
 
 export interface LiveOptions {
@@ -61,7 +61,7 @@ export class LiveRecords {
   #timer: Timer | undefined;
   #started: Promise<void> | undefined;
   #isCounting = false;
-  #statusMs = 0;
+  #lastStatusMs = 0;
 
   constructor(options: LiveOptions) {
     this.#options = options;
@@ -70,7 +70,7 @@ export class LiveRecords {
   /** Sends the newest existing records, and then the new ones until the stream is closed. */
   async open(text: string, query: Query, stream: EventStream): Promise<void> {
     const { clock, logs, decoder, saveScan } = this.#options;
-    const tab: Tab = { stream, buffered: [], skipped: 0 };
+    const tab: BrowserTab = { stream, buffered: [], skipped: 0 };
     const subscription = this.#subscriptions.get(text) ?? { query, tabs: new Set() };
     this.#subscriptions.set(text, subscription);
     subscription.tabs.add(tab);
@@ -104,7 +104,7 @@ export class LiveRecords {
 
   async #start(): Promise<void> {
     this.#endOffsets = new WeakMap();
-    this.#statusMs = 0;
+    this.#lastStatusMs = 0;
     for (const log of await this.#options.logs.refresh()) this.#endOffsets.set(log, log.endOffset);
     this.#schedule(0);
   }
@@ -129,7 +129,7 @@ export class LiveRecords {
         if (appended.length > 0 && (await this.#publish(subscription, appended)))
           minDelayMs = Math.max(minDelayMs, BUSY_DELAY_MS);
       }
-      if (startMs - this.#statusMs >= STATUS_INTERVAL_MS) void this.#sendStatus(startMs);
+      if (startMs - this.#lastStatusMs >= STATUS_INTERVAL_MS) void this.#sendStatus(startMs);
     } catch (error) {
       // The cluster is unreachable. The next poll retries, and its status event signals the recovery.
       if (isRetriable(error)) this.#broadcast('lost', {});
@@ -148,7 +148,7 @@ export class LiveRecords {
       if (end === from) continue;
       this.#endOffsets.set(log, end);
       if (end < from) continue;
-      appended.push({ log, from: Math.max(from, log.startOffset), end, newestMs: Number.POSITIVE_INFINITY });
+      appended.push({ log, from: Math.max(from, log.startOffset), end, maxTimestampMs: Number.POSITIVE_INFINITY });
     }
     return appended;
   }
@@ -163,7 +163,7 @@ export class LiveRecords {
     const limitMs = logs.isRemote ? REMOTE_READ_BUDGET_MS : READ_BUDGET_MS;
     const isOverBudget = (): boolean => clock.monotonicMs() - startMs > limitMs;
     const records = await scan.next(MAX_RECORDS, new TimeSlicer(clock), isOverBudget);
-    const others = scan.takeFound();
+    const others = scan.drainMatches();
     const newest = [...records, ...others.slice(0, MAX_RECORDS - records.length)];
     const skipped = scan.total - scan.scanned + others.length + records.length - newest.length;
     // A partition with several producers is not always in the order of time.
@@ -176,7 +176,7 @@ export class LiveRecords {
   async #sendStatus(nowMs: number): Promise<void> {
     if (this.#isCounting) return;
     this.#isCounting = true;
-    this.#statusMs = nowMs;
+    this.#lastStatusMs = nowMs;
     const { totals, logs } = this.#options;
     // The next poll reports an unreachable cluster.
     const counts = await totals().catch(() => undefined);
@@ -189,7 +189,7 @@ export class LiveRecords {
   }
 }
 
-function send(tab: Tab, records: readonly RecordSummary[], skipped: number): void {
+function send(tab: BrowserTab, records: readonly RecordSummary[], skipped: number): void {
   const event: RecordsEvent = { records, skipped: skipped + tab.skipped };
   if (tab.buffered !== undefined) tab.buffered.push(event);
   else tab.skipped = tab.stream.send('records', event) ? 0 : event.skipped + records.length;

@@ -24,11 +24,11 @@ export interface ReadableLog {
   /** The offset after the last record that consumers may read. */
   readonly endOffset: number;
   /** The largest record timestamp; undefined when it is not known without reading. */
-  readonly newestMs: number | undefined;
+  readonly maxTimestampMs: number | undefined;
   /** Reads whole batches, from the one that contains `offset` or the next one: `maxBytes`, but at least one batch. */
   read(offset: number, maxBytes: number): Buffer | Promise<Buffer>;
   /** The first offset whose record is not older than `timeMs`; undefined when there is none. */
-  offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
+  offsetForTimestamp(timeMs: number): number | undefined | Promise<number | undefined>;
   /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
   transactionStates?(records: readonly TransactionalOffset[]): Map<number, TransactionState>;
 }
@@ -53,7 +53,7 @@ class LocalLog implements ReadableLog {
     return this.#log.highWatermark;
   }
 
-  get newestMs(): number | undefined {
+  get maxTimestampMs(): number | undefined {
     const { newestTimestamp } = this.#log;
     return newestTimestamp < 0 ? undefined : newestTimestamp;
   }
@@ -63,7 +63,7 @@ class LocalLog implements ReadableLog {
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
   }
 
-  offsetAt(timeMs: number): number | undefined {
+  offsetForTimestamp(timeMs: number): number | undefined {
     return this.#log.offsetForTimestamp(timeMs)?.offset;
   }
 
@@ -96,7 +96,7 @@ class RemoteLog implements ReadableLog {
   readonly partition: number;
   startOffset = 0;
   endOffset = 0;
-  newestMs: number | undefined;
+  maxTimestampMs: number | undefined;
   readonly #client: KafkaClient;
   readonly #fetchClient: KafkaClient;
 
@@ -121,7 +121,7 @@ class RemoteLog implements ReadableLog {
     let found: ReplicaRecords | undefined;
     // Over a quota, the broker responds without the partition and throttles the connection.
     for (let attempt = 0; found === undefined && attempt < FETCH_ATTEMPTS; attempt++) {
-      const pauseMs = this.#fetchClient.network.ready(leader)?.throttleDelayMs ?? 0;
+      const pauseMs = this.#fetchClient.network.readyConnection(leader)?.throttleDelayMs ?? 0;
       if (pauseMs > 0) await this.#fetchClient.sleep(pauseMs);
       found = (await fetchReplicas(this.#fetchClient, leader.id, [target], limits)).get(name);
     }
@@ -131,7 +131,7 @@ class RemoteLog implements ReadableLog {
     return found.records ?? Buffer.alloc(0);
   }
 
-  async offsetAt(timeMs: number): Promise<number | undefined> {
+  async offsetForTimestamp(timeMs: number): Promise<number | undefined> {
     const [found] = successfulResults(await listOffsetsAt(this.#client, [this], timeMs)).values();
     return found === undefined || found.offset < 0 ? undefined : found.offset;
   }
@@ -142,7 +142,7 @@ export class ClusterLogs {
   readonly #context: WebUiContext;
   readonly #local = new WeakMap<ReplicaView, LocalLog>();
   #remote = new Map<string, RemoteLog>();
-  #topicsReadMs = Number.NEGATIVE_INFINITY;
+  #lastMetadataRefreshMs = Number.NEGATIVE_INFINITY;
   /** The topics that are left out, because the user may not read them. */
   unreadableTopics: readonly string[] = [];
 
@@ -156,11 +156,11 @@ export class ClusterLogs {
   }
 
   /** Refreshes the offsets of all logs, and optionally their max timestamps. */
-  async refresh(withTimes = false): Promise<readonly ReadableLog[]> {
+  async refresh(withMaxTimestamps = false): Promise<readonly ReadableLog[]> {
     const { broker } = this.#context;
     const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker);
     if (broker !== undefined && broker.metadata.brokers.size <= 1) return logs;
-    await this.#refreshRemote(broker, withTimes);
+    await this.#refreshRemote(broker, withMaxTimestamps);
     return [...logs, ...this.#remote.values()];
   }
 
@@ -184,19 +184,19 @@ export class ClusterLogs {
     return logs;
   }
 
-  async #refreshRemote(broker: BrokerView | undefined, withTimes: boolean): Promise<void> {
+  async #refreshRemote(broker: BrokerView | undefined, withMaxTimestamps: boolean): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
-    const isStale = nowMs - this.#topicsReadMs > METADATA_MAX_AGE_MS;
+    const isStale = nowMs - this.#lastMetadataRefreshMs > METADATA_MAX_AGE_MS;
     if (!isStale && this.#remote.size === 0) return;
     const client = await this.#context.admin();
     if (isStale) {
       await this.#refreshTopics(client, broker);
       await this.#refreshOffsets(client, OffsetSpec.EARLIEST);
-      this.#topicsReadMs = nowMs;
+      this.#lastMetadataRefreshMs = nowMs;
     }
     await this.#refreshOffsets(client, OffsetSpec.LATEST);
     // Brokers before Kafka 3.0 do not support MAX_TIMESTAMP. The last batch of each log is read instead.
-    if (withTimes) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
+    if (withMaxTimestamps) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
   }
 
   async #refreshTopics(client: KafkaClient, broker: BrokerView | undefined): Promise<void> {
@@ -231,7 +231,7 @@ export class ClusterLogs {
       const log = this.#remote.get(name);
       if (log === undefined || result instanceof KafkaError) continue;
       if (timestamp === OffsetSpec.EARLIEST) log.startOffset = result.offset;
-      else if (timestamp === OffsetSpec.MAX_TIMESTAMP) log.newestMs = result.timestamp;
+      else if (timestamp === OffsetSpec.MAX_TIMESTAMP) log.maxTimestampMs = result.timestamp;
       else log.endOffset = result.offset;
     }
   }

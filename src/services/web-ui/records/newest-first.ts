@@ -14,7 +14,7 @@ export interface ScanRange {
   readonly from: number;
   readonly end: number;
   /** No record is newer than this, as far as it is known. */
-  readonly newestMs?: number;
+  readonly maxTimestampMs?: number;
 }
 
 /** The number of matching records that one step keeps. What is older is read again when it is needed. */
@@ -23,8 +23,8 @@ const MAX_MATCHES_PER_STEP = 100;
  * These steps run even when the time budget is used up, which on a busy machine can happen before anything was read.
  */
 const MIN_STEPS = 4;
-const FIRST_STEP = 50;
-const MAX_STEP = 200_000;
+const INITIAL_STEP_OFFSETS = 50;
+const MAX_STEP_OFFSETS = 200_000;
 const READ_BYTES = 256 * 1024;
 /** Steps grow until they read about this much. */
 const STEP_BYTES = 1024 * 1024;
@@ -38,38 +38,38 @@ class PartitionScan {
   readonly log: ReadableLog;
   readonly from: number;
   /** Records from this offset on were read. */
-  unreadTo: number;
+  unreadEndOffset: number;
   /** The time of the newest unread record; undefined when it is not known yet. */
-  unreadMs: number | undefined;
+  unreadMaxTimestampMs: number | undefined;
   /** The number of offsets to read in the next step. */
-  step = FIRST_STEP;
+  step = INITIAL_STEP_OFFSETS;
   /** The matching records that were read and not returned, newest last. */
-  found: RecordSummary[] = [];
+  matches: RecordSummary[] = [];
 
-  constructor({ log, from, end, newestMs }: ScanRange) {
+  constructor({ log, from, end, maxTimestampMs }: ScanRange) {
     this.log = log;
     this.from = from;
-    this.unreadTo = end;
-    this.unreadMs = newestMs;
+    this.unreadEndOffset = end;
+    this.unreadMaxTimestampMs = maxTimestampMs;
   }
 
   /** The time of the newest record that was not returned. */
-  get newestMs(): number {
-    return this.found.at(-1)?.timestampMs ?? this.unreadMs ?? 0;
+  get maxTimestampMs(): number {
+    return this.matches.at(-1)?.timestampMs ?? this.unreadMaxTimestampMs ?? 0;
   }
 
   get isFinished(): boolean {
-    return this.found.length === 0 && this.unreadTo <= this.from;
+    return this.matches.length === 0 && this.unreadEndOffset <= this.from;
   }
 
-  async findTime(): Promise<void> {
+  async loadMaxTimestamp(): Promise<void> {
     try {
-      this.unreadMs = this.log.newestMs;
-      if (this.unreadMs !== undefined) return;
-      const bytes = await this.log.read(this.unreadTo - 1, 1);
-      this.unreadMs = bytes.length === 0 ? 0 : batch.maxTimestamp(bytes, 0);
+      this.unreadMaxTimestampMs = this.log.maxTimestampMs;
+      if (this.unreadMaxTimestampMs !== undefined) return;
+      const bytes = await this.log.read(this.unreadEndOffset - 1, 1);
+      this.unreadMaxTimestampMs = bytes.length === 0 ? 0 : batch.maxTimestamp(bytes, 0);
     } catch {
-      this.unreadMs = 0;
+      this.unreadMaxTimestampMs = 0;
     }
   }
 }
@@ -87,15 +87,15 @@ export class NewestFirstScan {
   readonly total: number;
   readonly #options: ScanOptions;
   readonly #cursor = new RecordCursor();
-  /** A max-heap by `newestMs`. */
+  /** A max-heap by `maxTimestampMs`. */
   readonly #heap: PartitionScan[];
   #scanned = 0;
-  #hasTimes = false;
+  #hasMaxTimestamps = false;
 
   constructor(ranges: readonly ScanRange[], options: ScanOptions) {
     this.#options = options;
     this.#heap = ranges.filter(({ from, end }) => from < end).map((range) => new PartitionScan(range));
-    this.total = this.#heap.reduce((sum, { from, unreadTo }) => sum + unreadTo - from, 0);
+    this.total = this.#heap.reduce((sum, { from, unreadEndOffset }) => sum + unreadEndOffset - from, 0);
   }
 
   /** The number of records that were compared with the query. */
@@ -113,11 +113,11 @@ export class NewestFirstScan {
    */
   async next(limit: number, timeSlicer: TimeSlicer, isOverBudget: () => boolean): Promise<RecordSummary[]> {
     const records: RecordSummary[] = [];
-    await this.#findTimes(timeSlicer);
+    await this.#loadMaxTimestamps(timeSlicer);
     for (let steps = 0; records.length < limit && !timeSlicer.isStopped; ) {
       const scan = this.#heap[0];
       if (scan === undefined) break;
-      const record = scan.found.pop();
+      const record = scan.matches.pop();
       if (record !== undefined) records.push(record);
       else if (steps++ >= MIN_STEPS && isOverBudget()) break;
       else await this.#step(scan, timeSlicer);
@@ -129,8 +129,8 @@ export class NewestFirstScan {
   }
 
   /** Returns records that were found already, newest first, although others may be newer. */
-  takeFound(): RecordSummary[] {
-    const found = this.#heap.flatMap((scan) => scan.found.splice(0).reverse());
+  drainMatches(): RecordSummary[] {
+    const found = this.#heap.flatMap((scan) => scan.matches.splice(0).reverse());
     return found.sort((a, b) => b.timestampMs - a.timestampMs);
   }
 
@@ -149,52 +149,52 @@ export class NewestFirstScan {
     for (;;) {
       const left = heap[2 * at + 1];
       const right = heap[2 * at + 2];
-      const isRight = left !== undefined && right !== undefined && right.newestMs > left.newestMs;
+      const isRight = left !== undefined && right !== undefined && right.maxTimestampMs > left.maxTimestampMs;
       const newer = isRight ? right : left;
-      if (newer === undefined || newer.newestMs <= scan.newestMs) break;
+      if (newer === undefined || newer.maxTimestampMs <= scan.maxTimestampMs) break;
       heap[at] = newer;
       at = 2 * at + (isRight ? 2 : 1);
     }
     heap[at] = scan;
   }
 
-  async #findTimes(timeSlicer: TimeSlicer): Promise<void> {
-    if (this.#hasTimes) return;
-    this.#hasTimes = true;
-    const unknown = this.#heap.filter(({ unreadMs }) => unreadMs === undefined);
+  async #loadMaxTimestamps(timeSlicer: TimeSlicer): Promise<void> {
+    if (this.#hasMaxTimestamps) return;
+    this.#hasMaxTimestamps = true;
+    const unknown = this.#heap.filter(({ unreadMaxTimestampMs }) => unreadMaxTimestampMs === undefined);
     for (let i = 0; i < unknown.length && !timeSlicer.isStopped; i += MAX_CONCURRENT_PROBES) {
       if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
-      await Promise.all(unknown.slice(i, i + MAX_CONCURRENT_PROBES).map((scan) => scan.findTime()));
+      await Promise.all(unknown.slice(i, i + MAX_CONCURRENT_PROBES).map((scan) => scan.loadMaxTimestamp()));
     }
     for (let i = this.#heap.length >> 1; i >= 0; i--) this.#siftDown(i);
   }
 
   async #step(scan: PartitionScan, timeSlicer: TimeSlicer): Promise<void> {
-    const from = Math.max(scan.from, scan.unreadTo - scan.step);
-    const before = scan.unreadTo;
+    const from = Math.max(scan.from, scan.unreadEndOffset - scan.step);
+    const before = scan.unreadEndOffset;
     try {
       const step = await this.#readStep(scan, from, timeSlicer);
       if (timeSlicer.isStopped) return;
-      scan.unreadTo = step.from;
-      scan.unreadMs = Math.min(scan.unreadMs ?? Number.POSITIVE_INFINITY, step.oldestMs);
+      scan.unreadEndOffset = step.from;
+      scan.unreadMaxTimestampMs = Math.min(scan.unreadMaxTimestampMs ?? Number.POSITIVE_INFINITY, step.oldestMs);
       if (step.records.length < MAX_MATCHES_PER_STEP / 2 && step.sizeBytes < STEP_BYTES)
-        scan.step = Math.min(MAX_STEP, scan.step * 4);
+        scan.step = Math.min(MAX_STEP_OFFSETS, scan.step * 4);
       for (const record of step.records) await record.decode(this.#options.decoder);
-      scan.found = await summariesOf(scan.log, step.records);
+      scan.matches = await summariesOf(scan.log, step.records);
     } catch {
       // The partition was deleted, has lost its leader, or is corrupt here. The scan skips this range.
-      scan.unreadTo = from;
+      scan.unreadEndOffset = from;
     }
-    this.#scanned += before - scan.unreadTo;
+    this.#scanned += before - scan.unreadEndOffset;
   }
 
   /** Reads the records from `from` to those that were read before, and compares them with the query. */
   async #readStep(scan: PartitionScan, from: number, timeSlicer: TimeSlicer) {
-    const { log, unreadTo } = scan;
+    const { log, unreadEndOffset } = scan;
     const matches: LogRecord[] = [];
     // Whole batches are read, so that a step never ends within one and no batch is read twice.
     const step = { records: matches, from, oldestMs: Number.POSITIVE_INFINITY, sizeBytes: 0 };
-    for (let at = from; at < unreadTo && !timeSlicer.isStopped; ) {
+    for (let at = from; at < unreadEndOffset && !timeSlicer.isStopped; ) {
       const read = log.read(at, READ_BYTES);
       const bytes = read instanceof Promise ? await read : read;
       step.sizeBytes += bytes.length;
@@ -204,7 +204,7 @@ export class NewestFirstScan {
         next = batch.lastOffset(bytes, start) + 1;
         step.oldestMs = Math.min(step.oldestMs, batch.baseTimestamp(bytes, start));
         if (batch.isControl(bytes, start) || batch.maxTimestamp(bytes, start) < this.#options.query.afterMs) continue;
-        await this.#readBatch(bytes, start, { log, from: step.from, end: unreadTo }, matches, timeSlicer);
+        await this.#readBatch(bytes, start, { log, from: step.from, end: unreadEndOffset }, matches, timeSlicer);
       }
       // Compaction may have removed the last records.
       if (next <= at) break;

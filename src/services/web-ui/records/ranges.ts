@@ -5,7 +5,7 @@ import type { ScanRange } from './newest-first.ts';
 
 /** True when a partition may have records that match a query. Internal topics must be named explicitly. */
 export function isInQueryScope(query: Query, log: ReadableLog): boolean {
-  return (query.hasInternalTopics || !isInternalTopic(log.topic)) && query.covers(log) !== false;
+  return (query.hasInternalTopics || !isInternalTopic(log.topic)) && query.matchesPartition(log) !== false;
 }
 
 /** The offset ranges that a query has to scan. `endOf` limits them; the default is the current log end. */
@@ -36,7 +36,7 @@ export async function rangesToScan(
 
 async function offsetAt(log: ReadableLog, timeMs: number): Promise<number> {
   try {
-    return (await log.offsetAt(timeMs)) ?? log.endOffset;
+    return (await log.offsetForTimestamp(timeMs)) ?? log.endOffset;
   } catch {
     // The log is corrupt there, so it is scanned from its start.
     return log.startOffset;

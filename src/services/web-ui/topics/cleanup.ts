@@ -9,9 +9,9 @@ export interface CleanupInfo {
   readonly config: (name: string) => string;
   readonly recordCount: number;
   /** The timestamp of the oldest record; undefined when no record has a timestamp. */
-  readonly oldestMs: number | undefined;
+  readonly oldestTimestampMs: number | undefined;
   /** The size of the largest partition; undefined when unknown. */
-  readonly largestBytes: number | undefined;
+  readonly largestPartitionBytes: number | undefined;
   /** True when a partition has rolled a segment; undefined when unknown. */
   readonly hasRolledSegments: boolean | undefined;
   readonly nowMs: number;
@@ -29,12 +29,18 @@ export function cleanupMessages(info: CleanupInfo): string[] {
   ];
 }
 
-function retentionMessages({ config, recordCount, oldestMs, largestBytes, nowMs }: CleanupInfo): string[] {
+function retentionMessages({
+  config,
+  recordCount,
+  oldestTimestampMs,
+  largestPartitionBytes,
+  nowMs,
+}: CleanupInfo): string[] {
   const retentionMs = Number(config('retention.ms'));
   const retentionBytes = Number(config('retention.bytes'));
   const messages: string[] = [];
-  if (retentionMs >= 0 && recordCount > 0 && oldestMs !== undefined) {
-    const ageMs = nowMs - oldestMs;
+  if (retentionMs >= 0 && recordCount > 0 && oldestTimestampMs !== undefined) {
+    const ageMs = nowMs - oldestTimestampMs;
     // Retention deletes whole segments, so a record can outlive the limit.
     const end =
       ageMs < retentionMs - MINUTE_MS
@@ -42,8 +48,8 @@ function retentionMessages({ config, recordCount, oldestMs, largestBytes, nowMs 
         : 'deleted when its whole segment has expired';
     messages.push(`Oldest record: ${ageText(ageMs)} old, ${end}.`);
   }
-  if (retentionBytes >= 0 && largestBytes !== undefined)
-    messages.push(`Largest partition: ${sizeText(largestBytes)} of ${sizeText(retentionBytes)}.`);
+  if (retentionBytes >= 0 && largestPartitionBytes !== undefined)
+    messages.push(`Largest partition: ${sizeText(largestPartitionBytes)} of ${sizeText(retentionBytes)}.`);
   return messages;
 }
 

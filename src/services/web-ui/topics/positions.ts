@@ -2,7 +2,7 @@ import { memberName } from '../../../admin/doctor/member-name.ts';
 import { describeGroups, type GroupInfo, withOffsets } from '../../../admin/inspect/groups.ts';
 import { successfulResults } from '../../../client/results.ts';
 import type { WebUiContext } from '../context.ts';
-import { groupObserverOf, liveOptions } from '../group-status.ts';
+import { groupObserverOf, liveConsumptionOptions } from '../group-status.ts';
 import type { TopicPositions } from './api.ts';
 import { readTopicStates, type TopicState } from './topic-state.ts';
 
@@ -20,7 +20,7 @@ export async function readPositions(
   const described = successfulResults(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
   const found = await withOffsets(client, [...described.values()], OPTIONS);
   const states = await readTopicStates(context, [topic]);
-  const groups = await groupObserverOf(context).withConsumption(client, found, liveOptions(states));
+  const groups = await groupObserverOf(context).withConsumption(client, found, liveConsumptionOptions(states));
   return positionsOf(
     topic,
     states,

@@ -10,7 +10,7 @@ import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import type { EventStream } from '../../../http/route.ts';
 import type { TopicConfigDetail, TopicDetail } from '../api.ts';
 import { hasController, type WebUiContext } from '../context.ts';
-import { liveEvent } from '../live-loop.ts';
+import { liveStateLoop } from '../live-loop.ts';
 import { RateTracker } from '../rates.ts';
 import { cleanupMessages } from './cleanup.ts';
 import type { TopicGroups } from './topic-groups.ts';
@@ -24,9 +24,14 @@ const TOPIC_PERMISSIONS = [
 ] as const;
 
 /** Sends the state of one topic to a browser whenever it changes. */
-export function followTopic(context: WebUiContext, topicGroups: TopicGroups, name: string, stream: EventStream): void {
+export function streamTopicDetail(
+  context: WebUiContext,
+  topicGroups: TopicGroups,
+  name: string,
+  stream: EventStream,
+): void {
   const rates = new RateTracker();
-  liveEvent(context, 'topic', () => describeTopic(context, topicGroups, rates, name)).add(stream);
+  liveStateLoop(context, 'topic', () => describeTopic(context, topicGroups, rates, name)).add(stream);
 }
 
 /** The state of a topic; null when it does not exist. */
@@ -40,9 +45,9 @@ async function describeTopic(
   if (state === undefined) return null;
   const client = await context.admin();
   const { onTopic } = await context.permissions();
-  const hasConfigs = onTopic('DESCRIBE_CONFIGS', name);
-  const [configs, oldestMs] = await Promise.all([
-    hasConfigs ? topicConfigs(client, name) : [],
+  const canDescribeConfigs = onTopic('DESCRIBE_CONFIGS', name);
+  const [configs, oldestTimestampMs] = await Promise.all([
+    canDescribeConfigs ? topicConfigs(client, name) : [],
     oldestRecordMs(client, state),
   ]);
   const summary = summarizeTopic(context, state, (await topicGroups.get()).get(name) ?? [], rates);
@@ -50,8 +55,8 @@ async function describeTopic(
   const cleanup = cleanupMessages({
     config: (config) => configs.find((entry) => entry.name === config)?.value ?? '',
     recordCount: summary.recordCount,
-    oldestMs,
-    largestBytes: sizes.length === 0 ? undefined : sizes.reduce((largest, size) => Math.max(largest, size), 0),
+    oldestTimestampMs,
+    largestPartitionBytes: sizes.length === 0 ? undefined : sizes.reduce((largest, size) => Math.max(largest, size), 0),
     hasRolledSegments: hasRolledSegments(context, state),
     nowMs: context.clock.nowMs(),
   });
@@ -62,7 +67,7 @@ async function describeTopic(
     isRateKnown: rates.isKnown(state.topicId),
     partitions: state.partitions,
     configs,
-    cleanup: hasConfigs ? cleanup : [],
+    cleanup: canDescribeConfigs ? cleanup : [],
     missingPermissions: TOPIC_PERMISSIONS.flatMap(([permission, operation]) =>
       onTopic(operation, name) ? [] : permission,
     ),

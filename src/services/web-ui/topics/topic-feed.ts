@@ -9,11 +9,11 @@ import { readTopicStates, summarizeTopic } from './topic-state.ts';
 const MAX_TOPICS_IN_EVENT = 1000;
 
 /** A subscribed browser, with the summaries that were sent to it. */
-interface Viewer {
+interface Subscriber {
   readonly stream: EventStream;
   readonly sent: Map<string, TopicSummary>;
   /** The last event that it got; undefined before the first. */
-  last?: TopicsEvent;
+  lastEvent?: TopicsEvent;
 }
 
 /**
@@ -24,7 +24,7 @@ export class TopicFeed {
   readonly #context: WebUiContext;
   readonly #topicGroups: TopicGroups;
   readonly #rates = new RateTracker();
-  readonly #viewers = new Set<Viewer>();
+  readonly #subscribers = new Set<Subscriber>();
   readonly #loop: LiveLoop;
   #topics: ReadonlyMap<string, TopicSummary> | undefined;
 
@@ -33,17 +33,17 @@ export class TopicFeed {
     this.#topicGroups = topicGroups;
     this.#loop = new LiveLoop(context, async () => {
       this.#topics = await this.#read();
-      for (const viewer of this.#viewers) this.#send(viewer);
-      if (this.#viewers.size === 0) this.#topics = undefined;
+      for (const subscriber of this.#subscribers) this.#send(subscriber);
+      if (this.#subscribers.size === 0) this.#topics = undefined;
     });
   }
 
   readonly subscribe = (stream: EventStream): void => {
-    const viewer: Viewer = { stream, sent: new Map() };
-    this.#viewers.add(viewer);
+    const subscriber: Subscriber = { stream, sent: new Map() };
+    this.#subscribers.add(subscriber);
     stream.onClose(() => {
-      this.#viewers.delete(viewer);
-      if (this.#viewers.size === 0) this.#topics = undefined;
+      this.#subscribers.delete(subscriber);
+      if (this.#subscribers.size === 0) this.#topics = undefined;
     });
     this.#loop.add(stream);
   };
@@ -58,7 +58,7 @@ export class TopicFeed {
       // An unchanged summary stays the same object, so that it is not sent again.
       topics.set(topic.name, previous !== undefined && isSame(previous, summary) ? previous : summary);
     }
-    this.#rates.keepOnly(new Set(found.map(({ topicId }) => topicId)));
+    this.#rates.retainAll(new Set(found.map(({ topicId }) => topicId)));
     return topics;
   }
 
@@ -66,10 +66,10 @@ export class TopicFeed {
    * Sends changed topics in several events, one per event loop iteration. A slow browser gets the rest with the next
    * update.
    */
-  #send(viewer: Viewer): void {
+  #send(subscriber: Subscriber): void {
     const topics = this.#topics;
-    if (topics === undefined || viewer.stream.isClosed) return;
-    const { sent } = viewer;
+    if (topics === undefined || subscriber.stream.isClosed) return;
+    const { sent } = subscriber;
     const changed: TopicSummary[] = [];
     for (const topic of topics.values()) {
       if (sent.get(topic.name) === topic) continue;
@@ -78,17 +78,17 @@ export class TopicFeed {
     }
     const removed = [...sent.keys()].filter((name) => !topics.has(name));
     const event: TopicsEvent = {
-      isFirst: viewer.last === undefined,
+      isFirst: subscriber.lastEvent === undefined,
       topics: changed,
       removed,
       hasController: hasController(this.#context),
     };
-    if (changed.length + removed.length === 0 && event.hasController === viewer.last?.hasController) return;
-    if (!viewer.stream.send('topics', event)) return;
-    viewer.last = event;
+    if (changed.length + removed.length === 0 && event.hasController === subscriber.lastEvent?.hasController) return;
+    if (!subscriber.stream.send('topics', event)) return;
+    subscriber.lastEvent = event;
     for (const topic of changed) sent.set(topic.name, topic);
     for (const name of removed) sent.delete(name);
-    if (changed.length === MAX_TOPICS_IN_EVENT) this.#context.clock.schedule(0, () => this.#send(viewer), true);
+    if (changed.length === MAX_TOPICS_IN_EVENT) this.#context.clock.schedule(0, () => this.#send(subscriber), true);
   }
 }
 

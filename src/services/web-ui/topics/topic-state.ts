@@ -83,10 +83,10 @@ async function readOffsets(context: WebUiContext, names?: readonly string[]): Pr
   }
   if (remote.length === 0) return topics;
   const client = await context.admin();
-  const hasSizes = broker !== undefined || (await context.permissions()).onCluster('DESCRIBE');
+  const canDescribeLogDirs = broker !== undefined || (await context.permissions()).onCluster('DESCRIBE');
   const [logs, sizes] = await Promise.all([
     readLogOffsets(client, remote).then(successfulResults),
-    readReplicaSizes(client, hasSizes ? [...new Set(remote.map(({ state }) => state.leader))] : []),
+    readReplicaSizes(client, canDescribeLogDirs ? [...new Set(remote.map(({ state }) => state.leader))] : []),
   ]);
   for (const { topic, partition, state } of remote) {
     const key = partitionName(topic, partition);
@@ -118,11 +118,11 @@ export function logOffsetsOf(topics: readonly TopicState[]): LogOffsetsByPartiti
 }
 
 /** The produce rate of a topic, in records per second. */
-function rateOf({ name, topicId, partitions }: TopicState, rates: RateTracker, context: WebUiContext): number {
-  const ends = partitions.flatMap(({ partition, hasOffsets, endOffset }) =>
+function produceRateOf({ name, topicId, partitions }: TopicState, rates: RateTracker, context: WebUiContext): number {
+  const endOffsets = partitions.flatMap(({ partition, hasOffsets, endOffset }) =>
     hasOffsets ? { topic: name, partition, offset: endOffset } : [],
   );
-  return rates.sampleOffsets(topicId, ends, recordCounterOf(context), context.clock.monotonicMs());
+  return rates.sampleOffsets(topicId, endOffsets, recordCounterOf(context), context.clock.monotonicMs());
 }
 
 export function summarizeTopic(
@@ -150,7 +150,7 @@ export function summarizeTopic(
     recordCount,
     isEstimate: topic.isEstimate || undefined,
     sizeBytes,
-    recordsPerSecond: rateOf(topic, rates, context),
+    recordsPerSecond: produceRateOf(topic, rates, context),
     underReplicated,
     offline,
     groups,

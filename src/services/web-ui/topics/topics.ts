@@ -10,7 +10,7 @@ import type { RouteFactory, WebUiContext } from '../context.ts';
 import type { TopicRetentions } from './api.ts';
 import { planConfigs, planNewTopic, planPartitions } from './changes.ts';
 import { readPositions } from './positions.ts';
-import { followTopic } from './topic-detail.ts';
+import { streamTopicDetail } from './topic-detail.ts';
 import { TopicFeed } from './topic-feed.ts';
 import { TopicGroups } from './topic-groups.ts';
 
@@ -39,7 +39,7 @@ export const topicRoutes: RouteFactory = (context) => {
     method,
     path,
     handle: (request) =>
-      runAdminChange(context, context.controller(), async (adminContext) =>
+      runAdminChange(context, context.controllerClient(), async (adminContext) =>
         singleItemResult(await (await plan(adminContext, request)).apply()),
       ),
   });
@@ -56,7 +56,7 @@ export const topicRoutes: RouteFactory = (context) => {
     {
       method: 'GET',
       path: '/_/topics/:topic/live',
-      handle: (request) => ({ events: (stream) => followTopic(context, topicGroups, nameOf(request), stream) }),
+      handle: (request) => ({ events: (stream) => streamTopicDetail(context, topicGroups, nameOf(request), stream) }),
     },
     {
       method: 'GET',

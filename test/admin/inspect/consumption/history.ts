@@ -110,7 +110,7 @@ export class History {
     this.#producer ??= await RawProducer.start(this.bootstrap, `${this.groupId}-writer`);
     const producer = this.#producer;
     producer.address = await coordinatorOf(this.bootstrap, producer.transactionalId, 1);
-    await producer.settled();
+    await producer.untilMarkersWritten();
     const leader = await leaderOf(this.bootstrap, ledger);
     const count = 1 + this.random.int(3);
     this.note(

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { startBroker } from '../../../../src/index.ts';
-import { awaitsApplication, createGroupPoller } from '../../../../src/services/test-api/groups/status.ts';
+import { createGroupPoller, mayConsumersStillJoin } from '../../../../src/services/test-api/groups/status.ts';
 import { BROKER_HANDLE, diagnosticsSourceOf } from '../../../../src/services/test-api/remote.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { practice } from '../../doctor/harness.ts';
@@ -28,7 +28,7 @@ async function seeded() {
     { lag: 0 },
     diagnosticsSourceOf([Reflect.get(broker, BROKER_HANDLE)]),
   );
-  return { broker, isAwaited: async () => awaitsApplication(client, await look()) };
+  return { broker, isAwaited: async () => mayConsumersStillJoin(client, await look()) };
 }
 
 test('the application is awaited only while another topic has records and no member has come', async () => {

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/common/protocol/messages/22-init-producer-id.ts';
 import { forEachRecord } from '../../../../src/common/records/record-cursor.ts';
 import { FakeCluster } from '../../../client/fake-cluster.ts';
-import { runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAg';
@@ -63,7 +63,7 @@ describe('delivery', () => {
 
   test('a typed line is sent when Enter is pressed, whatever linger.ms is', async () => {
     const { args, values } = await startCluster();
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const running = runTool(tool, [...args, '--timeout', '60000'], io);
     io.stdin.write('a\r');
     await until('the line arrives', () => values.length === 1);

@@ -49,7 +49,7 @@ describe('accepted command lines', () => {
 
   test('an optional argument takes the next word only if it is not an option', () => {
     expect(parse('--codec', 'gzip').valueOf('codec')).toBe('gzip');
-    expect(parse('--codec', '--list').valuesGiven('codec')).toEqual([]);
+    expect(parse('--codec', '--list').explicitValuesOf('codec')).toEqual([]);
     expect(parse('--codec', '--list').has('list')).toBe(true);
   });
 

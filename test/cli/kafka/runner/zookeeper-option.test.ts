@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import {
   checkDeletion,
-  chooseZooKeeperOwner,
+  resolveZooKeeperInstance,
   withoutUnknownChroot,
-  type ZooKeeperOwner,
+  type ZooKeeperCandidate,
 } from '../../../../src/cli/kafka/runner/zookeeper-option.ts';
 
-const standalone = (name: string, ...keys: string[]): ZooKeeperOwner => ({
+const standalone = (name: string, ...keys: string[]): ZooKeeperCandidate => ({
   name,
   keys,
   controllerPort: undefined,
@@ -15,13 +15,13 @@ const standalone = (name: string, ...keys: string[]): ZooKeeperOwner => ({
   isBrokerRunning: true,
   hasDefaultPort: false,
 });
-const classic = (name: string, port: number, chroot = ''): ZooKeeperOwner => ({
+const classic = (name: string, port: number, chroot = ''): ZooKeeperCandidate => ({
   ...standalone(name, `localhost:${port}${chroot}`),
   controllerPort: port,
   isControllerRunning: true,
 });
-const stopped = (owner: ZooKeeperOwner) => ({ ...owner, isControllerRunning: false, isBrokerRunning: false });
-const onDefault = (owner: ZooKeeperOwner) => ({ ...owner, hasDefaultPort: true });
+const stopped = (owner: ZooKeeperCandidate) => ({ ...owner, isControllerRunning: false, isBrokerRunning: false });
+const onDefault = (owner: ZooKeeperCandidate) => ({ ...owner, hasDefaultPort: true });
 const project = (key: string, isFirst = true) => ({ ...standalone('shop', key), compose: { isFirst } });
 const plain = onDefault(standalone('plain'));
 const first = onDefault(classic('a', 2181));
@@ -44,7 +44,7 @@ test.each([
   ['localhost:2182', [onDefault(project('localhost:2182/kafka'))], undefined],
   ['localhost:2181', [single, { ...classic('b', 2181), isControllerRunning: false }], 'b'],
 ])('%s finds its cluster (%#)', (connect, instances, name) => {
-  expect(chooseZooKeeperOwner(connect, instances)).toBe(name);
+  expect(resolveZooKeeperInstance(connect, instances)).toBe(name);
 });
 
 test.each([
@@ -63,7 +63,7 @@ test.each([
   ['localhost:2182', [project('localhost:2181'), project('localhost:2182', false)], 'several clusters'],
   ['localhost:2181/b', [plain, stopped(standalone('b', 'localhost:2181/b'))], '"b", which has no running broker'],
 ])('%s is rejected (%#)', (connect, instances, cause) => {
-  expect(() => chooseZooKeeperOwner(connect, instances)).toThrow(cause);
+  expect(() => resolveZooKeeperInstance(connect, instances)).toThrow(cause);
 });
 
 test('a chroot that no instance has is ignored, except in a deletion', () => {

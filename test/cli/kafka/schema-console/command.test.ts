@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'v
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
@@ -238,7 +238,7 @@ test('a read-only profile consumes, and registers nothing', async () => {
 });
 
 test('on a terminal, a wrong line can be typed again', async () => {
-  const io = new TypingIo();
+  const io = new InteractiveIo();
   const running = produce('avro', '', [ORDER], { io });
   io.stdin.write('{}\n{"total":1}\n');
   await until('the record', async () => (await payloads()).length === 1);

@@ -11,7 +11,7 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { runCaptured, runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const DAY_MS = 86_400_000;
@@ -187,7 +187,7 @@ describe('a reader in a group', () => {
   test('reports at its end when its last offsets were not committed', async () => {
     const own = await ToolFixture.start([{ name: 'brief' }]);
     await own.produce('brief', 0, 1);
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const argv = ['brief', '--group', 'g', '--command-property', 'auto.commit.interval.ms=60000'];
     const running = runTool(tool, [...argv, '--bootstrap-server', own.broker.bootstrapServers], io);
     await until('it reads', () => io.stdout.text.endsWith('v0\n'));
@@ -252,7 +252,7 @@ describe('a group member that has disappeared', () => {
     // A static member stays in its group after it ends.
     const argv = ['orders', '--group', 'waiting', '--bootstrap-server', bench.broker.bootstrapServers];
     expect((await runTool(tool, [...argv, '--exit', '--command-property', 'group.instance.id=i'])).code).toBe(0);
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const running = runTool(tool, argv, io);
     await until('it says so', () => io.stderr.text.includes('waiting: waiting for another member to answer; '));
     io.interrupt('SIGINT');

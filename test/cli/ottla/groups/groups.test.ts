@@ -4,7 +4,7 @@ import type { groupOverviewJson } from '../../../../src/admin/inspect/group-over
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { TestIo, TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
@@ -52,7 +52,7 @@ test('a group of the same name in another cluster is no earlier look', async () 
 });
 
 test('--watch shows a change', async () => {
-  const io = new TypingIo();
+  const io = new InteractiveIo();
   const watching = ottla('groups billing -w', { io });
   await until('the lag is shown', () => io.stdout.text.includes('lag 5'));
   await ottla('groups reset billing --to end -y');
@@ -145,7 +145,7 @@ describe('reset', () => {
   });
 
   test('--watch does not repeat it', async () => {
-    const { code } = await ottla('groups reset billing --shift-by 1 -y --watch', { io: new TypingIo() });
+    const { code } = await ottla('groups reset billing --shift-by 1 -y --watch', { io: new InteractiveIo() });
     expect([code, await offsets('billing')]).toEqual([1, [1, 1]]);
   });
 });

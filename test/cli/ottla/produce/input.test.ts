@@ -49,7 +49,7 @@ test.each<[string, string | Buffer, string[]]>([
 test('the cuts between chunks do not matter', () => {
   const bytes = Buffer.from(`\ufeff[${LINES.join(',\r\n')}, 5 ,"x"]\n${LINES[0]}`, 'utf16le');
   const entries: string[] = [];
-  const settings = { encoding: 'auto', entries: 'items', maxBytes: 1000, onNotUtf8: undefined } as const;
+  const settings = { encoding: 'auto', inputFormat: 'items', maxBytes: 1000, onNotUtf8: undefined } as const;
   const input = new RecordInput(settings, (entry, line) => entries.push(`${line} ${entry}`.trim()));
   for (const byte of bytes) input.push(Buffer.of(byte));
   input.end();

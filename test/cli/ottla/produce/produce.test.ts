@@ -8,7 +8,7 @@ import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { batchesIn, batchSizeBytes } from '../../../../src/common/records/record-batch.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
@@ -107,7 +107,7 @@ test('typed lines are confirmed with partition and offsets, and an invalid line 
 
 test('typed lines that wait for a lost broker are counted when the person gives up', async () => {
   const own = await ToolFixture.start([{ name: 'brief' }]);
-  const io = new TypingIo();
+  const io = new InteractiveIo();
   const running = runTool(tool, ['brief', '--bootstrap-server', own.broker.bootstrapServers], io);
   await until('it is ready', () => io.stdout.text.includes('Each line becomes a record'));
   io.stdin.write('first\n');

@@ -4,7 +4,13 @@ import { command as consumeTool } from '../../../../src/cli/ottla/consume/comman
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
-import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
+import {
+  type CapturedOptions,
+  InteractiveIo,
+  runCaptured,
+  runTool,
+  type ToolResult,
+} from '../../../support/tool-io.ts';
 import { untilTrue } from '../../../support/wait.ts';
 
 let broker: Broker;
@@ -113,7 +119,7 @@ describe('consume', () => {
 });
 
 test('at a terminal the hint has left its buffer before the prompt appears', async () => {
-  const io = new TypingIo();
+  const io = new InteractiveIo();
   const atDrains: string[] = [];
   io.stderr.drained = async () => void atDrains.push(io.stderr.text + io.stdout.text);
   const running = runTool(produceTool, ['--bootstrap-server', broker.bootstrapServers, 'hints'], io);

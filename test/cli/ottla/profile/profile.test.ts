@@ -10,7 +10,7 @@ import { twoBrokers, type Variables } from '../../../support/two-brokers.ts';
 
 const PASSWORD = 's3"cr\\et$&';
 const VARIABLE = ['$', '{env:STAGING_PASSWORD}'].join('');
-const { addressOf, machine, file, run } = twoBrokers();
+const { addressOf, envWithBrokers, file, run } = twoBrokers();
 let guarded: Broker;
 let env: Variables;
 beforeAll(async () => {
@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => guarded.close());
 beforeEach(() => {
-  env = machine('left');
+  env = envWithBrokers('left');
 });
 
 const runLine = (line: string, more: Variables = {}) =>
@@ -232,7 +232,7 @@ describe('a profile that cannot be used leads to no other Kafka', () => {
   test('a name that a local broker has got, too', async () => {
     await runLine('profile add local-right -b RIGHT');
     expect(
-      await runLine('topics --profile local-right', isolatedInstancesEnv(machine('right')['TMPDIR'] ?? '')),
+      await runLine('topics --profile local-right', isolatedInstancesEnv(envWithBrokers('right')['TMPDIR'] ?? '')),
     ).toMatchObject(failure('is both'));
   });
 });

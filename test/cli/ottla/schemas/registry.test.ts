@@ -9,7 +9,7 @@ import { command as profile } from '../../../../src/cli/ottla/profile/command.ts
 import { command as ui } from '../../../../src/cli/ottla/ui/command.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { AUTHORITY, certificateOf } from '../../../support/secured-http.ts';
+import { certificateOf, TEST_CA } from '../../../support/secured-http.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -214,7 +214,7 @@ test('HTTPS needs a trusted certificate', async () => {
   const { key, certificate: cert } = certificateOf('CN=registry');
   const url = `https://${await serve(older, createTlsServer({ key, cert }))}/sr`;
   expect((await read(url)).stderr).toContain('has a certificate that is not trusted');
-  const file = bench.file('ca.pem', AUTHORITY.certificate);
+  const file = bench.file('ca.pem', TEST_CA.certificate);
   for (const settings of [[`ca.location=${file}`], [`truststore.location=${file}`, 'truststore.type=PEM']]) {
     const options = settings.flatMap((setting) => ['-X', `schema.registry.ssl.${setting}`]);
     expect(await read(url, ...options)).toEqual({ ...DONE, stdout: ORDERS });

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { recordTimes } from '../../../../src/admin/inspect/record-times.ts';
+import { findRecordTimestamps } from '../../../../src/admin/inspect/record-times.ts';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
@@ -13,7 +13,7 @@ import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
-import { TestIo, TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const HOUR_MS = 3_600_000;
@@ -74,7 +74,7 @@ describe('a guest', () => {
   );
 
   test("fetches nothing to explain a group below the table of Kafka's tool, and offers commands with its settings", async () => {
-    const io = new TypingIo();
+    const io = new InteractiveIo();
     const folder = createTempDir();
     const file = join(folder, 'login.properties');
     writeFileSync(file, 'client.id=guest');
@@ -91,7 +91,7 @@ describe('a guest', () => {
     expect(stdout).toMatch(/^old +1 +~500 /m);
     expect(stdout).toMatch(/^plain +1 +2 /m);
     expect(stderr).toMatch(/^The history of the groups was not seen.*\n$/);
-    expect((await ottla('topics', { io: new TypingIo() })).stdout).toContain('--exact');
+    expect((await ottla('topics', { io: new InteractiveIo() })).stdout).toContain('--exact');
     expect(await json('topics billing.paid')).toMatchObject([{ records: 3, isEstimate: true }]);
     expect(await json('groups done')).toMatchObject([{ lag: 0, isLagEstimate: true }]);
     expect((await ottla('groups late')).stdout).toContain('Lag: ~104');
@@ -144,7 +144,7 @@ describe('a local broker has exact counts', () => {
 
 test('the times of records are found to a hundredth of their age', async () => {
   const offsets = [0, 137, 499];
-  const found = await recordTimes(
+  const found = await findRecordTimestamps(
     client,
     offsets.map((offset) => ({ topic: 'old', partition: 0, offset })),
     60_000,
@@ -167,7 +167,7 @@ test.each([0, 1])('the time of a record in a burst takes one round of requests, 
     distant.close();
     return proxy.close();
   });
-  expect(await recordTimes(distant, [{ topic, partition: 0, offset: 1 }], 60_000)).toEqual([burstMs]);
+  expect(await findRecordTimestamps(distant, [{ topic, partition: 0, offset: 1 }], 60_000)).toEqual([burstMs]);
   // The oldest record, the newest one, and 15 ages.
   expect(proxy.takeTraffic().requests.ListOffsets).toBe(17);
 });

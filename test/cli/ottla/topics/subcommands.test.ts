@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { assignReplicas } from '../../../../src/admin/operations/replicas.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { TypingIo } from '../../../support/tool-io.ts';
+import { InteractiveIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
 beforeAll(async () => {
@@ -180,7 +180,7 @@ test('a failure of one topic is reported beside the success of another', async (
 
 test('--watch repeats no change', async () => {
   const before = await everything();
-  const { code, stderr } = await ottla('topics add-partitions orders --num 1 -w', { io: new TypingIo() });
+  const { code, stderr } = await ottla('topics add-partitions orders --num 1 -w', { io: new InteractiveIo() });
   expect([code, stderr, await everything()]).toEqual([1, expect.stringContaining('would repeat'), before]);
 });
 

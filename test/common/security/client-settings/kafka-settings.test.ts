@@ -14,13 +14,13 @@ import {
 } from '../../../../src/common/security/client-settings/addresses.ts';
 import { canonicalName, THIRD_PARTY_NAMES } from '../../../../src/common/security/client-settings/aliases.ts';
 import { readClientConfigFile } from '../../../../src/common/security/client-settings/client-file.ts';
-import { kafkaSettings } from '../../../../src/common/security/client-settings/kafka-settings.ts';
+import { toKafkaSettings } from '../../../../src/common/security/client-settings/kafka-settings.ts';
 import { readStores } from '../../../../src/common/security/key-stores/stores.ts';
 import { parseJaasConfig } from '../../../../src/common/security/sasl/jaas.ts';
 import { externalClusterSettings } from '../../../../src/services/test-api/external-cluster/external-run.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { saslProperties } from '../../../support/sasl-clients.ts';
-import { AUTHORITY, certificateOf } from '../../../support/secured-http.ts';
+import { certificateOf, TEST_CA } from '../../../support/secured-http.ts';
 import { seedOf } from '../../../support/seeds.ts';
 
 type Given = Record<string, string>;
@@ -37,7 +37,7 @@ const mapOf = (given: Given) => new Map(Object.entries(given));
 
 function merged(...layers: Given[]): Given {
   const all = layers.map((given, i) => ({ origin: `file${i}`, properties: mapOf(given), isShared: true }));
-  return Object.fromEntries(kafkaSettings(all, folder));
+  return Object.fromEntries(toKafkaSettings(all, folder));
 }
 
 const optionsOf = (settings: Given) => Object.fromEntries(parseJaasConfig(settings['sasl.jaas.config'] ?? '').options);
@@ -233,7 +233,7 @@ describe('certificates', () => {
       ),
     );
     mkdirSync(join(folder, 'authorities'));
-    write('authorities/ca.crt', AUTHORITY.certificate);
+    write('authorities/ca.crt', TEST_CA.certificate);
     write('authorities/notes', Buffer.of(0, 1, 2));
     const files = { ...pair, 'ssl.ca.location': 'authorities' };
     const { identity, trusted } = storesOf(merged({ ...SSL, ...java }, files));

@@ -6,7 +6,7 @@ import type { ChartData } from '../../../../src/services/web-ui/charts/api.ts';
 import { findChromium, openPage, startBrowser, untilSummary } from '../../../support/browser.ts';
 import { TestCluster } from '../../../support/clusters.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 
 const PATIENCE_MS = 60_000;
@@ -62,7 +62,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     test('a leader is killed, started again, cut off and healed; the slider shows the former leader', async () => {
       const body = JSON.stringify({ name: 'orders', partitionCount: 1, replicationFactor: 3 });
       expect((await fetch(`${urlOf(1)}/_/topics`, { method: 'POST', body })).status).toBe(200);
-      await untilSettled(cluster.bootstrap);
+      await untilMetadataPropagated(cluster.bootstrap);
       const victim = await cluster.leaderOf('orders', 0);
       const url = urlOf(victim === 1 ? 2 : 1);
       const page = await openPage(browser, `${url}/topics/orders`);

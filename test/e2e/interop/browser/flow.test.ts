@@ -8,7 +8,7 @@ import { TestCluster } from '../../../support/clusters.ts';
 import { linesOf, WITH_KAFKA_LIBRARIES } from '../../../support/java.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 
 const PATIENT = { timeout: 90_000 };
@@ -42,7 +42,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
           const body = JSON.stringify({ name, partitionCount: 3, replicationFactor: 3 });
           expect((await fetch(`${url}/_/topics`, { method: 'POST', body })).status).toBe(200);
         }
-        await untilSettled(cluster.bootstrap);
+        await untilMetadataPropagated(cluster.bootstrap);
         await linesOf(apacheKafka, ['install']);
         background('java', ...WITH_KAFKA_LIBRARIES, join(import.meta.dirname, 'flow/Billing.java'), cluster.bootstrap);
         background('kcat', '-b', cluster.bootstrap, '-C', '-t', 'invoices');

@@ -7,7 +7,7 @@ import { createKafka, DEFAULT_FETCH_WAIT } from '../../../support/kafkajs.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { freePort, isMissing, run } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 import { newMachine } from '../../processes/cli/kafka/server-start/machine.ts';
 
@@ -131,7 +131,7 @@ async function expectClientsToWork(start: Start, machine: Machine): Promise<void
   for (const address of addresses) expect(await ottla('ready --wait 1m', { address })).toMatchObject({ code: 0 });
   const create = 'kafka-topics --create --topic t --partitions 3 --replication-factor 3 --config min.insync.replicas=3';
   expect(await ottla(create, { address: first })).toMatchObject({ code: 0 });
-  await untilSettled(bootstrap);
+  await untilMetadataPropagated(bootstrap);
   const views = await Promise.all(addresses.map(brokersAccordingTo));
   expect(views).toEqual(Array(3).fill(views[0]));
 

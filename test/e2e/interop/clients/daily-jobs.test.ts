@@ -1,6 +1,6 @@
 /** Goal: in the manual's table of daily jobs, the lines of kcat and of Kafka's tools do the same jobs as those of ottla. */
 import { describe, test } from 'vitest';
-import { commandLinesOf, inThisProcess, type Runner, runAndCheckJob } from '../../../support/daily-jobs.ts';
+import { commandLinesOf, inProcessRunner, type Runner, runAndCheckJob } from '../../../support/daily-jobs.ts';
 import { isMissing, run } from '../../../support/processes.ts';
 
 const withKcat: Runner = ([program = '', ...words], input, address, cwd) =>
@@ -11,5 +11,5 @@ describe.skipIf(isMissing('kcat'))('kcat', () => {
 });
 
 describe("ottla's kafka-* tools", () => {
-  test.each(commandLinesOf("Kafka's tools"))('%s: %s', (job, line) => runAndCheckJob(job, line, inThisProcess));
+  test.each(commandLinesOf("Kafka's tools"))('%s: %s', (job, line) => runAndCheckJob(job, line, inProcessRunner));
 });

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TestCluster, valuesOf } from '../../../support/clusters.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing, ottla, run } from '../../../support/processes.ts';
-import { untilInSync, untilSettled } from '../../../support/settled.ts';
+import { untilInSync, untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 
 describe('a cluster of three', () => {
@@ -35,7 +35,7 @@ describe('a cluster of three', () => {
       'min.insync.replicas=2',
     ];
     expect((await ottla('kafka-topics', ['--bootstrap-server', cluster.bootstrap, ...create])).stderr).toBe('');
-    await untilSettled(cluster.bootstrap);
+    await untilMetadataPropagated(cluster.bootstrap);
   });
   afterEach(async () => {
     await cluster.purge();

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../../support/clusters.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { isMissing, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 
 /** The Go module that pins the version of franz-go. */
@@ -48,7 +48,7 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
   async function runTests(bootstrap: string, replicationFactor: number, { flags, names }: Choice): Promise<void> {
     // Some tests do not try again after NOT_COORDINATOR, which a cluster may answer while it creates its topic of offsets.
     for (const address of bootstrap.split(',')) await sendUntilSuccess(address, [10, 3, { key: 'any' }]);
-    await untilSettled(bootstrap);
+    await untilMetadataPropagated(bootstrap);
     const { stdout, code } = await run(program, ['-test.v', '-test.timeout=400s', ...flags], {
       timeoutMs: 410_000,
       env: {

@@ -20,7 +20,7 @@ import {
   repository,
   run,
 } from '../../../support/processes.ts';
-import { untilInSync, untilSettled } from '../../../support/settled.ts';
+import { untilInSync, untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 
 const program = join(repository, 'test/e2e/interop/clients/kafka-streams');
@@ -83,7 +83,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     for (const topic of ['lines', ...PROTOCOLS]) {
       await tool('kafka-topics', `--create --topic ${topic} --partitions 3 --replication-factor 3`);
     }
-    await untilSettled(cluster.bootstrap);
+    await untilMetadataPropagated(cluster.bootstrap);
     const options = [
       '-XX:TieredStopAtLevel=1',
       '-XX:+UseSerialGC',

@@ -11,7 +11,7 @@ import { seededRandom } from '../../../../src/common/base/random.ts';
 import { jaasConfigText, OAUTH_BEARER_MODULE, PLAIN_MODULE } from '../../../../src/common/security/sasl/jaas.ts';
 import { createTempDir, isMissing, removeTempDir, run } from '../../../support/processes.ts';
 import { SecuredBroker } from '../../../support/secured-broker.ts';
-import { AUTHORITY, certificateOf, keyStore, TRUST } from '../../../support/secured-http.ts';
+import { certificateOf, keyStore, TEST_CA, TRUST_STORE } from '../../../support/secured-http.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { writeProperties } from './secured/harness.ts';
@@ -37,17 +37,17 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
     const key = createPrivateKey(alice.key);
     const type = key.asymmetricKeyType === 'rsa' ? 'pkcs1' : 'sec1';
     const locked = { format: 'pem', cipher: 'aes-256-cbc', passphrase: 'a\\b' } as const;
-    const [ca, certificate] = [write('ca.pem', AUTHORITY.certificate), write('alice.pem', alice.certificate)];
+    const [ca, certificate] = [write('ca.pem', TEST_CA.certificate), write('alice.pem', alice.certificate)];
     const both = write('both.pem', alice.certificate + alice.key);
     mkdirSync(file('authorities'));
-    write('authorities/ca.pem', AUTHORITY.certificate);
+    write('authorities/ca.pem', TEST_CA.certificate);
     await run('openssl', ['rehash', file('authorities')]);
     await run('openssl', ['pkcs12', '-export', '-in', both, '-out', file('alice.p12'), '-passout', 'pass:store']);
     const withKey = (path: string): Given => ({ 'ssl.certificate.location': certificate, 'ssl.key.location': path });
     trusts = [
       { 'ssl.ca.location': ca },
       { 'ssl.ca.location': file('authorities'), 'ssl.cipher.suites': 'HIGH:!aNULL' },
-      { 'ssl.ca.location': write('bundle.pem', `# two\n${certificateOf('CN=x').certificate}${AUTHORITY.certificate}`) },
+      { 'ssl.ca.location': write('bundle.pem', `# two\n${certificateOf('CN=x').certificate}${TEST_CA.certificate}`) },
       { 'enable.ssl.certificate.verification': 'false' },
       { 'ssl.ca.location': ca, 'ssl.endpoint.identification.algorithm': 'none' },
     ];
@@ -66,7 +66,7 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
     ]);
     const protocols = 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT,MUTUAL:SSL,BOTH:SASL_SSL';
     const properties = {
-      ...TRUST,
+      ...TRUST_STORE,
       ...keyStore(certificateOf('CN=node')),
       ...Object.fromEntries(logins),
       'listener.security.protocol.map': protocols,

@@ -12,7 +12,7 @@ import { linesOf, runJava } from '../../../support/java.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, isMissing, repository, serve } from '../../../support/processes.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -85,7 +85,7 @@ describe.each([
       7,
       { topics: [{ name, numPartitions: 3, replicationFactor: -1 }], timeoutMs: 30_000 },
     ]);
-    await untilSettled(running.bootstrap);
+    await untilMetadataPropagated(running.bootstrap);
     const lines = await story(running.bootstrap, name);
     expect(lines.sort().join()).toBe('committed,committed,committed,last,last,last,refused');
     await until('the last marker is written', async () => (await stableOffset(address, name, name)) !== 'unstable');

@@ -1,7 +1,7 @@
 /** Goal: Apache Kafka starts on a directory that ottla has opened after damage, and accepts the markers and indexes that ottla restored. */
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { DamagedBroker } from '../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../support/damaged-broker.ts';
 import { apacheKafka, BackgroundProcess, freePort, isMissing } from '../../../support/processes.ts';
 import { readCommitted } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
@@ -10,7 +10,7 @@ test.skipIf(isMissing(apacheKafka, 'java'))(
   'Apache Kafka starts after damage',
   async () => {
     const topics = ['index', 'corrupt', 'hole', 'marker'];
-    const it = await DamagedBroker.start(
+    const it = await CorruptibleBroker.start(
       topics.map((name) => ({ name, configs: name === 'hole' ? { 'internal.segment.bytes': '150' } : {} })),
     );
     const transact = async (...values: string[]): Promise<void> => {
@@ -22,8 +22,8 @@ test.skipIf(isMissing(apacheKafka, 'java'))(
     };
     await transact('first', 'aborted');
     await it.restart('kill', () => {
-      it.damage('cut', 'marker-0', -1);
-      it.damage('flip', 'corrupt-0', 1);
+      it.corrupt('cut', 'marker-0', -1);
+      it.corrupt('flip', 'corrupt-0', 1);
     });
     await transact('last');
     await it.restart('stop', () => {

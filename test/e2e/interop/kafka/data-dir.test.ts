@@ -21,7 +21,7 @@ import {
   type ServedBroker,
   serve,
 } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { expectSameRecording } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 import { shareGroupState } from './coordinator-state/share-groups.ts';
@@ -68,7 +68,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       },
       150_000,
     );
-    await untilSettled(bootstrap);
+    await untilMetadataPropagated(bootstrap);
     return { bootstrap, process };
   }
 
@@ -102,7 +102,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       expect(
         (await tool('kafka-topics', ['--create', '--topic', `kept-${codec}`, '--partitions', '2', ...config])).stderr,
       ).toBe('');
-      await untilSettled(bootstrap);
+      await untilMetadataPropagated(bootstrap);
       const input = Array.from({ length: 5000 }, (_, i) => `${i}:${codec} ${'y'.repeat(i % 500)}`).join('\n');
       expect(
         (

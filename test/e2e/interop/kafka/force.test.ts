@@ -229,7 +229,7 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
     const { responses } = await worker.acknowledge({}, [0, 2, AcknowledgeType.accept]);
     const jobs = `jobs: ${firstDelivery}, ${errorNameOf(responses[0]?.partitions[0]?.errorCode ?? 0)}, ${await worker.acquire()}`;
     queue.close();
-    const { transactionState, producerEpoch } = await new RawProducer(at, 'pay').settled();
+    const { transactionState, producerEpoch } = await new RawProducer(at, 'pay').untilMarkersWritten();
     const { values, lastStableOffset } = await readCommitted(at, 'pay');
     const seen = [
       `pay: ${transactionState} in epoch ${producerEpoch}, ${values.length} of ${lastStableOffset} offsets`,
@@ -267,7 +267,10 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
           return DYING.every((id) => groups.some(({ groupId }) => groupId === id));
         });
         const transaction = new RawProducer(theirs, 'pay');
-        await until('Kafka has aborted', async () => (await transaction.settled()).transactionState !== 'Ongoing');
+        await until(
+          'Kafka has aborted',
+          async () => (await transaction.untilMarkersWritten()).transactionState !== 'Ongoing',
+        );
         child.kill('SIGCONT');
       },
     });

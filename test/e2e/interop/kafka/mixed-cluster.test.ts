@@ -19,7 +19,7 @@ import {
   repository,
   run,
 } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 
 const LISTENERS = {
@@ -99,7 +99,7 @@ const sorted = (text: string): string[] =>
 
 /** Writes through one node with acks=all and reads through another, with ottla's consumer and with Kafka's. */
 async function expectRecordsToPass(topic: string, write: string, read: string, count = 300): Promise<void> {
-  await untilSettled(`${write},${read}`);
+  await untilMetadataPropagated(`${write},${read}`);
   const input = `${numbers(count).join('\n')}\n`;
   await kafkaTool('kafka-console-producer', write, ['--topic', topic, '--command-property', 'acks=all'], input);
   const args = ['--topic', topic, '--from-beginning', '--max-messages', String(count), '--timeout-ms', '30000'];
@@ -149,7 +149,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const brokerProperties = nodeProperties(10, 'broker', brokerPort, controllers);
     await startKafka({ directory: folderFor(), clusterId, properties: brokerProperties });
     expect((await quorum(bootstrap)).get(10)?.status).toBe('Observer');
-    await untilSettled(`${bootstrap},${kafkaBroker}`);
+    await untilMetadataPropagated(`${bootstrap},${kafkaBroker}`);
     const placed = ['--replica-assignment', '1:10,10:2', '--config', 'min.insync.replicas=2'];
     await tool('kafka-topics', kafkaBroker, ['--create', '--topic', 'mixed', ...placed]);
     await expectRecordsToPass('mixed', kafkaBroker, bootstrap);

@@ -23,7 +23,7 @@ import {
   run,
 } from '../../../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../../../support/raw-transactions.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { type RawRequest, sendRawRequest, sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -79,7 +79,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
 
   const topics = (...args: string[]) => ottla('kafka-topics', ['--bootstrap-server', bootstrap, ...args]);
 
-  const settle = () => untilSettled(`${bootstrap},${ownAddress}`);
+  const settle = () => untilMetadataPropagated(`${bootstrap},${ownAddress}`);
 
   async function produce(topic: string, from: number, to: number, acks: string): Promise<void> {
     const input = Array.from({ length: to - from }, (_value, i) => `${from + i}\n`).join('');
@@ -172,7 +172,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     // Kafka commits what was open on ottla, and ottla later commits what is opened here.
     for (const producer of openTransactions) {
       producer.address = bootstrap;
-      await producer.settled();
+      await producer.untilMarkersWritten();
       await producer.end(true);
       await producer.untilWritten('both', 'reopened', { index: 1 });
     }
@@ -187,7 +187,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     await untilSame('led-by-us');
     for (const producer of openTransactions) {
       if (producer.transactionalId === '1') producer.address = ownAddress;
-      await producer.settled();
+      await producer.untilMarkersWritten();
       await producer.end(true);
     }
     expect((await readCommitted(ownAddress, 'both', 1)).values.slice(4)).toEqual([
@@ -267,7 +267,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     await untilState('led-by-us', /Leader: 2\b/);
     const done = await ours?.stop();
     expect(done?.code).toBe(0);
-    await untilSettled(bootstrap);
+    await untilMetadataPropagated(bootstrap);
     expect((await topics('--describe', '--topic', 'led-by-us')).stdout).toMatch(/Leader: 1\b/);
   });
 });

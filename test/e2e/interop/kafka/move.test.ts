@@ -14,7 +14,7 @@ import { type ConsumedRecord, GroupMember } from '../../../support/group-member.
 import { KafkaNode } from '../../../support/kafka-node.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, createTempDir, freePort, isMissing, ottla, removeTempDir } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 
 const TOPIC = 'orders';
@@ -136,7 +136,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
 
   /** Moves every partition of every topic, including `__consumer_offsets`, to Kafka's brokers. */
   async function movePartitions(bootstrap: string, kafkaServers: string): Promise<void> {
-    const settle = () => untilSettled(`${bootstrap},${kafkaServers}`);
+    const settle = () => untilMetadataPropagated(`${bootstrap},${kafkaServers}`);
     await settle();
     const folder = createTempDir();
     cleanUps.push(() => removeTempDir(folder));
@@ -204,7 +204,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     const kafkaServers = ports.map((port) => `localhost:${port}`).join();
     const count = String(PARTITIONS.length);
     await tool('kafka-topics', cluster.bootstrap, '--create', '--topic', TOPIC, '--partitions', count);
-    await untilSettled(cluster.bootstrap);
+    await untilMetadataPropagated(cluster.bootstrap);
     const load = keepProducing(`${cluster.bootstrap},${kafkaServers}`);
     const first = joinGroup(`${cluster.bootstrap},${kafkaServers}`);
     await first.untilRead(PARTITIONS);

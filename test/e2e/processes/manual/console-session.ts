@@ -8,7 +8,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
 import { codeBlocks } from '../../../support/doc-pages.ts';
 import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 
 interface Step {
   readonly command: string;
@@ -110,6 +110,6 @@ export async function playPage(page: string): Promise<void> {
     else expect(await problemsOf(step)).toEqual([]);
     // A reader types the next command long after all brokers know a new topic.
     if (step.command.includes('--replica-assignment'))
-      await untilSettled(Array.from(ports.values(), (port) => `localhost:${port}`).join(','));
+      await untilMetadataPropagated(Array.from(ports.values(), (port) => `localhost:${port}`).join(','));
   }
 }

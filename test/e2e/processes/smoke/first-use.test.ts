@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../../support/clusters.ts';
 import { createKafka, DEFAULT_FETCH_WAIT } from '../../../support/kafkajs.ts';
 import { BackgroundProcess, freePort, ottla, repository, serve } from '../../../support/processes.ts';
-import { untilSettled } from '../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../support/settled.ts';
 
 /** Appends a record with kafkajs, and reads the topic in a group. */
 async function useKafkajs(bootstrap: string): Promise<void> {
@@ -33,7 +33,7 @@ async function useBrokers(bootstrap: string): Promise<string> {
     return stdout;
   };
   await succeed('ottla', 'topics create orders -p 1');
-  await untilSettled(bootstrap);
+  await untilMetadataPropagated(bootstrap);
   expect(await succeed('kafka-topics', '--list')).toBe('orders\n');
 
   await succeed('kafka-console-producer', '--topic orders', 'tea\n');

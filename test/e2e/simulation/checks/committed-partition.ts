@@ -211,7 +211,7 @@ export class CommittedPartition {
   isSecret(log: PartitionLog, nowMs: number): boolean {
     const damage = this.#damageOf(log);
     if (damage === undefined || nowMs >= damage.secretUntilMs) return false;
-    if (log.damage.length === 0) return true;
+    if (log.corruptions.length === 0) return true;
     this.reveal();
     return false;
   }

@@ -129,7 +129,7 @@ describe('requests of one connection', () => {
       else if (String(request) !== 'wait') echo(request, info, sink, link);
     };
     const { connection, writes } = mockConnection(handle, new NetworkMemory(1e9, clock), clock);
-    connection.received(Buffer.concat(requests.map(frame)).copy(connection.target()));
+    connection.onBytesRead(Buffer.concat(requests.map(frame)).copy(connection.nextReadBuffer()));
     expect(writes).toEqual([expected]);
   });
 
@@ -302,14 +302,14 @@ describe('limits', () => {
     const readUntilPaused = (): number => {
       let sizeBytes = 0;
       while (!stream.isPaused() && sizeBytes < 20_000_000) {
-        const { length } = connection.target();
-        connection.received(length);
+        const { length } = connection.nextReadBuffer();
+        connection.onBytesRead(length);
         sizeBytes += length;
       }
       return sizeBytes;
     };
-    connection.target().writeInt32BE(90_000_000);
-    connection.received(4);
+    connection.nextReadBuffer().writeInt32BE(90_000_000);
+    connection.onBytesRead(4);
     expect(readUntilPaused()).toBeGreaterThan(19_000_000);
     for (let i = 0; i < 20; i++) memory.open(owner).add(1_000_000);
     expect(readUntilPaused()).toBeLessThan(1_000_000);

@@ -51,8 +51,8 @@ function network(costMs: number, responseBytes = 0) {
     const send = (bytes: Buffer): number => {
       let at = 0;
       while (at < bytes.length && !socket.isPaused() && !socket.destroyed) {
-        const count = bytes.copy(connection.target(), 0, at);
-        connection.received(count);
+        const count = bytes.copy(connection.nextReadBuffer(), 0, at);
+        connection.onBytesRead(count);
         at += count;
       }
       return at;

@@ -19,9 +19,9 @@ function framed(bodies: readonly Buffer[]): Buffer {
 
 function receive(reader: ByteReader, stream: Buffer, nextLength: () => number): void {
   for (let at = 0; at < stream.length; ) {
-    const target = reader.target();
+    const target = reader.nextReadBuffer();
     const count = stream.copy(target, 0, at, Math.min(stream.length, at + Math.min(target.length, nextLength())));
-    reader.received(count);
+    reader.onBytesRead(count);
     at += count;
   }
 }
@@ -70,9 +70,9 @@ describe('frames that are received into shared memory', () => {
       frame = whole;
     });
     const body = seededRandom(3).bytes(500_000);
-    const first = framed([body]).copy(reader.target());
-    reader.received(first);
-    const { buffer } = reader.target();
+    const first = framed([body]).copy(reader.nextReadBuffer());
+    reader.onBytesRead(first);
+    const { buffer } = reader.nextReadBuffer();
     expect(buffer).not.toBe(receiveBuffer.buffer);
     receive(reader, body.subarray(first - 4), () => Number.POSITIVE_INFINITY);
     expect(frame?.equals(body)).toBe(true);
@@ -85,13 +85,13 @@ describe('frames that are received into shared memory', () => {
     const body = Buffer.alloc(99_000_000);
     const stream = framed([body]);
     receive(reader, stream.subarray(0, 1000), () => 1000);
-    expect(reader.target().buffer.byteLength).toBeLessThan(100_000);
+    expect(reader.nextReadBuffer().buffer.byteLength).toBeLessThan(100_000);
     receive(reader, stream.subarray(1000, 1_000_000), () => 60_000);
     expect(reader.partialBytes).toBe(1_000_000 - 4);
-    expect(reader.target().buffer.byteLength).toBeLessThan(65_000_000);
+    expect(reader.nextReadBuffer().buffer.byteLength).toBeLessThan(65_000_000);
     reader.close();
     expect(reader.partialBytes).toBe(0);
-    expect(reader.target()).toBe(receiveBuffer);
+    expect(reader.nextReadBuffer()).toBe(receiveBuffer);
   });
 
   test.each([
@@ -159,8 +159,8 @@ test('a TCP connection reads into the given buffer, can be paused, and reports i
   if (stream?.readInto === undefined) throw new Error('the sockets of this version of Node are not direct');
   const received: string[] = [];
   stream.readInto({
-    target: () => receiveBuffer,
-    received: (count) => received.push(receiveBuffer.toString('latin1', 0, count)),
+    nextReadBuffer: () => receiveBuffer,
+    onBytesRead: (count) => received.push(receiveBuffer.toString('latin1', 0, count)),
   });
   stream.resume();
   await expect.poll(() => received.join('')).toBe('before anybody reads');

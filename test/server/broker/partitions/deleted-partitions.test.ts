@@ -11,7 +11,7 @@ function setUp() {
   const removed: string[] = [];
   const deleted = new DeletedPartitions(clock, ({ log }) => removed.push(log.topicPartition));
   for (const topicPartition of NAMES) deleted.add({ log: { topicPartition } } as Partition);
-  deleted.removeSome();
+  deleted.removeBatch();
   return { clock, removed, deleted };
 }
 

@@ -5,7 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
-import type { PeerLink } from '../../../../src/server/broker/listeners/connection-info.ts';
+import type { PeerChannel } from '../../../../src/server/broker/listeners/connection-info.ts';
 import { Purgatory } from '../../../../src/server/broker/partitions/purgatory.ts';
 import { ManualClock } from '../../../support/clock.ts';
 
@@ -28,7 +28,7 @@ test('a request that is ready is answered at once and not kept', () => {
   const purgatory = new Purgatory(new ManualClock(), silentLogger);
   const waiting = new Waiting();
   waiting.isReadyNow = true;
-  purgatory.waitOrComplete(waiting, [{}], 1000);
+  purgatory.tryCompleteElseWatch(waiting, [{}], 1000);
   expect(waiting.completions).toEqual([false]);
   expect(purgatory.size).toBe(0);
 });
@@ -38,13 +38,13 @@ test('a request that waits on several keys is answered once, when it is ready an
   const purgatory = new Purgatory(clock, silentLogger);
   const [a, b] = [{}, {}];
   const waiting = new Waiting();
-  purgatory.waitOrComplete(waiting, [a, b], 1000);
-  purgatory.touch(a);
+  purgatory.tryCompleteElseWatch(waiting, [a, b], 1000);
+  purgatory.checkAndComplete(a);
   await microtasks();
   expect(waiting.completions).toEqual([]);
   waiting.isReadyNow = true;
-  purgatory.touch(a);
-  purgatory.touch(b);
+  purgatory.checkAndComplete(a);
+  purgatory.checkAndComplete(b);
   expect(waiting.completions).toEqual([]);
   await microtasks();
   expect(waiting.completions).toEqual([false]);
@@ -56,7 +56,7 @@ test('a request whose time is up is answered as expired', () => {
   const clock = new ManualClock();
   const purgatory = new Purgatory(clock, silentLogger);
   const waiting = new Waiting();
-  purgatory.waitOrComplete(waiting, [{}], 500);
+  purgatory.tryCompleteElseWatch(waiting, [{}], 500);
   clock.advance(499);
   expect(waiting.completions).toEqual([]);
   clock.advance(1);
@@ -67,7 +67,7 @@ test('a request whose connection has closed is dropped without an answer', () =>
   const clock = new ManualClock();
   const purgatory = new Purgatory(clock, silentLogger);
   let close = (): void => {};
-  const link: PeerLink = {
+  const link: PeerChannel = {
     isConnected: () => true,
     onClose: (run) => {
       close = run;
@@ -75,7 +75,7 @@ test('a request whose connection has closed is dropped without an answer', () =>
     },
   };
   const waiting = new Waiting();
-  purgatory.waitOrComplete(waiting, [{}], 500, link);
+  purgatory.tryCompleteElseWatch(waiting, [{}], 500, link);
   close();
   clock.advance(1000);
   expect(waiting.completions).toEqual([]);
@@ -86,7 +86,7 @@ test('a shutdown answers all waiting requests', () => {
   const purgatory = new Purgatory(new ManualClock(), silentLogger);
   const all = [new Waiting(), new Waiting()];
   const key = {};
-  for (const waiting of all) purgatory.waitOrComplete(waiting, [key], 500);
+  for (const waiting of all) purgatory.tryCompleteElseWatch(waiting, [key], 500);
   purgatory.completeAll();
   expect(all.map(({ completions }) => completions)).toEqual([[true], [true]]);
 });

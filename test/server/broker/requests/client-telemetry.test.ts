@@ -12,7 +12,7 @@ import { ClientTelemetry } from '../../../../src/server/broker/requests/telemetr
 import { BrokerConfig } from '../../../../src/server/metadata/configs/broker-config.ts';
 import { MetadataImage, RESOURCE_CLIENT_METRICS } from '../../../../src/server/metadata/metadata-image.ts';
 import { metadataRecord } from '../../../../src/server/metadata/metadata-record.ts';
-import { writeClients } from '../../../../src/services/metrics/clients.ts';
+import { writeClientMetrics } from '../../../../src/services/metrics/clients.ts';
 import { Exposition } from '../../../../src/services/metrics/exposition.ts';
 import { ManualClock } from '../../../support/clock.ts';
 
@@ -83,7 +83,7 @@ test('Prometheus gets the newest gauges and the sums of deltas, until the client
   clock.advance(1000);
   push(compress('gzip', metrics(3)), 1);
   const exposition = new Exposition();
-  await writeClients(exposition, telemetry.clients(), new TimeSlicer(clock));
+  await writeClientMetrics(exposition, telemetry.clients(), new TimeSlicer(clock));
   const labels = `{node_id="1",client_id="shop",client_instance_id="${clientInstanceId}"}`;
   expect(String(exposition.content).match(/^\w.*/gm)).toEqual([
     `kafka_client_lag${labels} 3`,

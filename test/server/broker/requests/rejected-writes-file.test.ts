@@ -27,15 +27,15 @@ function setUp() {
 test('changes are saved later and together, and nothing is written after close', () => {
   const { directory, clock, content, open, files } = setUp();
   const file = open();
-  file.changed(1);
+  file.markDirty(1);
   content.push('b');
-  file.changed(2);
+  file.markDirty(2);
   expect(files()).toEqual([]);
   clock.advance(2000);
   expect(nodeFileSystem.readFile(`${directory}/${NAME}`).toString()).toBe('["a","b"]');
   file.close();
   content.length = 0;
-  file.changed(0);
+  file.markDirty(0);
   clock.advance(2000);
   // A broker that fails to start has not read the file.
   open().close();
@@ -46,7 +46,7 @@ test('a full disk keeps its reserve, and the file is written when there is space
   const { clock, warnings, space, reserves, open, files } = setUp();
   space.usableBytes = 1000;
   reserves.start();
-  open().changed(1);
+  open().markDirty(1);
   clock.advance(5000);
   expect([files(), warnings]).toEqual([[], [expect.stringContaining('is full')]]);
   space.usableBytes = 2 ** 33;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { describeRejection } from '../../../../src/admin/inspect/rejections/messages.ts';
 import { unexpectedRejections } from '../../../../src/admin/inspect/rejections/unexpected.ts';
 import { ErrorCode, type ErrorName, errorInfo } from '../../../../src/common/protocol/error-codes.ts';
-import { visitOutcomes } from '../../../../src/common/protocol/outcomes.ts';
+import { visitErrorCodes } from '../../../../src/common/protocol/outcomes.ts';
 import type { Fields } from '../../../../src/common/protocol/schema.ts';
 import { includesVersion } from '../../../../src/common/protocol/versions.ts';
 import { Writer } from '../../../../src/common/protocol/writer.ts';
@@ -62,7 +62,7 @@ test('each error field of each response in each version is noticed and found', (
         const writer = new Writer();
         response.encode(writer, version, body);
         const codes: number[] = [];
-        visitOutcomes(response, version, {}, body, { topicName: String, outcome: (code) => codes.push(code) });
+        visitErrorCodes(response, version, {}, body, { topicName: String, onErrorCode: (code) => codes.push(code) });
         expect([writer.hasErrors, codes.filter(Boolean)], `${name} ${version} ${JSON.stringify(body)}`).toEqual([
           true,
           [87],

@@ -9,7 +9,7 @@ import type { Finding } from '../../../../src/admin/doctor/types.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
-import { batchPositions, DamagedBroker } from '../../../support/damaged-broker.ts';
+import { batchPositions, CorruptibleBroker } from '../../../support/damaged-broker.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { seedsOf } from '../../../support/seeds.ts';
@@ -39,14 +39,14 @@ interface Written {
 class Scenario {
   readonly #ledger: Written[] = [];
   readonly #random: ReturnType<typeof seededRandom>;
-  readonly #it: DamagedBroker;
+  readonly #it: CorruptibleBroker;
   #groupOffset = -1;
   #timestamp = 0;
   /** The damaged partition; empty for a file beside the partitions. */
   directory = '';
   #description = '';
 
-  constructor(it: DamagedBroker, seed: number) {
+  constructor(it: CorruptibleBroker, seed: number) {
     this.#it = it;
     this.#random = seededRandom(seed);
   }
@@ -206,7 +206,7 @@ test.each(SEEDS)('seed %i', async (seed) => {
       'cleanup.policy': name.endsWith('compacted') ? 'compact' : 'delete',
     },
   }));
-  const it = await DamagedBroker.start(topics, { 'replica.high.watermark.checkpoint.interval.ms': '20' });
+  const it = await CorruptibleBroker.start(topics, { 'replica.high.watermark.checkpoint.interval.ms': '20' });
   const scenario = new Scenario(it, seed);
   await scenario.writeRecords(14);
   for (const topic of TOPICS.slice(2)) await it.broker.compact(topic);

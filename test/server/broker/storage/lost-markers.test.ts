@@ -2,13 +2,13 @@
 import { rmSync, truncateSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
-import { DamagedBroker } from '../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../support/damaged-broker.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
 
 describe.each([1, 2])('transaction.version %i', (version) => {
   /** Starts a producer, and writes one transaction for each value. The value names its outcome. */
-  async function transact(it: DamagedBroker, ...values: string[]) {
+  async function transact(it: CorruptibleBroker, ...values: string[]) {
     const producer = await it.producer('x', version);
     for (const value of values) {
       const startMs = Date.now();
@@ -25,9 +25,9 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     [['commit1', 'abort', 'commit2'], 3, ['commit1']],
     [['abort', 'commit1', 'abort', 'open'], 3, ['commit1']],
   ])('%j, cut at offset %i: the marker is written again', async (values, offset, expected) => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     await transact(it, ...values);
-    await it.restart('kill', () => it.damage('cut', 't-0', offset));
+    await it.restart('kill', () => it.corrupt('cut', 't-0', offset));
     await transact(it, 'commit3');
     await it.restart();
     expect(await it.read('t')).toEqual({ values: [...expected, 'commit3'], errors: new Map() });
@@ -37,7 +37,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test('a transaction that is open at a kill can still commit', async () => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     const producer = await transact(it, 'commit1', 'abort', 'open');
     await it.restart('kill');
     await producer.end(true);
@@ -46,7 +46,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test('after the clock was set back, an open transaction does not get the outcome of an earlier one', async () => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     // A broker in the background has a copy of the system clock.
     await it.stop('stop').then(() => it.start({ keepAlive: true }));
     const ahead = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => Date.now() + 60_000);
@@ -63,7 +63,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test.each(version < 2 ? ['restore', 'recreate'] : ['compact'])('%s and a kill are no damage', async (step) => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     const state = await it.broker.remember();
     await transact(it, 'commit1', 'abort');
     await it.restart();
@@ -79,7 +79,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test('a torn marker in a log without its start does not get the outcome of an open transaction', async () => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     await transact(it, 'commit1');
     await it.broker.clear();
     const producer = await transact(it, 'abort', 'open');
@@ -90,11 +90,11 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test.each([-3, -4])('the coordinator has lost the transaction too (%i): its fetch fails', async (index) => {
-    const it = await DamagedBroker.start(['t']);
+    const it = await CorruptibleBroker.start(['t']);
     await transact(it, 'commit1', 'abort');
     await it.restart('kill', () => {
-      it.damage('cut', 't-0', -1);
-      it.damage('cut', '__transaction_state-0', index);
+      it.corrupt('cut', 't-0', -1);
+      it.corrupt('cut', '__transaction_state-0', index);
     });
     await transact(it, 'commit2');
     await it.restart();
@@ -105,7 +105,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test('a .txnindex that is deleted or lacks an entry is rebuilt, also without producer state', async () => {
-    const it = await DamagedBroker.start(['t'], { 'producer.id.expiration.ms': '1' });
+    const it = await CorruptibleBroker.start(['t'], { 'producer.id.expiration.ms': '1' });
     await transact(it, 'abort', 'commit1', 'abort');
     for (const damage of [rmSync, (path: string) => truncateSync(path, 34)]) {
       await it.restart('stop', () => damage(it.files('t-0', /txnindex/)[0] ?? ''));
@@ -116,13 +116,13 @@ describe.each([1, 2])('transaction.version %i', (version) => {
 });
 
 test('a group does not get the offset of a transaction whose abort marker is damaged', async () => {
-  const it = await DamagedBroker.start(['t', 'u']);
+  const it = await CorruptibleBroker.start(['t', 'u']);
   const { raw, end } = await it.producer('x', 2);
   await stableOffset(it.address, 'g', 't');
   for (const topic of ['t', 'u']) {
     await raw.commitOffset('g', topic, 5);
     await end(topic === 'u');
   }
-  await it.restart('stop', () => it.damage('flip', '__consumer_offsets-0', -3));
+  await it.restart('stop', () => it.corrupt('flip', '__consumer_offsets-0', -3));
   expect([await stableOffset(it.address, 'g', 't'), await stableOffset(it.address, 'g', 'u')]).toEqual([-1, 5]);
 });

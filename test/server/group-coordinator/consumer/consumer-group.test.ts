@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
 import { Reader } from '../../../../src/common/protocol/reader.ts';
-import { decodeConsumerRecord } from '../../../../src/server/group-coordinator/consumer/consumer-records.ts';
+import { decodeConsumerGroupRecord } from '../../../../src/server/group-coordinator/consumer/consumer-records.ts';
 import { GroupHarness } from '../harness.ts';
 import { Consumer, describeGroup, ORDERS_ID, PAYMENTS_ID, recordTypes, settle } from './consumers.ts';
 
@@ -264,7 +264,7 @@ test('after a restart the group has the same state, also in the middle of a reba
 test('a group record keeps all 64 bits of a hash', () => {
   const { key } = harnessRecord(3);
   const value = Buffer.from('0000000000050100' + '08' + 'ffeeddccbbaa9988', 'hex');
-  expect(decodeConsumerRecord(3, new Reader(key.subarray(2)), value)).toMatchObject({
+  expect(decodeConsumerGroupRecord(3, new Reader(key.subarray(2)), value)).toMatchObject({
     type: 3,
     value: { epoch: 5, metadataHash: 'ffeeddccbbaa9988' },
   });

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import {
   compareTopicIds,
-  copyCapacity,
-  partitionOrder,
-  topicIdOrder,
+  hashMapCopyCapacity,
+  partitionsInHashOrder,
+  topicIdsInHashOrder,
 } from '../../../../src/server/group-coordinator/modern/hash-order.ts';
 
 const ORDERS = 's9KDOH0fRoCQy7PefOXx9A';
@@ -12,24 +12,26 @@ const PAYMENTS = 'GOKOYWEZQs6PxMzRP0bBGw';
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
 test('partitions are ordered by bucket: in a table of 16 buckets, partition 16 comes before 8', () => {
-  expect(partitionOrder(range(8, 19))).toEqual([16, 17, 18, 19, ...range(8, 15)]);
-  expect(partitionOrder(range(0, 19))).toEqual(range(0, 19));
-  expect(partitionOrder([65_536, 0])).toEqual([0, 65_536]);
+  expect(partitionsInHashOrder(range(8, 19))).toEqual([16, 17, 18, 19, ...range(8, 15)]);
+  expect(partitionsInHashOrder(range(0, 19))).toEqual(range(0, 19));
+  expect(partitionsInHashOrder([65_536, 0])).toEqual([0, 65_536]);
 });
 
 test('a copy keeps the capacity of the original after entries are removed', () => {
-  expect(partitionOrder(range(8, 19), copyCapacity(20))).toEqual(range(8, 19));
-  expect(partitionOrder([16, 17, 18, 19, 8, 9, 10, 11], copyCapacity(12))).toEqual([16, 17, 18, 19, 8, 9, 10, 11]);
+  expect(partitionsInHashOrder(range(8, 19), hashMapCopyCapacity(20))).toEqual(range(8, 19));
+  expect(partitionsInHashOrder([16, 17, 18, 19, 8, 9, 10, 11], hashMapCopyCapacity(12))).toEqual([
+    16, 17, 18, 19, 8, 9, 10, 11,
+  ]);
 });
 
 test('a copy of few entries is small, and grows when needed', () => {
-  expect(partitionOrder([8, 9, 18, 19, 17, 7], copyCapacity(4))).toEqual([8, 9, 17, 18, 19, 7]);
-  expect([0, 1, 2, 12, 13, 24, 25].map(copyCapacity)).toEqual([16, 2, 4, 16, 32, 32, 64]);
+  expect(partitionsInHashOrder([8, 9, 18, 19, 17, 7], hashMapCopyCapacity(4))).toEqual([8, 9, 17, 18, 19, 7]);
+  expect([0, 1, 2, 12, 13, 24, 25].map(hashMapCopyCapacity)).toEqual([16, 2, 4, 16, 32, 32, 64]);
 });
 
 test('topic ids are ordered by hash, and the order depends on the size of the table', () => {
-  expect(topicIdOrder([PAYMENTS, ORDERS])).toEqual([ORDERS, PAYMENTS]);
-  expect(topicIdOrder([ORDERS, PAYMENTS], 1)).toEqual([PAYMENTS, ORDERS]);
+  expect(topicIdsInHashOrder([PAYMENTS, ORDERS])).toEqual([ORDERS, PAYMENTS]);
+  expect(topicIdsInHashOrder([ORDERS, PAYMENTS], 1)).toEqual([PAYMENTS, ORDERS]);
 });
 
 test('topic ids compare as signed numbers', () => {

@@ -9,7 +9,7 @@ interface Topic {
   readonly racks?: readonly string[];
 }
 
-function viewOf(topics: ReadonlyMap<string, Topic>): GroupMetadataView & { topicChanges: number } {
+function viewOf(topics: ReadonlyMap<string, Topic>): GroupMetadataView & { topicChangeCount: number } {
   return {
     topicId: (name) => topics.get(name)?.id,
     topicName: () => undefined,
@@ -18,8 +18,8 @@ function viewOf(topics: ReadonlyMap<string, Topic>): GroupMetadataView & { topic
     partitionRacks: (name) => topics.get(name)?.racks ?? [],
     groupConfigs: () => new Map(),
     version: 0,
-    newTopicsVersion: 0,
-    topicChanges: 0,
+    lastVersionWithNewTopics: 0,
+    topicChangeCount: 0,
   };
 }
 
@@ -43,14 +43,14 @@ test('other partitions or racks change the hash, but only after a reported topic
   const first = hashes.groupHash(['orders']);
   topics.set('orders', { id: 's9KDOH0fRoCQy7PefOXx9A', partitions: 5 });
   expect(hashes.groupHash(['orders'])).toBe(first);
-  view.topicChanges++;
+  view.topicChangeCount++;
   const second = hashes.groupHash(['orders']);
   expect(second).not.toBe(first);
   topics.set('orders', { id: 's9KDOH0fRoCQy7PefOXx9A', partitions: 5, racks: ['b', 'a'] });
-  view.topicChanges++;
+  view.topicChangeCount++;
   const third = hashes.groupHash(['orders']);
   expect([first, second]).not.toContain(third);
   topics.set('orders', { id: 's9KDOH0fRoCQy7PefOXx9A', partitions: 5, racks: ['a', 'b'] });
-  view.topicChanges++;
+  view.topicChangeCount++;
   expect(hashes.groupHash(['orders'])).toBe(third);
 });

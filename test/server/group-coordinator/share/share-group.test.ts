@@ -98,7 +98,7 @@ test("a loaded group goes on in its epoch, and its sessions end after the group'
   expect(harness.list(5, { typesFilter: ['Share'] }).now().groups).toEqual([
     { groupId, protocolType: 'share', groupState: 'Empty', groupType: 'share' },
   ]);
-  const kinds = harness.coordinator.events.ofGroup(groupId).map(({ kind }) => kind);
+  const kinds = harness.coordinator.events.eventsOf(groupId).map(({ kind }) => kind);
   expect(kinds.filter((kind) => kind !== 'other').join(' ')).toBe('joined rebalance rebalance assigned expired empty');
 });
 

@@ -44,7 +44,7 @@ describe('tasks', () => {
     expect(h.log.length).toBe(batchCount);
     expect(
       h.coordinator.events
-        .ofGroup('g')
+        .eventsOf('g')
         .slice(0, 3)
         .map(({ text }) => text),
     ).toEqual(['joins', 'is in epoch 2', 'has 4 partitions']);
@@ -125,7 +125,7 @@ describe('tasks', () => {
   );
 
   test('without the leniency, a member is told a change within its epoch only once', () => {
-    const h = new StreamsHarness({ repeatsTasks: false }).load();
+    const h = new StreamsHarness({ resendsMissedTasks: false }).load();
     const [a, b] = [thread('a'), thread('b')];
     for (const member of [a, b]) h.beat(member);
     h.streamsHeartbeat(1, a.request());
@@ -160,7 +160,7 @@ describe('tasks', () => {
     { repeatsTasks: true, isFirstAlone: false },
     { repeatsTasks: true, isFirstAlone: true },
   ])('after a new standby replica, members that report no tasks next hear of standbys: %o', (given) => {
-    const h = new StreamsHarness({ repeatsTasks: given.repeatsTasks }, 1000).load();
+    const h = new StreamsHarness({ resendsMissedTasks: given.repeatsTasks }, 1000).load();
     const [a, b] = [thread('a'), thread('b')];
     const untilTasks = (member: StreamThread, fields = {}) => {
       for (let beat = 0; beat < 20 && h.beat(member, fields).activeTasks === null; beat++) h.clock.advance(100);
@@ -343,7 +343,7 @@ describe('topologies', () => {
   });
 
   test('the description is asked for until it is there, and again by the next coordinator', () => {
-    const h = new StreamsHarness({ keepsDescriptions: true }).load();
+    const h = new StreamsHarness({ storesTopologyDescriptions: true }).load();
     const a = thread('a');
     const isAskedAfter = (ms: number) => {
       h.clock.advance(ms);
@@ -356,7 +356,9 @@ describe('topologies', () => {
     h.updateDescription(0, update);
     expect(h.group?.topologyDescription).toMatchObject(DESCRIPTION);
     expect(isAskedAfter(40_000)).toBe(false);
-    expect(new StreamsHarness({ keepsDescriptions: true }).load(h.log).beat(a).topologyDescriptionRequired).toBe(true);
+    expect(
+      new StreamsHarness({ storesTopologyDescriptions: true }).load(h.log).beat(a).topologyDescriptionRequired,
+    ).toBe(true);
     expect(new StreamsHarness().load(h.log).updateDescription(0, update).now().errorCode).toBe(
       ErrorCode.UNSUPPORTED_VERSION,
     );

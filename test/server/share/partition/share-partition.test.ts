@@ -59,7 +59,7 @@ describe('acquiring', () => {
   test('deleted records are skipped, and their acknowledgements do no harm', () => {
     const bench = new ShareBench(logOf(5, 5));
     bench.fetch('a', { maxRecords: 1 });
-    bench.share.followLogStart(7);
+    bench.share.syncLogStartOffset(7);
     expect(bench.fetch('a')).toBe('7-9#1');
     bench.acknowledge('a', 0, 8, accept);
     expect(bench.writes[0]?.[0]).toEqual({
@@ -130,10 +130,10 @@ describe('dead letters', () => {
     bench.acknowledge('a', 0, 0, reject);
     expect(bench.letters).toEqual([]);
     bench.endWrites();
-    expect([bench.share.window.startOffset, bench.share.isSettled]).toEqual([0, false]);
+    expect([bench.share.window.startOffset, bench.share.hasNoPendingWrites]).toEqual([0, false]);
     bench.letters[0]?.done();
     bench.endWrites();
-    expect([bench.share.window.startOffset, bench.share.isSettled]).toEqual([1, true]);
+    expect([bench.share.window.startOffset, bench.share.hasNoPendingWrites]).toEqual([1, true]);
   });
 
   test('a new leader sends those that the old one left', () => {

@@ -56,7 +56,7 @@ test('a call leaves a coordinator that hangs as soon as there is a new one', asy
   write({ startOffset: 3 });
   await turn();
   route.leader = second;
-  persister.leadersChanged();
+  persister.onLeadersChanged();
   await turn();
   first.commit();
   expect(results).toEqual(['ok']);

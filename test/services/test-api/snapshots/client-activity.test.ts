@@ -61,7 +61,7 @@ test('a long-lived group for which a return has waited in vain is not waited for
   const visit = {
     warnings: notes,
     session: { clock, target: { directory: () => folder } },
-    client: async () => ({ polling }),
+    client: async () => ({ pollOptions: polling }),
   };
   const secondsFor = async (
     members: string,

@@ -86,9 +86,9 @@ export function argumentFailure(
 const TARGET_OPTIONS = ['bootstrap-server', 'bootstrap-controller', 'command-config'];
 
 export function argparseTool(spec: ArgparseSpec, action: ToolAction<ParsedArguments>): ParsingTool {
-  const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
+  const parse: ParsingTool['parse'] = (argv, extensions, outerIo) => {
     const parser = withOutputOption(spec.parser, OUTPUT_ARGUMENT);
-    const reader = new ArgReader(argv, added);
+    const reader = new ArgReader(argv, extensions);
     const scan = new ArgumentScan(parser, reader, outerIo.terminal.stdout || outerIo.calledAs.startsWith('ottla'));
     const parsedOptions = [...scan.values.explicit].flatMap(([name, values]) =>
       values.length === 0 ? [{ name }] : values.map((value) => ({ name, value })),

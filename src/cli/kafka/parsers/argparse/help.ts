@@ -28,10 +28,10 @@ function justify(line: string, width: number, usedWidth: number): string {
   const remainder = missing % gaps;
   const firstWideGap = Math.trunc((gaps - remainder + 1) / 2);
   let gap = 0;
-  return text.replace(/ +/g, (blanks) => {
+  return text.replace(/ +/g, (spaces) => {
     const more = perGap + (gap >= firstWideGap && gap < firstWideGap + remainder ? 1 : 0);
     gap++;
-    return blanks + ' '.repeat(Math.max(0, more));
+    return spaces + ' '.repeat(Math.max(0, more));
   });
 }
 

@@ -77,14 +77,14 @@ export class ArgumentScan {
   error: ArgumentError | undefined;
   readonly #parser: ArgumentParser;
   readonly #reader: ArgReader;
-  readonly #acceptsLateOptions: boolean;
+  readonly #allowsGlobalsAfterSubcommand: boolean;
   #subcommand: Subcommand | undefined;
 
-  /** @param acceptsLateOptions true when the tool's own options may also follow the subcommand */
-  constructor(parser: ArgumentParser, reader: ArgReader, acceptsLateOptions = false) {
+  /** @param allowsGlobalsAfterSubcommand true when the tool's own options may also follow the subcommand */
+  constructor(parser: ArgumentParser, reader: ArgReader, allowsGlobalsAfterSubcommand = false) {
     this.#parser = parser;
     this.#reader = reader;
-    this.#acceptsLateOptions = acceptsLateOptions;
+    this.#allowsGlobalsAfterSubcommand = allowsGlobalsAfterSubcommand;
     this.#scan(parser);
   }
 
@@ -110,8 +110,8 @@ export class ArgumentScan {
     const subcommands = scope === this.#parser ? this.#parser.subcommands : undefined;
     for (let arg = this.#reader.next(); arg !== undefined; arg = this.#reader.next()) {
       try {
-        if (isFlag(arg)) this.#flag(scope, arg);
-        else if (subcommands !== undefined) this.#enter(subcommands, arg);
+        if (isFlag(arg)) this.#parseFlag(scope, arg);
+        else if (subcommands !== undefined) this.#parseSubcommand(subcommands, arg);
         else throw this.#fail(`unrecognized arguments: '${[arg, ...this.#reader.rest].join(' ')}'`);
       } catch (error) {
         if (!(error instanceof ArgumentError)) throw error;
@@ -123,7 +123,7 @@ export class ArgumentScan {
     if (subcommands !== undefined) this.error ??= this.#fail(MISSING_SUBCOMMAND);
   }
 
-  #enter(subcommands: readonly Subcommand[], arg: string): void {
+  #parseSubcommand(subcommands: readonly Subcommand[], arg: string): void {
     const exact = subcommands.filter(({ name }) => name === arg);
     const matches = exact.length > 0 ? exact : subcommands.filter(({ name }) => name.startsWith(arg));
     const names = matches.map(({ name }) => name);
@@ -145,14 +145,20 @@ export class ArgumentScan {
     this.#scan(subcommand);
   }
 
-  #flag(current: ParserScope, arg: string): void {
+  #parseFlag(current: ParserScope, arg: string): void {
     const at = arg.indexOf('=');
     const flag = at < 0 ? arg : arg.slice(0, at);
     const has = ({ arguments: all }: ParserScope) =>
       all.find(({ flags }) => flags.some((known) => known.startsWith(flag)));
-    const late = this.#parser.arguments.find(({ flags, metavar }) => flags.includes(flag) && metavar !== undefined);
-    const isLate = this.#acceptsLateOptions && late !== undefined && !has(current) && !this.#isGiven(late);
-    const scope = isLate ? this.#parser : current;
+    const globalArgument = this.#parser.arguments.find(
+      ({ flags, metavar }) => flags.includes(flag) && metavar !== undefined,
+    );
+    const isGlobal =
+      this.#allowsGlobalsAfterSubcommand &&
+      globalArgument !== undefined &&
+      !has(current) &&
+      !this.#isGiven(globalArgument);
+    const scope = isGlobal ? this.#parser : current;
     const argument = this.#resolve(scope, flag, arg);
     this.values.help = argument === HELP_ARGUMENT;
     if (this.values.help) return;

@@ -35,7 +35,7 @@ export class GroupRangeSource implements DisplayRecordSource {
   readonly #finished = new Set<string>();
   #assignedToOthers = new Set<string>();
   #isAtEnd = false;
-  #needsCheck = false;
+  #needsGroupCheck = false;
 
   constructor(consumer: GroupConsumer, lookup: RangeLookup, watcher: TopicWatcher) {
     this.#consumer = consumer;
@@ -53,7 +53,9 @@ export class GroupRangeSource implements DisplayRecordSource {
   get unfinished(): string[] {
     const { ranges, pending } = this.#lookup;
     return [...ranges, ...pending].flatMap(([name, { topic }]) =>
-      this.#finished.has(name) || this.#assignedToOthers.has(name) || !this.#watcher.layouts.has(topic) ? [] : name,
+      this.#finished.has(name) || this.#assignedToOthers.has(name) || !this.#watcher.currentTopics.has(topic)
+        ? []
+        : name,
     );
   }
 
@@ -63,13 +65,13 @@ export class GroupRangeSource implements DisplayRecordSource {
 
   async poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
     const consumer = this.#consumer;
-    this.#lookup.take();
+    this.#lookup.drainNewRanges();
     // The check runs in a separate poll, so that it delays no record.
-    if (this.#needsCheck) await this.#checkOthers();
+    if (this.#needsGroupCheck) await this.#checkOtherMembers();
     else await this.#stallTimeout.awaitPoll(this.#pollRecords(timeoutMs, visit));
     const isIdle = consumer.isAssigned && this.#isAssignmentFinished();
     this.#isAtEnd = isIdle && this.unfinished.length === 0;
-    this.#needsCheck = isIdle && !this.#needsCheck;
+    this.#needsGroupCheck = isIdle && !this.#needsGroupCheck;
     if (!isIdle) this.#assignedToOthers.clear();
   }
 
@@ -78,7 +80,7 @@ export class GroupRangeSource implements DisplayRecordSource {
     let end: number | undefined;
     return this.#consumer.poll(timeoutMs, (cursor, topic, partition) => {
       if (end === undefined || partition !== record.partition || topic !== record.topic)
-        end = this.#endOf(partitionName(topic, partition));
+        end = this.#endOffsetOf(partitionName(topic, partition));
       record.at(cursor, topic, partition);
       if (cursor.offset < end) return visit(record);
       this.#consumer.stopAt(record);
@@ -87,7 +89,7 @@ export class GroupRangeSource implements DisplayRecordSource {
   }
 
   /** A partition that was added after the start has no records in range. */
-  #endOf(name: string): number {
+  #endOffsetOf(name: string): number {
     return this.#lookup.pending.has(name) ? Number.POSITIVE_INFINITY : (this.#lookup.ranges.get(name)?.to ?? 0);
   }
 
@@ -98,21 +100,21 @@ export class GroupRangeSource implements DisplayRecordSource {
   #isAssignmentFinished(): boolean {
     const remaining = this.#consumer.owned.filter((owned) => {
       const name = nameOfPartition(owned);
-      if (this.#positionOf(owned) >= this.#endOf(name)) this.#finished.add(name);
+      if (this.#positionOf(owned) >= this.#endOffsetOf(name)) this.#finished.add(name);
       else this.#finished.delete(name);
       return !this.#finished.has(name);
     });
     return remaining.length === 0;
   }
 
-  async #checkOthers(): Promise<void> {
+  async #checkOtherMembers(): Promise<void> {
     const { groupId, memberId, client } = this.#consumer;
     const [descriptions, offsets] = await Promise.all([
       describeConsumerGroups(client.auxiliary, [groupId]).then(unwrapResults),
       listConsumerGroupOffsets(client.auxiliary, new Map([[groupId, undefined]])).then(unwrapResults),
     ]);
     for (const [name, { committed }] of offsets.get(groupId) ?? [])
-      if (committed !== null && committed.offset >= this.#endOf(name)) this.#finished.add(name);
+      if (committed !== null && committed.offset >= this.#endOffsetOf(name)) this.#finished.add(name);
     const { state, members = [] } = descriptions.get(groupId) ?? {};
     const others = state === 'Stable' ? members.filter((member) => member.memberId !== memberId) : [];
     const assigned = others.flatMap(({ assignment }) => assignment);

@@ -74,7 +74,7 @@ export class RangeLookup {
    * Waits for all ranges, but at most `graceMs` after the first one arrives, or until a request times out. Returns them
    * in the order of the constructor's partitions.
    */
-  async takeFirst(graceMs: number): Promise<TopicRange[]> {
+  async awaitInitialRanges(graceMs: number): Promise<TopicRange[]> {
     const { clock } = this.#client.environment;
     const names = [...this.pending.keys()];
     let deadlineMs: number | undefined;
@@ -84,18 +84,18 @@ export class RangeLookup {
       if (remainingMs <= 0) break;
       await this.#wakeup.wait(remainingMs);
     }
-    this.take();
+    this.drainNewRanges();
     this.latePartitions = new Set(this.pending.keys());
     return names.flatMap((name) => this.ranges.get(name) ?? []);
   }
 
   /** True when {@link drainNewRanges} would return a range or throw. */
-  get hasNew(): boolean {
+  get hasNewRanges(): boolean {
     return this.#newRanges.length > 0 || this.#failure !== undefined;
   }
 
   /** The ranges that have arrived since the last call. Throws if the lookup hit a non-retriable error. */
-  take(): TopicRange[] {
+  drainNewRanges(): TopicRange[] {
     if (this.#failure !== undefined) throw this.#failure.error;
     return this.#newRanges.splice(0);
   }

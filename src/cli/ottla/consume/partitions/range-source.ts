@@ -17,10 +17,10 @@ export class RangeSource implements DisplayRecordSource {
   readonly #stallTimeout: StallTimeout;
   /** The ranges that are not finished. */
   #ranges: readonly TopicRange[] = [];
-  readonly #ends = new Map<string, number>();
+  readonly #endOffsets = new Map<string, number>();
   readonly #record = new FetchedRecord();
   /** The end of the partition that `#record` is in. */
-  #end = 0;
+  #currentEndOffset = 0;
 
   constructor(fetcher: Fetcher) {
     this.#fetcher = fetcher;
@@ -31,7 +31,7 @@ export class RangeSource implements DisplayRecordSource {
 
   add(ranges: readonly TopicRange[]): this {
     const added = ranges.filter(({ from, to }) => from < to);
-    for (const { topic, partition, to } of added) this.#ends.set(partitionName(topic, partition), to);
+    for (const { topic, partition, to } of added) this.#endOffsets.set(partitionName(topic, partition), to);
     const assignments = [...this.#ranges, ...added.map((range) => ({ ...range, offset: range.from }))];
     this.#fetcher.assign(assignments.map((range) => ({ ...range, endOffset: range.to })));
     // A partition that was read before is still paused.
@@ -48,9 +48,9 @@ export class RangeSource implements DisplayRecordSource {
     const record = this.#record;
     const polling = this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
       if (partition !== record.partition || topic !== record.topic)
-        this.#end = this.#ends.get(partitionName(topic, partition)) ?? 0;
+        this.#currentEndOffset = this.#endOffsets.get(partitionName(topic, partition)) ?? 0;
       record.at(cursor, topic, partition);
-      return cursor.offset >= this.#end || visit(record);
+      return cursor.offset >= this.#currentEndOffset || visit(record);
     });
     await this.#stallTimeout.awaitPoll(polling);
     const done = new Set(this.#ranges.filter((range) => this.#isDone(range)));

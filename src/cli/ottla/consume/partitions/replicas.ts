@@ -6,11 +6,11 @@ import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import { partitionName, type TopicPartition } from '../../../../common/base/topic-partition.ts';
 
-const MAX_NAMED = 10;
+const MAX_LISTED_PARTITIONS = 10;
 
 function shortList(items: readonly string[]): string {
-  const more = items.length > MAX_NAMED ? ` and ${items.length - MAX_NAMED} more` : '';
-  return items.slice(0, MAX_NAMED).join(', ') + more;
+  const more = items.length > MAX_LISTED_PARTITIONS ? ` and ${items.length - MAX_LISTED_PARTITIONS} more` : '';
+  return items.slice(0, MAX_LISTED_PARTITIONS).join(', ') + more;
 }
 
 /** The error for `--replica`; undefined when the broker has a replica of every partition. */

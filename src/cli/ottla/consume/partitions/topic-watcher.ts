@@ -33,13 +33,13 @@ export interface TopicWatcherListener {
 
 /** Polls metadata to detect when the selected topics are created, deleted or get more partitions. */
 export class TopicWatcher {
-  readonly initialLayouts: WatchedTopics;
+  readonly initialTopics: WatchedTopics;
   /** Replaced by a new map on each change, so changes can be detected by identity. */
-  layouts: WatchedTopics;
+  currentTopics: WatchedTopics;
   readonly #consumer: KafkaClient;
   readonly #selection: TopicSelection;
   readonly #partitionFilter: readonly number[];
-  readonly #pause: InterruptibleSleep;
+  readonly #sleep: InterruptibleSleep;
   /** The ids of deleted topics, each with the time until which it is ignored. */
   readonly #ignoredUntilMs = new Map<Uuid, number>();
   #missing = new Set<string>();
@@ -57,17 +57,17 @@ export class TopicWatcher {
     this.#consumer = consumer;
     this.#selection = selection;
     this.#partitionFilter = partitionFilter;
-    this.#pause = new InterruptibleSleep(consumer.environment.clock);
-    this.initialLayouts = new Map(
+    this.#sleep = new InterruptibleSleep(consumer.environment.clock);
+    this.initialTopics = new Map(
       topics.map((topic) => {
         const { topicId = ZERO_UUID, partitions = [] } = consumer.metadata.topics.get(topic) ?? {};
-        return [topic, this.#layoutOf(topicId, partitions.length)];
+        return [topic, this.#toWatchedTopic(topicId, partitions.length)];
       }),
     );
-    this.layouts = this.initialLayouts;
+    this.currentTopics = this.initialTopics;
   }
 
-  #layoutOf(topicId: Uuid, count: number): WatchedTopic {
+  #toWatchedTopic(topicId: Uuid, count: number): WatchedTopic {
     const all = Array.from({ length: count }, (_, partition) => partition);
     return {
       topicId,
@@ -77,13 +77,13 @@ export class TopicWatcher {
 
   /** The partitions that are read now. */
   get partitions(): (TopicPartition & { readonly topicId: Uuid })[] {
-    return [...this.layouts].flatMap(([topic, { topicId, partitions }]) =>
+    return [...this.currentTopics].flatMap(([topic, { topicId, partitions }]) =>
       partitions.map((partition) => ({ topic, partition, topicId })),
     );
   }
 
   refreshNow(): void {
-    this.#pause.wake();
+    this.#sleep.wake();
   }
 
   /**
@@ -92,7 +92,7 @@ export class TopicWatcher {
    */
   async run(listener: TopicWatcherListener): Promise<void> {
     while (!this.#consumer.isClosed) {
-      await this.#pause.wait(this.#missing.size > 0 ? RECHECK_DELAY_MS : REFRESH_INTERVAL_MS);
+      await this.#sleep.wait(this.#missing.size > 0 ? RECHECK_DELAY_MS : REFRESH_INTERVAL_MS);
       if (this.#consumer.isClosed) return;
       try {
         for (const change of await this.#refresh(this.#consumer.auxiliary)) listener.onChange(change);
@@ -111,35 +111,35 @@ export class TopicWatcher {
     if (response.brokers.length > 0) this.#consumer.updateMetadata({ ...response, topics });
     const nowMs = client.environment.clock.monotonicMs();
     for (const [topicId, untilMs] of this.#ignoredUntilMs) if (untilMs < nowMs) this.#ignoredUntilMs.delete(topicId);
-    const layouts = new Map(this.layouts);
-    const missing = new Set(layouts.keys());
+    const updatedTopics = new Map(this.currentTopics);
+    const missing = new Set(updatedTopics.keys());
     const changes: WatchedTopicChange[] = [];
     for (const { name: topic, topicId, errorCode, partitions } of topics) {
       const error = errorOf(errorCode);
       if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
       missing.delete(topic);
       if (error !== undefined || this.#ignoredUntilMs.has(topicId)) continue;
-      const layout = this.#layoutOf(topicId, partitions.length);
-      const change = changeOf(topic, layouts.get(topic), layout);
+      const watchedTopic = this.#toWatchedTopic(topicId, partitions.length);
+      const change = changeOf(topic, updatedTopics.get(topic), watchedTopic);
       if (change === undefined) continue;
       if (change.kind === 'replaced') this.#markDeleted(topic);
-      layouts.set(topic, layout);
+      updatedTopics.set(topic, watchedTopic);
       changes.push(change);
     }
     for (const topic of missing) {
       if (!this.#missing.has(topic)) continue;
       this.#markDeleted(topic);
-      layouts.delete(topic);
+      updatedTopics.delete(topic);
       missing.delete(topic);
       changes.push({ kind: 'deleted', topic });
     }
     this.#missing = missing;
-    if (changes.length > 0) this.layouts = layouts;
+    if (changes.length > 0) this.currentTopics = updatedTopics;
     return changes;
   }
 
   #markDeleted(topic: string): void {
-    const { topicId = ZERO_UUID } = this.layouts.get(topic) ?? {};
+    const { topicId = ZERO_UUID } = this.currentTopics.get(topic) ?? {};
     if (topicId !== ZERO_UUID)
       this.#ignoredUntilMs.set(topicId, this.#consumer.environment.clock.monotonicMs() + DELETED_ID_TTL_MS);
   }

@@ -47,8 +47,8 @@ const FALLBACK_WAIT_MS = 1000;
 const POLL_MS = 50;
 /** ZooKeeper numbered brokers without an id from reserved.broker.max.id + 1. */
 const RESERVED_MAX_ID = 1000;
-const REPLICA_COUNTS = ['default.replication.factor', 'offsets.topic.replication.factor', 'min.insync.replicas'];
-const START_CONTROLLER = 'zookeeper-server-start -daemon zookeeper.properties';
+const REPLICATION_CONFIGS = ['default.replication.factor', 'offsets.topic.replication.factor', 'min.insync.replicas'];
+const START_CONTROLLER_COMMAND = 'zookeeper-server-start -daemon zookeeper.properties';
 
 interface ClassicStartContext extends StartContext {
   readonly connect: ZooKeeperConnect;
@@ -101,7 +101,7 @@ async function awaitController({ connect, io }: ClassicStartContext): Promise<Ru
 }
 
 /** The brokers that a real ZooKeeper would have put into one cluster with this one. */
-function withSameConnect({ connect }: ClassicStartContext, others: readonly LocalNode[]): LocalNode[] {
+function withSameZooKeeperConnect({ connect }: ClassicStartContext, others: readonly LocalNode[]): LocalNode[] {
   const keysOf = (other: LocalNode): readonly string[] => {
     if (other.node.zooKeeper !== undefined) return other.node.zooKeeper;
     const last = lastPropertiesOf(other);
@@ -116,7 +116,7 @@ function warnOfSeparateClusters(start: ClassicStartContext, clusterId?: string):
   const others = otherNodes(start.directory, start.io.env).filter(
     (other) => other.isRunning && other.clusterId !== clusterId,
   );
-  for (const { name } of withSameConnect(start, others))
+  for (const { name } of withSameZooKeeperConnect(start, others))
     start.warn(`broker "${name}" has the same zookeeper.connect, but is in a separate cluster`);
 }
 
@@ -133,15 +133,17 @@ function isIntendedPeer(
   const file = realDirectory(resolve(io.cwd, options.configFile ?? ''));
   const isSameDirectory = other.configFile !== undefined && dirname(other.configFile) === dirname(file);
   if (!isRunning) return isSameDirectory && other.configFile !== file;
-  return isSameDirectory || REPLICA_COUNTS.some((name) => Number(node.properties.get(name)) > 1);
+  return isSameDirectory || REPLICATION_CONFIGS.some((name) => Number(node.properties.get(name)) > 1);
 }
 
 /** Rejects a new broker that would run standalone although it is intended for a multi-broker cluster. */
 function checkCanRunStandalone(start: ClassicStartContext): void {
   const { connect, connectText, directory, io } = start;
-  const others = withSameConnect(start, otherNodes(directory, io.env)).filter((other) => isIntendedPeer(start, other));
+  const others = withSameZooKeeperConnect(start, otherNodes(directory, io.env)).filter((other) =>
+    isIntendedPeer(start, other),
+  );
   const [{ host, port } = { host: '', port: 0 }] = connect.servers;
-  const startCommand = `${START_CONTROLLER}    (with a dataDir, and clientPort=${port})`;
+  const startCommand = `${START_CONTROLLER_COMMAND}    (with a dataDir, and clientPort=${port})`;
   const standaloneHint = 'For a separate broker, remove zookeeper.connect from its file.';
   const member = others.find(({ clusterId }) => isClassicClusterId(clusterId));
   if (member !== undefined) {
@@ -243,7 +245,8 @@ function memberPlacement(
   const controller = running ?? members.map((other) => other.node).find(isZooKeeperNode);
   const [firstServer = { host: '', port: 0 }] = connect.servers;
   const address = controller?.bootstrapServers ?? addressKey(firstServer);
-  if (running === undefined) warn(`no controller runs at ${address} yet; this broker waits for: ${START_CONTROLLER}`);
+  if (running === undefined)
+    warn(`no controller runs at ${address} yet; this broker waits for: ${START_CONTROLLER_COMMAND}`);
   else if (meta === undefined) warn(`this broker joins the cluster of the controller at ${address}`);
   const retained = [...node.properties].filter(([name]) => !ZOOKEEPER_ERA_PROPERTY.test(name) && name !== 'broker.id');
   const properties = new Map([
@@ -332,7 +335,7 @@ export async function placeClassicBroker(context: StartContext): Promise<NodePla
   if (controller !== undefined && !containsClusterData(controller.dataDir ?? '', controller.clusterId)) {
     throw invalidConfigError(
       `the data of the controller at ${connectText} was deleted while it ran (${controller.dataDir})`,
-      `Run zookeeper-server-stop, and then: ${START_CONTROLLER}`,
+      `Run zookeeper-server-stop, and then: ${START_CONTROLLER_COMMAND}`,
     );
   }
   await start.lock();

@@ -7,7 +7,7 @@ import type { ServeOptions } from '../../../../instances/options/broker-options.
 import { isClassicBroker } from '../../../../instances/options/zookeeper-files.ts';
 import { checkNotReserved } from '../../../../instances/ports.ts';
 import { startedNodes } from '../../../../instances/running-nodes.ts';
-import { takeLauncherLock } from '../../../../local/cluster/processes/launcher-lock.ts';
+import { acquireLauncherLock } from '../../../../local/cluster/processes/launcher-lock.ts';
 import { dryRunNode } from '../../../../node/dry-run.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
@@ -62,7 +62,7 @@ export async function startInCluster(
   const lock = async (): Promise<void> => {
     const { env, clock } = context.io;
     // A node also starts where the temporary directory is read-only.
-    release = await takeLauncherLock(`new nodes of ${defaultDirectory('instances', env)}`, clock, () => false).catch(
+    release = await acquireLauncherLock(`new nodes of ${defaultDirectory('instances', env)}`, clock, () => false).catch(
       () => release,
     );
   };

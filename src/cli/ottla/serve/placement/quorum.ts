@@ -31,7 +31,7 @@ function controllersIn(properties: NodeProperties): ServerAddress[] {
 }
 
 /** A deterministic id: the same on every node and machine, in any start order. */
-function derivedId(keys: readonly string[]): string {
+function deriveClusterId(keys: readonly string[]): string {
   const digest = createHash('sha256')
     .update([...new Set(keys)].sort().join())
     .digest()
@@ -76,7 +76,7 @@ function quorumKeys(properties: NodeProperties): { configured: string[]; local: 
  * The id that a node on this machine has for the quorum. A stopped cluster that already has our node id is another project's. A
  * broker with metadata does not count: new controllers with its id would make it delete its partitions.
  */
-function knownId(peers: readonly LocalNode[], nodeId: string, isOnlyVoter: boolean): string | undefined {
+function clusterIdOfLocalPeers(peers: readonly LocalNode[], nodeId: string, isOnlyVoter: boolean): string | undefined {
   const hasOurNodeId = ({ clusterId }: LocalNode): boolean =>
     peers.some((other) => other.clusterId === clusterId && String(other.node.nodeId) === nodeId);
   const isEligible = (peer: LocalNode): boolean =>
@@ -101,11 +101,11 @@ export async function placeInQuorum(start: StartContext): Promise<NodePlacement>
   await start.lock();
   const keysOf = (other: LocalNode) => other.node.quorum ?? Object.values(quorumKeys(lastPropertiesOf(other))).flat();
   const peers = otherNodes(directory, io.env).filter((other) => keysOf(other).some((key) => voters.includes(key)));
-  const derived = derivedId(voters);
+  const derived = deriveClusterId(voters);
   // Nearly all single nodes name the same voter, and two clusters on this machine must not share an id.
   const isTaken = (isOnlyVoter && roles.includes('broker')) || peers.some(({ clusterId }) => clusterId === derived);
   const newId = isTaken ? undefined : derived;
-  if (isOnlyVoter) return { node: { clusterId: knownId(peers, nodeId, true) ?? newId }, discovery };
+  if (isOnlyVoter) return { node: { clusterId: clusterIdOfLocalPeers(peers, nodeId, true) ?? newId }, discovery };
   const queryControllers = async (): Promise<string | undefined> => {
     const name = listOf(properties.get('controller.listener.names'))[0] ?? 'CONTROLLER';
     const isSecured = listOf(properties.get('listener.security.protocol.map')).some((pair) =>
@@ -116,7 +116,7 @@ export async function placeInQuorum(start: StartContext): Promise<NodePlacement>
       : controllersIn(properties).filter((address) => !local.includes(addressKey(address)));
     return (await Promise.all(controllers.map((address) => fetchClusterId(address, io.clock)))).find(Boolean);
   };
-  const found = (await queryControllers()) ?? knownId(peers, nodeId, false);
+  const found = (await queryControllers()) ?? clusterIdOfLocalPeers(peers, nodeId, false);
   if (
     found === undefined &&
     roles.includes('controller') &&

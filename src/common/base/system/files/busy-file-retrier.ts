@@ -2,7 +2,7 @@ import { systemClock } from '../../clock.ts';
 import { systemErrorOf } from './disk-error.ts';
 
 /** The pauses between the attempts of one call. */
-const PAUSES_MS = [0, 1, 2, 4, 8, 16, 32, 64];
+const BACKOFFS_MS = [0, 1, 2, 4, 8, 16, 32, 64];
 /** The total backoff of all calls within one window. A backoff blocks the event loop. */
 const MAX_PAUSED_MS = 250;
 const WINDOW_MS = 2000;
@@ -13,7 +13,7 @@ export function isFileBusy(error: unknown): boolean {
   return code === 'EPERM' || code === 'EBUSY';
 }
 
-function block(pauseMs: number): void {
+function sleepSync(pauseMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
 }
 
@@ -24,19 +24,19 @@ export class BusyFileRetrier {
   #windowEndMs = Number.NEGATIVE_INFINITY;
   #pausedMs = 0;
 
-  constructor(monotonicMs: () => number = systemClock.monotonicMs, pause: (pauseMs: number) => void = block) {
+  constructor(monotonicMs: () => number = systemClock.monotonicMs, pause: (pauseMs: number) => void = sleepSync) {
     this.#monotonicMs = monotonicMs;
     this.#pause = pause;
   }
 
   /** Retries `operation` while another process has the file open. Throws its error when that takes too long. */
-  retry(change: () => void): void {
+  retry(operation: () => void): void {
     for (let attempt = 0; ; attempt++) {
       try {
-        change();
+        operation();
         return;
       } catch (error) {
-        const pauseMs = PAUSES_MS[attempt];
+        const pauseMs = BACKOFFS_MS[attempt];
         if (pauseMs === undefined || !isFileBusy(error) || !this.#tryToPause(pauseMs)) throw error;
       }
     }

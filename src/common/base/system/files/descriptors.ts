@@ -5,7 +5,7 @@ import { systemErrorOf } from './disk-error.ts';
 /** The C runtime of Windows has this many descriptors for files. Sockets do not count there. */
 const WINDOWS_LIMIT = 8192;
 /** This many descriptors are kept free, because Node silently resets a connection for which it has none. */
-const RESERVE = 16;
+const RESERVED_DESCRIPTORS = 16;
 /** Lower descriptors are far from any usable limit, so they do not trigger the lookup of the limit. */
 const FIRST_HIGH_DESCRIPTOR = 64;
 
@@ -50,7 +50,7 @@ export class Descriptors {
 
   /** Tracks a new descriptor. The OS assigns the lowest free number, so a high one shows that few are left. */
   onOpened(descriptor: number): void {
-    if (descriptor >= FIRST_HIGH_DESCRIPTOR && descriptor >= this.limit - RESERVE) this.onShortage?.();
+    if (descriptor >= FIRST_HIGH_DESCRIPTOR && descriptor >= this.limit - RESERVED_DESCRIPTORS) this.onShortage?.();
   }
 
   /** Runs a call that needs a descriptor. When the process or the machine has none left, it frees some and tries again. */

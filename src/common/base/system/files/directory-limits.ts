@@ -50,13 +50,13 @@ export class DirectoryLimits {
     const device = DEVICE.exec(name)?.[0];
     if (device === undefined) return undefined;
     // On Windows Node can make such a directory, but most other programs can neither open nor remove it.
-    this.#rejectsDeviceNames ??= process.platform === 'win32' || this.#tryDevice();
+    this.#rejectsDeviceNames ??= process.platform === 'win32' || this.#probeDeviceName();
     return this.#rejectsDeviceNames === true ? device.toUpperCase() : undefined;
   }
 
   // Probes with a file, because Apache Kafka does not start with an unknown directory in a log dir. Undefined =
   // inconclusive.
-  #tryDevice(): boolean | undefined {
+  #probeDeviceName(): boolean | undefined {
     const path = `${this.path}/${DEVICE_PROBE}`;
     try {
       this.#fileSystem.open(path, 'write').close();
@@ -69,18 +69,21 @@ export class DirectoryLimits {
   }
 
   get maxNameLength(): number {
-    this.#maxNameLength ??= this.#longest(MAX_NAME_LENGTH, (length) => 'x'.repeat(length));
+    this.#maxNameLength ??= this.#probeMaxLength(MAX_NAME_LENGTH, (length) => 'x'.repeat(length));
     return this.#maxNameLength;
   }
 
   /** The greatest length of a path below this directory, without the directory's own path. */
   get maxPathLength(): number {
-    this.#maxPathLength ??= this.#longest(MAX_PROBED_PATH_LENGTH, (length) => `${''.padEnd(length - 1, 'xxxxxxx/')}x`);
+    this.#maxPathLength ??= this.#probeMaxLength(
+      MAX_PROBED_PATH_LENGTH,
+      (length) => `${''.padEnd(length - 1, 'xxxxxxx/')}x`,
+    );
     return this.#maxPathLength;
   }
 
   // Looking for a path that is too long fails in another way than looking for a missing one. So nothing is written.
-  #longest(limit: number, pathOf: (length: number) => string): number {
+  #probeMaxLength(limit: number, pathOf: (length: number) => string): number {
     let low = 0;
     let high = limit;
     for (let length = limit; low < high; length = (low + high + 1) >>> 1) {

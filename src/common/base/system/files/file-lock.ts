@@ -81,7 +81,7 @@ function loadBinding(): LockBinding {
 }
 
 /** Loads the code for locks ahead, in a process that has to wait anyway. */
-export function prepareLocks(): void {
+export function preloadLockBinding(): void {
   try {
     binding ??= loadBinding();
   } catch {
@@ -90,7 +90,7 @@ export function prepareLocks(): void {
 }
 
 /** Takes the lock that a JVM's FileChannel.tryLock respects: fcntl on Linux, flock on macOS, LockFileEx on Windows. */
-function tryLockBySystem(descriptor: number): boolean {
+function tryNativeLock(descriptor: number): boolean {
   binding ??= loadBinding();
   // Windows does not let other processes read locked bytes. So only one byte far past the end of the file is locked.
   const [offset, length] = process.platform === 'win32' ? [2 ** 40, 1] : [0, 0];
@@ -99,11 +99,11 @@ function tryLockBySystem(descriptor: number): boolean {
 }
 
 /** Locks a file and writes the lock's holder into it. Creates the file when it is missing. Throws FileInUseError. */
-export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
+export function lockFile(path: string, tryLock: TryLock = tryNativeLock): FileLock {
   const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644);
   try {
     const unenforcedReason = takeLock(path, descriptor, tryLock);
-    if (isStillAt(path, descriptor)) {
+    if (isSameFile(path, descriptor)) {
       const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: unenforcedReason === undefined })}\n`);
       writeSync(descriptor, text, 0, text.length, 0);
       // ext4 would flush the file on close if it had been truncated to zero.
@@ -130,7 +130,7 @@ export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): File
  * Locks a file that has its own content, and does not change it. The file is not checked for removal, because nobody
  * removes such a file to get past a lock. Throws FileInUseError.
  */
-export function lockExistingFile(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
+export function lockExistingFile(path: string, tryLock: TryLock = tryNativeLock): FileLock {
   const descriptor = openSync(path, constants.O_RDWR);
   const { isFree, unenforcedReason } = tryToLock(descriptor, tryLock);
   let isOpen = true;
@@ -165,7 +165,7 @@ function takeLock(path: string, descriptor: number, tryLock: TryLock): string | 
   throw new FileInUseError(path, nameOf(holder) + hint);
 }
 
-function isStillAt(path: string, descriptor: number): boolean {
+function isSameFile(path: string, descriptor: number): boolean {
   const found = statSync(path, { throwIfNoEntry: false });
   const opened = fstatSync(descriptor);
   return found?.ino === opened.ino && found.dev === opened.dev;
@@ -174,7 +174,7 @@ function isStillAt(path: string, descriptor: number): boolean {
 // The file is removed while it is still locked; afterwards it may belong to another process.
 function release(path: string, descriptor: number): void {
   try {
-    if (isStillAt(path, descriptor)) unlinkSync(path);
+    if (isSameFile(path, descriptor)) unlinkSync(path);
   } finally {
     closeSync(descriptor);
   }

@@ -5,7 +5,7 @@ import { OWNER_ONLY } from './safe-removal.ts';
 
 export const MAX_LOG_BYTES = 4 * 1024 * 1024;
 
-const olderLogOf = (path: string): string => `${path}.older`;
+const rotatedPathOf = (path: string): string => `${path}.older`;
 const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 
 /** The bytes of a file from a position on; none when the file is missing. */
@@ -30,7 +30,7 @@ export function rotateLogIfFull(path: string, maxBytes = MAX_LOG_BYTES): void {
   try {
     if (sizeOf(path) <= maxBytes) return;
     try {
-      writeFileSync(olderLogOf(path), readFrom(path, retainedStart(path)), { mode: OWNER_ONLY });
+      writeFileSync(rotatedPathOf(path), readFrom(path, retainedStart(path)), { mode: OWNER_ONLY });
     } finally {
       truncateSync(path);
     }
@@ -49,7 +49,7 @@ export function openLog(path: string, mode?: number): number {
 }
 
 export function removeLog(path: string): void {
-  for (const file of [olderLogOf(path), path]) rmSync(file, { force: true });
+  for (const file of [rotatedPathOf(path), path]) rmSync(file, { force: true });
 }
 
 /** Reads a log line by line, from its oldest kept line on. */
@@ -57,7 +57,7 @@ export class LogReader {
   readonly #path: string;
   readonly #decoder = new StringDecoder();
   #position: number | undefined;
-  #rest = '';
+  #partialLine = '';
 
   constructor(path: string) {
     this.#path = path;
@@ -67,12 +67,12 @@ export class LogReader {
   read(count = Number.POSITIVE_INFINITY): string[] {
     const path = this.#path;
     const wasRotated = this.#position === undefined || sizeOf(path) < this.#position;
-    const older = wasRotated ? [readFrom(olderLogOf(path), this.#position ?? 0)] : [];
+    const older = wasRotated ? [readFrom(rotatedPathOf(path), this.#position ?? 0)] : [];
     const position = wasRotated ? retainedStart(path) : (this.#position ?? 0);
     const bytes = readFrom(path, position);
     this.#position = position + bytes.length;
-    const lines = (this.#rest + this.#decoder.write(Buffer.concat([...older, bytes]))).split('\n');
-    this.#rest = lines.pop() ?? '';
+    const lines = (this.#partialLine + this.#decoder.write(Buffer.concat([...older, bytes]))).split('\n');
+    this.#partialLine = lines.pop() ?? '';
     return count === 0 ? [] : lines.slice(-count);
   }
 }

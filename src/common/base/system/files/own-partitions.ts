@@ -48,7 +48,7 @@ class Cursor {
   }
 
   /** The bytes after a zigzag length; none for null. */
-  sized(): Buffer {
+  lengthPrefixed(): Buffer {
     const zigzag = this.unsignedVarint();
     return this.take(zigzag % 2 === 0 ? zigzag / 2 : 0);
   }
@@ -61,13 +61,13 @@ function* valuesIn(file: Buffer): Generator<Cursor> {
     at += batch.length;
     if ((batch.readInt16BE(BATCH.attributesAt) & BATCH.controlFlag) !== 0) continue;
     for (const records = new Cursor(batch.subarray(BATCH.recordsAt)); records.hasMore; ) {
-      const record = new Cursor(records.sized());
+      const record = new Cursor(records.lengthPrefixed());
       // The value follows the attributes, the deltas of timestamp and offset, and the key.
       record.take(1);
       record.unsignedVarint();
       record.unsignedVarint();
-      record.sized();
-      yield new Cursor(record.sized());
+      record.lengthPrefixed();
+      yield new Cursor(record.lengthPrefixed());
     }
   }
 }

@@ -54,7 +54,7 @@ export function startDetached(
 }
 
 /** Waits for EOF on stdin, then kills the process $0 if its start time is known and unchanged. */
-const GUARD_SCRIPT = `start() {
+const WATCHDOG_SCRIPT = `start() {
   if read -r stat < "/proc/$0/stat"; then set -- \${stat##*) }; echo "\${20}"; else ps -o lstart= -p "$0"; fi
 }
 started=$(start)
@@ -65,8 +65,8 @@ while read -r _; do :; done
  * Starts a watchdog that kills a suspended (SIGSTOP) process when this process exits, even after `kill -9`: a suspended
  * process cannot notice that itself. Returns the function that stops the watchdog.
  */
-export function guardFrozenProcess({ pid }: ProcessIdentity): () => void {
-  const { child } = startDetached('sh', ['-c', GUARD_SCRIPT, String(pid)], { stdin: 'pipe' });
+export function startPauseWatchdog({ pid }: ProcessIdentity): () => void {
+  const { child } = startDetached('sh', ['-c', WATCHDOG_SCRIPT, String(pid)], { stdin: 'pipe' });
   child.on('error', () => {});
   return () => {
     child.kill('SIGKILL');

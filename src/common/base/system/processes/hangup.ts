@@ -29,7 +29,7 @@ interface Invocation {
  * Decides whether SIGHUP ends a process.
  * @param hasLostTerminal true for a real hangup, false for `kill -HUP`
  */
-function endsOnHangup(invocation: Invocation, hasLostTerminal: boolean): boolean {
+function exitsOnHangup(invocation: Invocation, hasLostTerminal: boolean): boolean {
   const { isStdinWriteOnly, isSupervised, shellCommand, self, parent } = invocation;
   if (shellCommand === 'nohup' || isStdinWriteOnly || parent?.ignoresHangup) return false;
   // A parent in another session is not the shell: that one has exited, and may have run under nohup.
@@ -42,7 +42,7 @@ function endsOnHangup(invocation: Invocation, hasLostTerminal: boolean): boolean
  * Without /proc, a pipe may lead to the `tee` of a script under nohup. Only a socket counts there: Node gives sockets to its children,
  * and never passes an ignored signal on.
  */
-function leadsToSupervisor(descriptor: number, hasProc: boolean): boolean {
+function isPipedToSupervisor(descriptor: number, hasProc: boolean): boolean {
   const stats = attempt(() => fstatSync(descriptor));
   return stats !== undefined && (stats.isSocket() || (hasProc && stats.isFIFO()));
 }
@@ -59,7 +59,7 @@ export function watchHangups(): EventEmitter {
   const self = jobStatusOf(process.pid);
   const invocation: Invocation = {
     isStdinWriteOnly: ((descriptorFlags(0) ?? 0) & constants.O_WRONLY) !== 0,
-    isSupervised: [1, 2].every((descriptor) => leadsToSupervisor(descriptor, self !== undefined)),
+    isSupervised: [1, 2].every((descriptor) => isPipedToSupervisor(descriptor, self !== undefined)),
     shellCommand: command === 'nohup' ? 'nohup' : command === basename(process.argv[1] ?? '-') ? 'this' : 'other',
     self,
     parent: process.ppid > 1 ? jobStatusOf(process.ppid) : undefined,
@@ -67,7 +67,7 @@ export function watchHangups(): EventEmitter {
   const hangups = new EventEmitter();
   process.on('SIGHUP', function onHangup() {
     const hasLostTerminal = jobStatusOf(process.pid)?.terminal !== invocation.self?.terminal;
-    if (!endsOnHangup(invocation, hasLostTerminal) || hangups.emit('SIGHUP', 'SIGHUP')) return;
+    if (!exitsOnHangup(invocation, hasLostTerminal) || hangups.emit('SIGHUP', 'SIGHUP')) return;
     process.off('SIGHUP', onHangup).kill(process.pid, 'SIGHUP');
   });
   return hangups;

@@ -70,7 +70,7 @@ export function commandLineOf(pid: number): string | undefined {
  * True when a process is known to write its standard output to this file, under any name. A moved file is still the same
  * file, a copy is not.
  */
-export function printsTo(pid: number, path: string): boolean {
+export function isStdoutFile(pid: number, path: string): boolean {
   const [file, output] = [path, `/proc/${pid}/fd/1`].map((name) => attempt(() => statSync(name)));
   return file !== undefined && output?.ino === file.ino && output.dev === file.dev;
 }

@@ -14,7 +14,7 @@ export interface InputSettings {
    * `lines`: one entry per line. The others read JSON values: `value` keeps a top-level array as one entry, `items`
    * splits it into its elements, and `records` also allows comments and trailing commas.
    */
-  readonly entries: 'lines' | 'value' | 'items' | 'records';
+  readonly inputFormat: 'lines' | 'value' | 'items' | 'records';
   readonly maxBytes: number;
   /** Is called once, with the first line that is not UTF-8. */
   readonly onNotUtf8: ((lineNumber: number) => void) | undefined;
@@ -48,23 +48,23 @@ export class RecordInput {
   #mayHaveCrLineEnds: boolean;
 
   constructor(
-    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, mayHaveNul, tryFastPath }: InputSettings,
+    { name = 'the input', encoding, inputFormat, maxBytes, onNotUtf8, onNul, mayHaveNul, tryFastPath }: InputSettings,
     onEntry: EntryHandler,
   ) {
     this.#encoding = encoding;
     this.#decoder = new TextStreamDecoder({ name, mayHaveNul });
     this.#onNotUtf8 = encoding === 'auto' ? onNotUtf8 : undefined;
     this.#onNul = encoding === 'binary' ? undefined : onNul;
-    const splitter = entries === 'lines' ? undefined : new JsonSplitter(onEntry, entries, maxBytes);
+    const splitter = inputFormat === 'lines' ? undefined : new JsonSplitter(onEntry, inputFormat, maxBytes);
     this.#splitter = splitter;
-    this.#mayHaveCrLineEnds = (entries === 'items' || entries === 'records') && encoding !== 'binary';
+    this.#mayHaveCrLineEnds = (inputFormat === 'items' || inputFormat === 'records') && encoding !== 'binary';
     const isText = encoding !== 'binary';
     const onLine = (source: Buffer, from: number, to: number): void => {
       const { lineCount } = this.#scanner;
       // Lines of Windows files end with a carriage return.
       const end = isText && to > from && source[to - 1] === CARRIAGE_RETURN ? to - 1 : to;
       const start = isText && end - from >= UTF8_BOM.length && hasBomAt(source, from) ? from + UTF8_BOM.length : from;
-      if (this.#needsLineCheck) this.#check(source.subarray(start, end), lineCount);
+      if (this.#needsLineCheck) this.#checkEncoding(source.subarray(start, end), lineCount);
       if (splitter?.isIncomplete !== true && tryFastPath?.(source, start, end, lineCount)) return;
       const line = source.subarray(start, end);
       if (splitter) splitter.push(line, lineCount);
@@ -83,7 +83,7 @@ export class RecordInput {
     this.#splitter?.end();
   }
 
-  #check(line: Buffer, lineNumber: number): void {
+  #checkEncoding(line: Buffer, lineNumber: number): void {
     if (this.#onNul && line.includes(0)) {
       // Only the first such line is checked: among many binary ones, some end like this by chance.
       if (line.at(-2) === CARRIAGE_RETURN && line.at(-1) === 0) {

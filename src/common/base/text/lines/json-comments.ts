@@ -5,7 +5,7 @@ const STAR = 0x2a;
 const SLASH = 0x2f;
 
 /** Overwrites the comments in lines of JSON with spaces, so that each value keeps its line and column. */
-export class JsonComments {
+export class JsonCommentStripper {
   /** The first line of the comment that is open. */
   #openLine: number | undefined;
 
@@ -13,9 +13,9 @@ export class JsonComments {
     return this.#openLine !== undefined;
   }
 
-  blank(line: Buffer, lineNumber: number): void {
+  strip(line: Buffer, lineNumber: number): void {
     if (this.#openLine === undefined && !line.includes(SLASH)) return;
-    let at = this.#openLine === undefined ? 0 : this.#blankBlock(line, 0, 0);
+    let at = this.#openLine === undefined ? 0 : this.#stripBlock(line, 0, 0);
     while (at < line.length) {
       const byte = line[at++];
       if (byte === QUOTE) {
@@ -26,7 +26,7 @@ export class JsonComments {
         return;
       } else if (byte === SLASH && line[at] === STAR) {
         this.#openLine = lineNumber;
-        at = this.#blankBlock(line, at - 1, at + 1);
+        at = this.#stripBlock(line, at - 1, at + 1);
       }
     }
   }
@@ -37,7 +37,7 @@ export class JsonComments {
   }
 
   /** Returns the position behind the comment, or the end of the line. */
-  #blankBlock(line: Buffer, start: number, textStart: number): number {
+  #stripBlock(line: Buffer, start: number, textStart: number): number {
     const found = line.indexOf('*/', textStart);
     const end = found < 0 ? line.length : found + 2;
     if (found >= 0) this.#openLine = undefined;

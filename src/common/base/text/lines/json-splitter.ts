@@ -1,5 +1,5 @@
 import { BACKSLASH, COMMA, QUOTE, SPACE } from './ascii.ts';
-import { JsonComments } from './json-comments.ts';
+import { JsonCommentStripper } from './json-comments.ts';
 import { LineError } from './line-scanner.ts';
 
 /** Receives a line or a JSON value, with the number of its first line. */
@@ -34,20 +34,20 @@ export class JsonSplitter {
   #firstLine = 0;
   #depth = 0;
   /** The last non-whitespace byte outside of strings. */
-  #last: number | undefined;
+  #lastByte: number | undefined;
   /** The first line of the array whose items are the values; undefined outside of it. */
   #arrayLine: number | undefined;
   /** Set when comments and trailing commas are allowed. Both are overwritten with spaces. */
-  readonly #comments: JsonComments | undefined;
+  readonly #comments: JsonCommentStripper | undefined;
   /** The position of the last comma, if it follows a value. */
   #commaLine: Buffer | undefined;
   #commaAt = 0;
 
-  /** @param entries with `value`, an array is one value; `records` allows comments and trailing commas */
-  constructor(onValue: EntryHandler, entries: 'value' | 'items' | 'records', maxBytes: number) {
+  /** @param inputFormat with `value`, an array is one value; `records` allows comments and trailing commas */
+  constructor(onValue: EntryHandler, inputFormat: 'value' | 'items' | 'records', maxBytes: number) {
     this.#onValue = onValue;
-    this.#splitsArrays = entries !== 'value';
-    this.#comments = entries === 'records' ? new JsonComments() : undefined;
+    this.#splitsArrays = inputFormat !== 'value';
+    this.#comments = inputFormat === 'records' ? new JsonCommentStripper() : undefined;
     this.#maxBytes = maxBytes;
   }
 
@@ -58,21 +58,21 @@ export class JsonSplitter {
 
   /** Throws LineError. */
   push(line: Buffer, lineNumber: number): void {
-    this.#comments?.blank(line, lineNumber);
+    this.#comments?.strip(line, lineNumber);
     let at = this.#chunks.length > 0 ? this.#readValue(line, 0) : 0;
     for (at = skipWhitespace(line, at); at < line.length; at = skipWhitespace(line, at)) {
       const byte = line[at];
       const isInArray = this.#arrayLine !== undefined;
-      const isAfterItem = isInArray && this.#last !== COMMA && this.#last !== OPEN_ARRAY;
-      const mayEnd = this.#last !== COMMA || this.#comments !== undefined;
+      const isAfterItem = isInArray && this.#lastByte !== COMMA && this.#lastByte !== OPEN_ARRAY;
+      const mayEnd = this.#lastByte !== COMMA || this.#comments !== undefined;
       if (isInArray && (byte === COMMA ? isAfterItem : byte === CLOSE_ARRAY && mayEnd)) {
         if (byte === CLOSE_ARRAY) this.#arrayLine = undefined;
-        this.#last = line[at++];
+        this.#lastByte = line[at++];
       } else if (isAfterItem || (isInArray && (byte === COMMA || byte === CLOSE_ARRAY))) {
         throw new LineError(lineNumber, 'it is not valid JSON: the items of an array need one comma between them');
       } else if (!isInArray && byte === OPEN_ARRAY && this.#splitsArrays) {
         this.#arrayLine = lineNumber;
-        this.#last = line[at++];
+        this.#lastByte = line[at++];
       } else if (isInArray || byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
         this.#firstLine = lineNumber;
         at = this.#readValue(line, at);
@@ -105,19 +105,19 @@ export class JsonSplitter {
         for (at++; at < length && line[at] !== QUOTE; at++) if (line[at] === BACKSLASH) at++;
         if (at >= length) end = length;
       } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
-        const last = this.#last;
+        const last = this.#lastByte;
         if (this.#depth++ > 0 && last !== COLON && last !== COMMA && last !== OPEN_ARRAY) end = length;
       } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
-        if (this.#last === COMMA && this.#commaLine !== undefined) this.#commaLine[this.#commaAt] = SPACE;
+        if (this.#lastByte === COMMA && this.#commaLine !== undefined) this.#commaLine[this.#commaAt] = SPACE;
         if (--this.#depth <= 0) {
           const isFollowed = this.#arrayLine !== undefined || line[skipWhitespace(line, at + 1)] === OPEN_OBJECT;
           end = isFollowed ? at + 1 : length;
         }
       } else if (byte === COMMA && this.#comments !== undefined) {
-        this.#commaLine = this.#last === OPEN_OBJECT || this.#last === OPEN_ARRAY ? undefined : line;
+        this.#commaLine = this.#lastByte === OPEN_OBJECT || this.#lastByte === OPEN_ARRAY ? undefined : line;
         this.#commaAt = at;
       }
-      this.#last = byte;
+      this.#lastByte = byte;
     }
     if (end >= 0 || this.#depth === 0) {
       if (end < 0) end = length;

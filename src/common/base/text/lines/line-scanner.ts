@@ -9,11 +9,11 @@ export type LineHandler = (source: Buffer, start: number, end: number) => void;
 const WINDOW_BYTES = 64 * 1024;
 const MIB = 1024 * 1024;
 /** JavaScript's strings end at 512 MiB. */
-const HIGHEST_LIMIT = 500 * MIB;
+const MAX_LINE_BYTES = 500 * MIB;
 
 /** The longest line that a producer reads. A shorter one that is too large for a record is rejected alone, and the next is read. */
 export function maxLineBytes(maxRecordBytes: number): number {
-  return Math.min(Math.max(32 * MIB, maxRecordBytes), HIGHEST_LIMIT);
+  return Math.min(Math.max(32 * MIB, maxRecordBytes), MAX_LINE_BYTES);
 }
 
 /** A fatal error in a line of the input. */
@@ -44,7 +44,7 @@ export class LineError extends Error {
  */
 export class LineScanner {
   readonly #onLine: LineHandler;
-  readonly #isExact: boolean;
+  readonly #isRaw: boolean;
   readonly #maxBytes: number;
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
@@ -53,10 +53,10 @@ export class LineScanner {
   /** True when the last chunk ended with `\r`. A `\n` at the start of the next chunk then belongs to the same line end. */
   #skipLineFeed = false;
 
-  constructor(onLine: LineHandler, isExact = false, maxBytes = HIGHEST_LIMIT) {
+  constructor(onLine: LineHandler, isRaw = false, maxBytes = MAX_LINE_BYTES) {
     this.#maxBytes = maxBytes;
     this.#onLine = onLine;
-    this.#isExact = isExact;
+    this.#isRaw = isRaw;
   }
 
   /**
@@ -69,10 +69,10 @@ export class LineScanner {
       this.#skipLineFeed = false;
       if (chunk[0] === LINE_FEED) start = 1;
     }
-    const hasCarriageReturn = !this.#isExact && chunk.includes(CARRIAGE_RETURN, start);
+    const hasCarriageReturn = !this.#isRaw && chunk.includes(CARRIAGE_RETURN, start);
     if (this.#fragments.length > 0) start = this.#finishFragments(chunk, start, hasCarriageReturn);
     if (start < 0) return;
-    const end = hasCarriageReturn ? this.#scanBoth(chunk, start) : this.#scan(chunk, start);
+    const end = hasCarriageReturn ? this.#scanWithCarriageReturns(chunk, start) : this.#scan(chunk, start);
     if (end < chunk.length) this.#bufferFragment(chunk.subarray(end));
   }
 
@@ -104,7 +104,7 @@ export class LineScanner {
 
   #emitFragments(): void {
     const bytes = this.#fragments.length === 1 ? (this.#fragments[0] ?? EMPTY_BUFFER) : Buffer.concat(this.#fragments);
-    const line = this.#isExact ? bytes : validUtf8(bytes);
+    const line = this.#isRaw ? bytes : validUtf8(bytes);
     this.#fragments = [];
     this.#fragmentBytes = 0;
     this.lineCount++;
@@ -118,7 +118,7 @@ export class LineScanner {
     let region = chunk;
     let at = start;
     let stop = end;
-    if (!this.#isExact && !isUtf8(chunk.subarray(start, end))) {
+    if (!this.#isRaw && !isUtf8(chunk.subarray(start, end))) {
       region = validUtf8(chunk.subarray(start, end));
       at = 0;
       stop = region.length;
@@ -135,7 +135,7 @@ export class LineScanner {
     return end;
   }
 
-  #scanBoth(chunk: Buffer, from: number): number {
+  #scanWithCarriageReturns(chunk: Buffer, from: number): number {
     let start = from;
     for (let at = from; at < chunk.length; at++) {
       const byte = chunk[at];

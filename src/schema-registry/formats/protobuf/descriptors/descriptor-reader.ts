@@ -2,9 +2,9 @@
 
 import { getOrInsert, groupBy } from '../../../../common/base/get-or-insert.ts';
 import {
-  bytesOfText,
   type Enum,
   type Extend,
+  encodeByteString,
   type Import,
   type Label,
   type Message,
@@ -37,7 +37,10 @@ class DescriptorReader {
   readonly #types: MessageTypes;
   readonly #isProto3: boolean;
   readonly #hasEdition: boolean;
-  readonly #indexes = new Map<readonly MessageDescriptor[], ReadonlyMap<string | undefined, MessageDescriptor>>();
+  readonly #messagesByNameCache = new Map<
+    readonly MessageDescriptor[],
+    ReadonlyMap<string | undefined, MessageDescriptor>
+  >();
 
   constructor(file: FileDescriptor, types: MessageTypes) {
     this.#file = file;
@@ -134,13 +137,17 @@ class DescriptorReader {
   }
 
   #byName(messages: readonly MessageDescriptor[]): ReadonlyMap<string | undefined, MessageDescriptor> {
-    return getOrInsert(this.#indexes, messages, () => new Map(messages.map((message) => [message.name, message])));
+    return getOrInsert(
+      this.#messagesByNameCache,
+      messages,
+      () => new Map(messages.map((message) => [message.name, message])),
+    );
   }
 
-  #readLabel({ label, proto3_optional: isOptionalOfProto3 }: FieldDescriptor): Label | undefined {
+  #readLabel({ label, proto3_optional: isProto3Optional }: FieldDescriptor): Label | undefined {
     if (label === 'LABEL_REPEATED') return 'repeated';
     if (label === 'LABEL_REQUIRED') return 'required';
-    return isOptionalOfProto3 || !(this.#isProto3 || this.#hasEdition) ? 'optional' : undefined;
+    return isProto3Optional || !(this.#isProto3 || this.#hasEdition) ? 'optional' : undefined;
   }
 
   /** Extensions of one message that follow each other are one block. */
@@ -200,18 +207,18 @@ function readPseudoOptions(field: FieldDescriptor): ProtoOption[] {
     options.push({ name: [{ name, isExtension: false }], value });
   const { default_value: defaultValue, json_name: jsonName } = field;
   if (defaultValue !== undefined) {
-    if (field.type === 'TYPE_STRING') add('default', { kind: 'string', bytes: bytesOfText(defaultValue) });
+    if (field.type === 'TYPE_STRING') add('default', { kind: 'string', bytes: encodeByteString(defaultValue) });
     else if (field.type === 'TYPE_BYTES') add('default', { kind: 'string', bytes: unescapeBytes(defaultValue) });
     else add('default', { kind: 'word', word: defaultValue });
   }
-  if (jsonName !== undefined) add('json_name', { kind: 'string', bytes: bytesOfText(jsonName) });
+  if (jsonName !== undefined) add('json_name', { kind: 'string', bytes: encodeByteString(jsonName) });
   return options;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 function unescapeBytes(text: string): string {
-  return bytesOfText(text).replace(
+  return encodeByteString(text).replace(
     /\\(?:([0-7]{1,3})|([\s\S]))/g,
     (_, octal: string | undefined, letter: string | undefined) =>
       octal === undefined

@@ -2,6 +2,7 @@
 
 import { allFields, type LinkedFile, qualify } from '../schema/linker.ts';
 import {
+  decodeByteString,
   type Enum,
   type Extend,
   findOption,
@@ -10,7 +11,6 @@ import {
   type ProtoField,
   type ProtoOption,
   SCALAR_TYPES,
-  textOfBytes,
 } from '../schema/model.ts';
 import type { MessageTypes } from '../values/message-types.ts';
 import type {
@@ -166,7 +166,7 @@ class DescriptorWriter {
       ...type,
       ...(field.group ? { type: 'TYPE_GROUP' } : {}),
       default_value: defaultValueOf(field),
-      json_name: jsonName?.kind === 'string' ? textOfBytes(jsonName.bytes) : undefined,
+      json_name: jsonName?.kind === 'string' ? decodeByteString(jsonName.bytes) : undefined,
       proto3_optional: (this.#isProto3 && field.label === 'optional') || undefined,
       options: this.#createOptions('FieldOptions', field.options, scope),
     };
@@ -217,7 +217,7 @@ function mapEntryName(fieldName: string): string {
 
 function defaultValueOf({ type, options }: ProtoField): string | undefined {
   const value = findOption(options, 'default');
-  if (value?.kind === 'string') return type === 'bytes' ? escapeBytes(value.bytes) : textOfBytes(value.bytes);
+  if (value?.kind === 'string') return type === 'bytes' ? escapeBytes(value.bytes) : decodeByteString(value.bytes);
   if (value?.kind !== 'word') return undefined;
   if (!/^-?[0-9.]/.test(value.word)) return value.word;
   return type === 'float' || type === 'double' ? `${Number(value.word)}` : `${parseIntegerLiteral(value.word)}`;

@@ -4,12 +4,12 @@
  */
 
 import {
-  bytesOfText,
+  decodeByteString,
+  encodeByteString,
   type OptionEntry,
   type OptionNamePart,
   type OptionValue,
   type ProtoOption,
-  textOfBytes,
 } from '../schema/model.ts';
 import { isObject } from '../values/message-encoder.ts';
 import type { FieldType, MessageTypes, ProtoMessageType } from '../values/message-types.ts';
@@ -71,7 +71,7 @@ export function optionsToObject(
 
 /** Gives undefined for a value that does not fit the type. */
 function toScalar({ type, enum: declaration }: FieldType, value: OptionValue): unknown {
-  if (type === 'string') return value.kind === 'string' ? textOfBytes(value.bytes) : undefined;
+  if (type === 'string') return value.kind === 'string' ? decodeByteString(value.bytes) : undefined;
   if (type === 'bytes') return value.kind === 'string' ? Buffer.from(value.bytes, 'latin1') : undefined;
   if (value.kind !== 'word') return undefined;
   const { word } = value;
@@ -122,7 +122,7 @@ function toOptionValue(types: MessageTypes, field: FieldType, value: unknown): O
     return { kind: 'message', entries: isObject(value) ? entriesOf(types, types.get(field.type), value) : [] };
   }
   if (value instanceof Uint8Array) return { kind: 'string', bytes: Buffer.from(value).toString('latin1') };
-  if (field.type === 'string') return { kind: 'string', bytes: bytesOfText(String(value)) };
+  if (field.type === 'string') return { kind: 'string', bytes: encodeByteString(String(value)) };
   const word = String(value);
   return {
     kind: 'word',

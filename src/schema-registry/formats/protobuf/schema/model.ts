@@ -168,10 +168,10 @@ export function isMapEntry(message: Message): boolean {
 }
 
 /** Decodes a byte string (one character per byte) as UTF-8. */
-export function textOfBytes(bytes: string): string {
+export function decodeByteString(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
 }
 
-export function bytesOfText(text: string): string {
+export function encodeByteString(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }

@@ -6,6 +6,7 @@
 
 import { allFields, type LinkedFile, qualify } from './linker.ts';
 import {
+  decodeByteString,
   type Enum,
   type Extend,
   findOption,
@@ -17,7 +18,6 @@ import {
   type ProtoFile,
   type ProtoOption,
   SCALAR_TYPES,
-  textOfBytes,
 } from './model.ts';
 
 /** `file` is the linked file, or one that it imports. */
@@ -87,7 +87,7 @@ function normalizeField(linked: LinkedFile, field: ProtoField, scope: string): P
 
 function isDefaultJsonName(field: ProtoField, option: ProtoOption): boolean {
   const jsonName = findOption([option], 'json_name');
-  return jsonName?.kind === 'string' && textOfBytes(jsonName.bytes) === defaultJsonName(field.name);
+  return jsonName?.kind === 'string' && decodeByteString(jsonName.bytes) === defaultJsonName(field.name);
 }
 
 /** The name of a field in JSON: `order_id` is `orderId`. */
@@ -126,10 +126,10 @@ function splitReserved(reserved: Message['reserved']): (readonly (NumberRange | 
 function sortOptions(options: readonly ProtoOption[]): ProtoOption[] {
   return options
     .map(({ name, value }) => ({ name, value: normalizeValue(value) }))
-    .sort((a, b) => compare(sortingName(a.name), sortingName(b.name)));
+    .sort((a, b) => compare(sortKey(a.name), sortKey(b.name)));
 }
 
-function sortingName(name: readonly OptionNamePart[]): string {
+function sortKey(name: readonly OptionNamePart[]): string {
   return name.map((part) => part.name).join('.');
 }
 

@@ -1,6 +1,7 @@
 /** The parser of `.proto` files. It checks the syntax; the linker resolves names. */
 
 import {
+  decodeByteString,
   type Enum,
   type EnumValue,
   type Extend,
@@ -17,7 +18,6 @@ import {
   type ProtoFile,
   type ProtoOption,
   type Service,
-  textOfBytes,
   VISIBILITIES,
 } from './model.ts';
 import { parseBracketOptions, parseOptionStatement } from './option-parser.ts';
@@ -116,7 +116,7 @@ class Parser {
     if (tokens.next.text === 'option' && !this.#hasVisibility)
       tokens.failAtToken('"import option" needs edition 2024', tokens.next);
     const kind = (['public', 'weak', 'option'] as const).find((word) => tokens.takeIf(word)) ?? 'plain';
-    const path = textOfBytes(tokens.takeString('the path of a file'));
+    const path = decodeByteString(tokens.takeString('the path of a file'));
     tokens.expect(';');
     return { path, kind };
   }
@@ -251,7 +251,7 @@ class Parser {
     const tokens = this.#tokens;
     const items: (NumberRange | string)[] = [];
     do {
-      if (tokens.next.kind === 'string') items.push(textOfBytes(tokens.takeString('a name')));
+      if (tokens.next.kind === 'string') items.push(decodeByteString(tokens.takeString('a name')));
       else if (tokens.next.kind === 'name') items.push(tokens.take().text);
       else items.push(this.#parseRange(max));
     } while (tokens.takeIf(','));

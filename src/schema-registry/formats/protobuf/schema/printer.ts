@@ -5,9 +5,10 @@
 
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../../../types.ts';
 import {
-  bytesOfText,
+  decodeByteString,
   type Enum,
   type Extend,
+  encodeByteString,
   MAX_ENUM_NUMBER,
   MAX_FIELD_NUMBER,
   type Message,
@@ -21,7 +22,6 @@ import {
   type ProtoFile,
   type ProtoOption,
   type Service,
-  textOfBytes,
 } from './model.ts';
 
 const IMPORT_KINDS = ['plain', 'public', 'weak', 'option'] as const;
@@ -35,7 +35,7 @@ export function printProtoFile(file: ProtoFile): string {
   const imports = IMPORT_KINDS.flatMap((kind) =>
     file.imports
       .filter((one) => one.kind === kind)
-      .map(({ path }) => `import ${kind === 'plain' ? '' : `${kind} `}${quote(bytesOfText(path))};\n`),
+      .map(({ path }) => `import ${kind === 'plain' ? '' : `${kind} `}${quote(encodeByteString(path))};\n`),
   );
   const sections = [
     imports,
@@ -170,8 +170,8 @@ function printEntry({ name, value }: OptionEntry): string {
 const ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 function quote(bytes: string): string {
-  const text = textOfBytes(bytes);
-  const isText = bytesOfText(text) === bytes;
+  const text = decodeByteString(bytes);
+  const isText = encodeByteString(text) === bytes;
   const escaped = (isText ? text : bytes).replace(/["\\\p{Cc}\u0080-\u00ff]/gu, (character) => {
     if (isText && character > '\x7f') return character;
     return ESCAPES[character] ?? `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`;

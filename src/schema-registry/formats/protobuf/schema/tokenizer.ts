@@ -1,7 +1,7 @@
 /** The tokenizer of `.proto` files. */
 
 import { InvalidSchemaError } from '../../../types.ts';
-import { bytesOfText } from './model.ts';
+import { encodeByteString } from './model.ts';
 
 export interface Token {
   readonly kind: 'name' | 'number' | 'string' | 'symbol' | 'end';
@@ -13,7 +13,7 @@ export interface Token {
 /** A name is looked up in each enclosing scope, so its length needs a limit. */
 export const MAX_NAME_LENGTH = 500;
 
-const SPACE = /[\s\uFEFF]+/y;
+const WHITESPACE = /[\s\uFEFF]+/y;
 /** Confluent's parser accepts hyphens, and converters derive names from topic names. */
 const NAME = /[A-Za-z_][A-Za-z0-9_-]*/y;
 const NUMBER = /0[xX][0-9a-fA-F]+|(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[fF]?/y;
@@ -136,9 +136,9 @@ export class Tokenizer {
     return match;
   }
 
-  #skipSpace(): void {
+  #skipWhitespaceAndComments(): void {
     for (;;) {
-      this.#match(SPACE);
+      this.#match(WHITESPACE);
       const start = this.#position;
       if (this.#text.startsWith('//', start)) {
         const end = this.#text.indexOf('\n', start);
@@ -152,7 +152,7 @@ export class Tokenizer {
   }
 
   #read(): Token {
-    this.#skipSpace();
+    this.#skipWhitespaceAndComments();
     const position = this.#position;
     if (position >= this.#text.length) return { kind: 'end', text: '', position };
     const name = this.#match(NAME);
@@ -169,7 +169,7 @@ export class Tokenizer {
     const parts: string[] = [];
     for (;;) {
       const plain = this.#match(PLAIN_CHARACTERS);
-      if (plain !== undefined) parts.push(bytesOfText(plain));
+      if (plain !== undefined) parts.push(encodeByteString(plain));
       const character = this.#text.charAt(this.#position++);
       if (character === quote) return parts.join('');
       if (character === '' || character === '\n') this.#failAt('the string has no end', start);
@@ -192,6 +192,6 @@ export class Tokenizer {
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8) & 0xff);
     const codePoint = Number.parseInt(short ?? long ?? '', 16);
     if (codePoint > 0x10ffff) this.#failAt('no such character', this.#position - sequence.length);
-    return bytesOfText(String.fromCodePoint(codePoint));
+    return encodeByteString(String.fromCodePoint(codePoint));
   }
 }

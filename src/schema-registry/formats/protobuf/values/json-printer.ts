@@ -20,7 +20,7 @@ export interface PrintOptions {
   /** True to print also the fields that writers leave out because they are zero or empty. */
   readonly withDefaults?: boolean;
   /** True to order fields by number, and to print floats as Java does. */
-  readonly likeJava?: boolean;
+  readonly isJavaCompatible?: boolean;
   readonly keepsFieldNames?: boolean;
 }
 
@@ -39,14 +39,14 @@ export class ProtoJsonPrinter {
   }
 
   #printMembers(fullName: string, message: MessageValue): string[] {
-    const { withDefaults, likeJava, keepsFieldNames } = this.#options;
+    const { withDefaults, isJavaCompatible, keepsFieldNames } = this.#options;
     const members: [FieldType, unknown][] = [...message];
     for (const field of withDefaults ? this.#types.get(fullName).fieldsByNumber.values() : []) {
       if (message.has(field)) continue;
       if (field.isRepeated || field.isMap) members.push([field, []]);
       else if (!field.hasPresence && !field.isMessage) members.push([field, defaultOf(field)]);
     }
-    if (likeJava) members.sort(([a], [b]) => a.number - b.number);
+    if (isJavaCompatible) members.sort(([a], [b]) => a.number - b.number);
     return members.map(([field, value]) => {
       const name = field.name.startsWith('.')
         ? `[${field.name.slice(1)}]`
@@ -88,7 +88,7 @@ export class ProtoJsonPrinter {
       const name = findValueName(field.enum, value);
       return name === undefined ? `${value}` : JSON.stringify(name);
     }
-    if (this.#options.likeJava && Number.isFinite(value)) {
+    if (this.#options.isJavaCompatible && Number.isFinite(value)) {
       if (field.type === 'float') return javaFloat(value);
       if (field.type === 'double') return javaDouble(value);
     }

@@ -3,7 +3,7 @@
 import { groupBy } from '../../../../common/base/get-or-insert.ts';
 import { type Features, featureOf, featuresIn } from '../schema/features.ts';
 import type { ExtensionDeclaration, LinkedFile } from '../schema/linker.ts';
-import { type Enum, findOption, type Message, type ProtoField, textOfBytes } from '../schema/model.ts';
+import { decodeByteString, type Enum, findOption, type Message, type ProtoField } from '../schema/model.ts';
 import { defaultJsonName } from '../schema/normalizer.ts';
 
 export interface FieldType {
@@ -102,7 +102,7 @@ export class MessageTypes {
     const jsonName = findOption(field.options, 'json_name');
     const shared = {
       name,
-      jsonName: jsonName?.kind === 'string' ? textOfBytes(jsonName.bytes) : defaultJsonName(name),
+      jsonName: jsonName?.kind === 'string' ? decodeByteString(jsonName.bytes) : defaultJsonName(name),
       number: field.number,
       isGroup: field.group !== undefined,
       isRequired: field.label === 'required' || presence === 'LEGACY_REQUIRED',

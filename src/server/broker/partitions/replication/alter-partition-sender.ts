@@ -3,7 +3,7 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import { ErrorCode, type ErrorName, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import type { AlterPartitionResponseInput } from '../../../../common/protocol/messages/56-alter-partition.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
 /** The ISR that a leader requests for a partition (KIP-497, KIP-903). */
@@ -25,12 +25,12 @@ export type AlterPartitionOutcome =
     }
   | { readonly error: ErrorName };
 
-export interface AlterPartitionSenderOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface AlterPartitionSenderOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly channel: Pick<ControllerChannel, 'alterPartition'>;
   brokerEpoch(): number;
 }
 
-interface Item {
+interface AlterPartitionItem {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly update: IsrUpdate;
@@ -41,12 +41,12 @@ type PartitionResult = NonNullable<
   NonNullable<NonNullable<AlterPartitionResponseInput['topics']>[number]['partitions']>[number]
 >;
 
-const RETRY_MS = 50;
+const RETRY_BACKOFF_MS = 50;
 /**
  * A controller always rejects a request that has too many elements or needs more than 10,000 records, so retrying would
  * not help.
  */
-const MAX_PER_REQUEST = 2000;
+const MAX_PARTITIONS_PER_REQUEST = 2000;
 
 /**
  * Sends ISR changes to the active controller: one per partition, and one request at a time. Changes that arrive meanwhile share
@@ -54,7 +54,7 @@ const MAX_PER_REQUEST = 2000;
  */
 export class AlterPartitionSender {
   readonly #options: AlterPartitionSenderOptions;
-  readonly #items = new Map<string, Item>();
+  readonly #items = new Map<string, AlterPartitionItem>();
   #isInFlight = false;
   #isClosed = false;
 
@@ -81,7 +81,7 @@ export class AlterPartitionSender {
     if (this.#isInFlight || this.#isClosed || this.#items.size === 0) return;
     this.#isInFlight = true;
     const { nodeId, brokerEpoch, channel, clock, logger } = this.#options;
-    const sent = [...this.#items.values()].slice(0, MAX_PER_REQUEST);
+    const sent = [...this.#items.values()].slice(0, MAX_PARTITIONS_PER_REQUEST);
     const byTopic = groupBy(sent, ({ topicId }) => topicId);
     const topics = [...byTopic].map(([topicId, items]) => ({ topicId, partitions: items.map(partitionOf) }));
     channel.alterPartition({ brokerId: nodeId, brokerEpoch: brokerEpoch(), topics }, (result) => {
@@ -90,12 +90,12 @@ export class AlterPartitionSender {
       // For example, STALE_BROKER_EPOCH while this broker registers again.
       if (result instanceof KafkaError) logger.warn(`the controller refused an ISR change: ${result.errorName}`);
       if (!(result instanceof KafkaError) && this.#handleResponse(sent, result)) this.#send();
-      else clock.schedule(RETRY_MS, () => this.#send());
+      else clock.schedule(RETRY_BACKOFF_MS, () => this.#send());
     });
   }
 
   // Reports the results. True when the response has a result for each change.
-  #handleResponse(sent: readonly Item[], response: AlterPartitionResponseInput): boolean {
+  #handleResponse(sent: readonly AlterPartitionItem[], response: AlterPartitionResponseInput): boolean {
     const results = new Map<string, PartitionResult>();
     for (const { topicId = '', partitions = [] } of response.topics ?? []) {
       for (const partitionResult of partitions)
@@ -123,7 +123,7 @@ export class AlterPartitionSender {
   }
 }
 
-function partitionOf({ partition, update }: Item) {
+function partitionOf({ partition, update }: AlterPartitionItem) {
   return {
     partitionIndex: partition,
     leaderEpoch: update.leaderEpoch,

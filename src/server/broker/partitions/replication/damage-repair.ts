@@ -1,26 +1,26 @@
 import { EMPTY_BUFFER } from '../../../../common/base/bytes.ts';
 import type { Timer } from '../../../../common/base/clock.ts';
-import type { NodeLink } from '../../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
-import type { LogDamage } from '../../../log/recovery/log-damage.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { LogCorruption } from '../../../log/recovery/log-damage.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 
-export interface DamageRepairOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface CorruptionRepairOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
-  link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'close'>;
+  openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'close'>;
 }
 
 /** The first version in which a consumer can read from any replica, not only from the leader (KIP-392). */
 const FIRST_VERSION_WITH_ANY_REPLICA = 11;
-const CONSUMER = -1;
+const CONSUMER_REPLICA_ID = -1;
 const NO_SESSION = -1;
 const FETCH_BYTES = 8 * 1024 * 1024;
 /** The fetched batches are written when they reach this size. */
 const MAX_BUFFERED_BYTES = 32 * 1024 * 1024;
-const RETRY_MS = 30_000;
+const RETRY_BACKOFF_MS = 30_000;
 
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
@@ -34,10 +34,10 @@ class ReplacementBatches {
   nextOffset: number;
 
   /** @param logStartOffset no replica needs records below this offset; it may lie inside a batch */
-  constructor(damage: LogDamage, logStartOffset: number) {
-    this.#firstOffset = damage.firstOffset;
-    this.nextOffset = Math.max(damage.firstOffset, logStartOffset);
-    this.#endOffset = damage.nextOffset;
+  constructor(corruption: LogCorruption, logStartOffset: number) {
+    this.#firstOffset = corruption.firstOffset;
+    this.nextOffset = Math.max(corruption.firstOffset, logStartOffset);
+    this.#endOffset = corruption.nextOffset;
   }
 
   get isComplete(): boolean {
@@ -66,14 +66,14 @@ class ReplacementBatches {
  * place of the corrupt range. Repairs one range at a time. Records above the high watermark are left to ordinary
  * replication.
  */
-export class DamageRepair {
-  readonly #options: DamageRepairOptions;
-  readonly #damaged = new Set<Partition>();
+export class CorruptionRepair {
+  readonly #options: CorruptionRepairOptions;
+  readonly #corruptPartitions = new Set<Partition>();
   #isBusy = false;
   #isClosed = false;
   #timer: Timer | undefined;
 
-  constructor(options: DamageRepairOptions) {
+  constructor(options: CorruptionRepairOptions) {
     this.#options = options;
   }
 
@@ -82,83 +82,88 @@ export class DamageRepair {
    * found.
    */
   maybeRepair(partition: Partition): void {
-    if (partition.log.damage.length === 0) return;
-    this.#damaged.add(partition);
+    if (partition.log.corruptions.length === 0) return;
+    this.#corruptPartitions.add(partition);
     this.#schedule(0);
   }
 
   /** Called when the partition is no longer on this broker. */
   remove(partition: Partition): void {
-    this.#damaged.delete(partition);
+    this.#corruptPartitions.delete(partition);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#damaged.clear();
+    this.#corruptPartitions.clear();
   }
 
   #schedule(delayMs: number): void {
     if (this.#isClosed || this.#isBusy) return;
     this.#timer?.cancel();
-    this.#timer = this.#options.clock.schedule(delayMs, () => this.#next(), true);
+    this.#timer = this.#options.clock.schedule(delayMs, () => this.#repairNext(), true);
   }
 
-  #next(): void {
-    for (const partition of this.#damaged) {
+  #repairNext(): void {
+    for (const partition of this.#corruptPartitions) {
       const { highWatermark, logStartOffset } = partition.log;
-      const damage = partition.log.damage.find(({ nextOffset }) => {
+      const corruption = partition.log.corruptions.find(({ nextOffset }) => {
         return nextOffset > logStartOffset && nextOffset <= highWatermark;
       });
-      if (partition.log.damage.length === 0) this.#damaged.delete(partition);
-      if (damage === undefined) continue;
+      if (partition.log.corruptions.length === 0) this.#corruptPartitions.delete(partition);
+      if (corruption === undefined) continue;
       this.#isBusy = true;
-      this.#repair(partition, damage, this.#sources(partition), (isRepaired) => {
+      this.#repair(partition, corruption, this.#sourceReplicas(partition), (isRepaired) => {
         this.#isBusy = false;
         // Moves the partition to the end, so that it does not block the others if it cannot be repaired.
-        if (this.#damaged.delete(partition)) this.#damaged.add(partition);
-        this.#schedule(isRepaired ? 0 : RETRY_MS / Math.max(1, this.#damaged.size));
+        if (this.#corruptPartitions.delete(partition)) this.#corruptPartitions.add(partition);
+        this.#schedule(isRepaired ? 0 : RETRY_BACKOFF_MS / Math.max(1, this.#corruptPartitions.size));
       });
       return;
     }
-    if (this.#damaged.size > 0) this.#schedule(RETRY_MS);
+    if (this.#corruptPartitions.size > 0) this.#schedule(RETRY_BACKOFF_MS);
   }
 
   // The replicas in the ISR have all records below the high watermark.
-  #sources(partition: Partition): number[] {
+  #sourceReplicas(partition: Partition): number[] {
     const { leader } = partition.registration;
     const others = partition.isr.filter((id) => id !== this.#options.nodeId && id !== leader);
     return leader === this.#options.nodeId || leader < 0 ? others : [leader, ...others];
   }
 
-  #repair(partition: Partition, damage: LogDamage, sources: number[], done: (isRepaired: boolean) => void): void {
+  #repair(
+    partition: Partition,
+    corruption: LogCorruption,
+    sources: number[],
+    done: (isRepaired: boolean) => void,
+  ): void {
     const source = sources.shift();
     if (source === undefined) {
       done(false);
       return;
     }
     const { nodeId, logger } = this.#options;
-    const link = this.#options.link(`broker-${nodeId}-repair`, source);
-    const replacement = new ReplacementBatches(damage, partition.log.logStartOffset);
-    this.#fetch(partition, link, replacement, (failure) => {
+    const channel = this.#options.openChannel(`broker-${nodeId}-repair`, source);
+    const replacement = new ReplacementBatches(corruption, partition.log.logStartOffset);
+    this.#fetch(partition, channel, replacement, (failure) => {
       if (failure === 'OFFSET_OUT_OF_RANGE') {
-        this.#followLogStart(partition, damage, link, (isDeleted) => {
-          link.close();
+        this.#syncLogStartOffset(partition, corruption, channel, (isDeleted) => {
+          channel.close();
           if (this.#isClosed) return;
           if (isDeleted) done(true);
-          else this.#repair(partition, damage, sources, done);
+          else this.#repair(partition, corruption, sources, done);
         });
         return;
       }
-      link.close();
+      channel.close();
       if (this.#isClosed) return;
       if (failure !== undefined) {
         logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
-      } else if (this.#replaceDamage(partition, damage, replacement, source)) {
+      } else if (this.#replaceCorruptRange(partition, corruption, replacement, source)) {
         done(true);
         return;
       }
-      this.#repair(partition, damage, sources, done);
+      this.#repair(partition, corruption, sources, done);
     });
   }
 
@@ -168,34 +173,34 @@ export class DamageRepair {
    */
   #fetch(
     partition: Partition,
-    link: Pick<NodeLink, 'send'>,
+    channel: Pick<NodeChannel, 'send'>,
     replacement: ReplacementBatches,
     done: (failure: string | undefined) => void,
   ): void {
-    this.#fetchOnce(partition, link, replacement.nextOffset, ({ data, error }) => {
+    this.#fetchOnce(partition, channel, replacement.nextOffset, ({ data, error }) => {
       const before = replacement.nextOffset;
       if (data?.errorCode === ErrorCode.NONE) replacement.add(data.records ?? EMPTY_BUFFER);
       if (data === undefined) done(error?.message ?? 'the answer is empty');
       else if (data.errorCode !== ErrorCode.NONE) done(errorNameOf(data.errorCode));
       else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
       else if (replacement.isComplete || replacement.sizeBytes >= MAX_BUFFERED_BYTES) done(undefined);
-      else this.#fetch(partition, link, replacement, done);
+      else this.#fetch(partition, channel, replacement, done);
     });
   }
 
   #fetchOnce(
     partition: Partition,
-    link: Pick<NodeLink, 'send'>,
+    channel: Pick<NodeChannel, 'send'>,
     fetchOffset: number,
     done: (result: { data: PartitionData | undefined; error: Error | undefined }) => void,
   ): void {
     const { topic, topicId, partition: index } = partition;
     const requestedPartition = { partition: index, fetchOffset, partitionMaxBytes: FETCH_BYTES };
-    link.send(
+    channel.send(
       fetchRequest,
       fetchResponse,
       {
-        replicaId: CONSUMER,
+        replicaId: CONSUMER_REPLICA_ID,
         maxWaitMs: 0,
         maxBytes: FETCH_BYTES,
         sessionEpoch: NO_SESSION,
@@ -211,15 +216,15 @@ export class DamageRepair {
    * Handles lost records that the other replica has deleted while this one was offline: this log gets the same start
    * offset. Calls `done` with true when that removes some of the corrupt range.
    */
-  #followLogStart(
+  #syncLogStartOffset(
     partition: Partition,
-    damage: LogDamage,
-    link: Pick<NodeLink, 'send'>,
+    corruption: LogCorruption,
+    channel: Pick<NodeChannel, 'send'>,
     done: (isDeleted: boolean) => void,
   ): void {
-    this.#fetchOnce(partition, link, partition.log.highWatermark, ({ data }) => {
+    this.#fetchOnce(partition, channel, partition.log.highWatermark, ({ data }) => {
       const { logStartOffset = -1, errorCode } = data ?? {};
-      const isDeleted = errorCode === ErrorCode.NONE && logStartOffset > damage.firstOffset;
+      const isDeleted = errorCode === ErrorCode.NONE && logStartOffset > corruption.firstOffset;
       try {
         if (isDeleted) partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
       } catch (error) {
@@ -229,16 +234,21 @@ export class DamageRepair {
     });
   }
 
-  #replaceDamage(partition: Partition, damage: LogDamage, replacement: ReplacementBatches, source: number): boolean {
+  #replaceCorruptRange(
+    partition: Partition,
+    corruption: LogCorruption,
+    replacement: ReplacementBatches,
+    source: number,
+  ): boolean {
     const { logger } = this.#options;
     try {
-      if (!partition.log.replaceDamaged(damage, replacement.batches, replacement.nextOffset)) return true;
+      if (!partition.log.replaceCorruptRange(corruption, replacement.batches, replacement.nextOffset)) return true;
     } catch (error) {
       logger.error(`${partition}: the records from broker ${source} cannot be written`, error);
       return false;
     }
     const last = replacement.nextOffset - 1;
-    logger.info(`${partition}: offsets ${damage.firstOffset} to ${last} were repaired from broker ${source}`);
+    logger.info(`${partition}: offsets ${corruption.firstOffset} to ${last} were repaired from broker ${source}`);
     partition.onOffsetsChanged();
     return true;
   }

@@ -6,7 +6,7 @@ import { parseCheckpointRows, replaceFile } from '../../../log/directories/text-
 import type { PartitionLog } from '../../../log/partition-log.ts';
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 
 /** A loss is reported for this long. */
@@ -49,17 +49,17 @@ export interface EarlyAcks {
 
 type Entry = { readonly topicId: Uuid; readonly partition: number } & (UncleanElection | Truncation | EarlyAcks);
 
-interface Options extends FromNode<'nodeId' | 'clock' | 'logger' | 'image' | 'fileSystem'> {
+interface Options extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image' | 'fileSystem'> {
   /** The data directory for the checkpoint file. */
   readonly directory: string;
 }
 
 /** It has the format of Kafka's checkpoints, and exists only while it has a line. Apache Kafka ignores it. */
-const CHECKPOINT = 'data-loss-checkpoint';
+const CHECKPOINT_FILE = 'data-loss-checkpoint';
 const COLUMNS = 7;
 const MAX_TRUNCATIONS = 1000;
-const MAX_LINES_SAVED_AT_ONCE = 20;
-const SWEEP_MS = 2000;
+const MAX_LINES_FOR_IMMEDIATE_SAVE = 20;
+const SWEEP_INTERVAL_MS = 2000;
 const READ_BYTES = 1024 * 1024;
 
 /**
@@ -73,13 +73,13 @@ export class DataLossTracker {
   readonly #earlyAcks = new Map<string, Entry & EarlyAcks>();
   #truncations: (Entry & Truncation)[] = [];
   /** The replicas whose early acknowledgements may not be replicated yet, with their end offsets at the last sweep. */
-  readonly #writing = new Map<Partition, number>();
+  readonly #unreplicated = new Map<Partition, number>();
   #saveTimer: Timer | undefined;
   #sweepTimer: Timer | undefined;
 
   constructor(options: Options) {
     this.#options = options;
-    this.#path = `${options.directory}/${CHECKPOINT}`;
+    this.#path = `${options.directory}/${CHECKPOINT_FILE}`;
     this.#load();
   }
 
@@ -108,7 +108,7 @@ export class DataLossTracker {
   }
 
   /** Called when a leader with followers has appended records with acks=0 or acks=1. */
-  acknowledgedEarly(replica: Partition): void {
+  recordEarlyAck(replica: Partition): void {
     const { topicId, partition, leaderEpoch, log } = replica;
     if (replica.earlyAcks?.leaderEpoch === leaderEpoch) {
       replica.earlyAcks.endOffset = log.logEndOffset;
@@ -117,7 +117,7 @@ export class DataLossTracker {
     const entry: Entry = { kind: 'acks', topicId, partition, leaderEpoch, endOffset: log.logEndOffset };
     replica.earlyAcks = entry;
     this.#earlyAcks.set(keyOf(entry), entry);
-    this.#writing.set(replica, -1);
+    this.#unreplicated.set(replica, -1);
     this.#saveSoon();
     this.#sweepLater();
   }
@@ -125,22 +125,24 @@ export class DataLossTracker {
   #sweepLater(): void {
     const sweep = (): void => {
       this.#sweepTimer = undefined;
-      if (this.#dropReplicated((replica) => this.#writing.get(replica) === replica.earlyAcks?.endOffset)) this.#save();
-      for (const replica of this.#writing.keys()) this.#writing.set(replica, replica.earlyAcks?.endOffset ?? -1);
-      if (this.#writing.size > 0) this.#sweepLater();
+      if (this.#dropReplicated((replica) => this.#unreplicated.get(replica) === replica.earlyAcks?.endOffset))
+        this.#save();
+      for (const replica of this.#unreplicated.keys())
+        this.#unreplicated.set(replica, replica.earlyAcks?.endOffset ?? -1);
+      if (this.#unreplicated.size > 0) this.#sweepLater();
     };
-    this.#sweepTimer ??= this.#options.clock.schedule(SWEEP_MS, sweep, true);
+    this.#sweepTimer ??= this.#options.clock.schedule(SWEEP_INTERVAL_MS, sweep, true);
   }
 
   /** Drops the early acknowledgements that are replicated. After a crash, they would make later acks=all writes look acknowledged. */
   #dropReplicated(isIdle: (replica: Partition) => boolean): boolean {
     const countBefore = this.#earlyAcks.size;
-    for (const replica of this.#writing.keys()) {
+    for (const replica of this.#unreplicated.keys()) {
       const { log, earlyAcks } = replica;
       if (!log.isClosed && (!isIdle(replica) || log.highWatermark < (earlyAcks?.endOffset ?? 0))) continue;
       if (this.#earlyAcks.get(keyOf(replica)) === earlyAcks) this.#earlyAcks.delete(keyOf(replica));
       replica.earlyAcks = undefined;
-      this.#writing.delete(replica);
+      this.#unreplicated.delete(replica);
     }
     return this.#earlyAcks.size < countBefore;
   }
@@ -168,10 +170,10 @@ export class DataLossTracker {
   }
 
   list(): DataLoss[] {
-    const isMeasured = (election: Entry): boolean =>
+    const hasKnownOffsets = (election: Entry): boolean =>
       this.#truncations.some((it) => keyOf(it) === keyOf(election) && it.leaderEpoch >= election.leaderEpoch);
     return this.#entries().flatMap((entry) => {
-      if (entry.kind === 'acks' || (entry.kind === 'election' && isMeasured(entry))) return [];
+      if (entry.kind === 'acks' || (entry.kind === 'election' && hasKnownOffsets(entry))) return [];
       const { topicId, partition, kind } = entry;
       const topic = this.#options.image.topicById(topicId)?.name ?? '';
       return { topic, partition, kind, description: describe(entry) };
@@ -219,7 +221,7 @@ export class DataLossTracker {
   // A short file is written before the acknowledgement is sent. Writes of a long one are batched.
   #saveSoon(): void {
     const count = this.#earlyAcks.size + this.#elections.size + this.#truncations.length;
-    if (count <= MAX_LINES_SAVED_AT_ONCE) this.#save();
+    if (count <= MAX_LINES_FOR_IMMEDIATE_SAVE) this.#save();
     else this.#saveTimer ??= this.#options.clock.schedule(count / 10, () => this.#save());
   }
 
@@ -273,7 +275,7 @@ function earlyAcksEnd(log: PartitionLog, offset: number, acks: EarlyAcks | undef
   const { logStartOffset, logEndOffset } = log;
   if (acks === undefined || (log.epochForOffset(offset) ?? 0) > acks.leaderEpoch) return offset;
   if (acks.endOffset !== undefined) return Math.min(acks.endOffset, logEndOffset);
-  if (log.damage.length > 0) return offset;
+  if (log.corruptions.length > 0) return offset;
   // An idempotent producer always uses acks=all.
   const batches = Buffer.concat(log.read(Math.max(offset, logStartOffset), READ_BYTES, logEndOffset, true).chunks);
   const isIdempotent = [...recordBatch.batchesIn(batches)].every((at) => recordBatch.hasProducerId(batches, at));

@@ -4,10 +4,10 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import type { AssignReplicasToDirsResponseInput } from '../../../../common/protocol/messages/73-assign-replicas-to-dirs.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
-export interface DirectoryAssignmentsOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface DirectoryAssignmentsOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly channel: Pick<ControllerChannel, 'assignReplicasToDirs'>;
   brokerEpoch(): number;
 }
@@ -19,8 +19,8 @@ interface Assignment {
 }
 
 /** The maximum number of partitions in a request, the same as in Kafka. */
-const MAX_PER_REQUEST = 2250;
-const RETRY_MS = 1000;
+const MAX_PARTITIONS_PER_REQUEST = 2250;
+const RETRY_BACKOFF_MS = 1000;
 
 /** Reports the log directory of a replica to the controller when the metadata has another one (KIP-858). */
 export class DirectoryAssignments {
@@ -39,7 +39,7 @@ export class DirectoryAssignments {
     const key = `${topicId}-${partition}`;
     if (this.#assignments.get(key)?.directoryId === directoryId) return;
     this.#assignments.set(key, { topicId, partition, directoryId });
-    this.#sendIn(0);
+    this.#scheduleSend(0);
   }
 
   /** Drops a report: the metadata is already correct, or the replica is gone. */
@@ -47,7 +47,7 @@ export class DirectoryAssignments {
     if (this.#assignments.size > 0) this.#assignments.delete(`${topicId}-${partition}`);
   }
 
-  #sendIn(delayMs: number): void {
+  #scheduleSend(delayMs: number): void {
     if (this.#isClosed || this.#isInFlight) return;
     this.#timer ??= this.#options.clock.schedule(delayMs, () => this.#send());
   }
@@ -57,17 +57,17 @@ export class DirectoryAssignments {
     if (this.#isClosed || this.#isInFlight || this.#assignments.size === 0) return;
     this.#isInFlight = true;
     const { nodeId, brokerEpoch, channel, logger } = this.#options;
-    const sent = [...this.#assignments].slice(0, MAX_PER_REQUEST);
+    const sent = [...this.#assignments].slice(0, MAX_PARTITIONS_PER_REQUEST);
     const directories = groupByDirectory(sent.map(([, assignment]) => assignment));
     channel.assignReplicasToDirs({ brokerId: nodeId, brokerEpoch: brokerEpoch(), directories }, (result) => {
       this.#isInFlight = false;
       if (result instanceof KafkaError) {
         logger.warn(`log directories could not be reported to the controller: ${result.errorName}`);
-        this.#sendIn(RETRY_MS);
+        this.#scheduleSend(RETRY_BACKOFF_MS);
         return;
       }
       const hasFailed = this.#handleResponse(new Map(sent), result);
-      if (this.#assignments.size > 0) this.#sendIn(hasFailed ? RETRY_MS : 0);
+      if (this.#assignments.size > 0) this.#scheduleSend(hasFailed ? RETRY_BACKOFF_MS : 0);
     });
   }
 

@@ -5,12 +5,12 @@ import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
 import type { FutureLog } from '../../../log/moves/future-logs.ts';
 import { supportsDirectoryAssignment } from '../../../metadata/record-versions.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DirectoryAssignments } from './directory-assignments.ts';
 import { ReplicationQuota } from './replication-quota.ts';
 
-export interface DirectoryMovesOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
+export interface DirectoryMovesOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly logManager: LogManager;
   readonly assignments: Pick<DirectoryAssignments, 'assign' | 'cancel'>;
   /** True while a replica lacks records that it had. The controller must not learn its data dir then. */
@@ -25,17 +25,17 @@ interface Move {
   /** A move copies, syncs the copy in the background, and then notifies the controller. */
   phase: 'copying' | 'syncing' | 'announced';
   /** The monotonic time of the next step; infinite during a background sync. */
-  nextMs: number;
+  nextStepAtMs: number;
 }
 
-const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second';
+const RATE_CONFIG = 'replica.alter.log.dirs.io.max.bytes.per.second';
 /** Copying this many bytes takes a few milliseconds. */
 const MAX_STEP_BYTES = 4 * 1024 * 1024;
 /** A copy is synced in the background after this many bytes, so that the last sync, which blocks, is short. */
 const MAX_UNSYNCED_BYTES = 16 * MAX_STEP_BYTES;
-const POLL_MS = 20;
+const POLL_INTERVAL_MS = 20;
 const STORAGE_BACKOFF_MS = 5000;
-const MAX_PREFERENCES = 10_000;
+const MAX_PREFERRED_LOG_DIRS = 10_000;
 /** Creating a future log directory blocks on the disk. Moves beyond this number create theirs in their first step. */
 const MAX_IMMEDIATE_STARTS = 16;
 
@@ -48,7 +48,7 @@ export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions;
   readonly #moves = new Map<Partition, Move>();
   /** The data dirs for replicas that this broker does not have yet, by `topic-partition`. */
-  readonly #preferences = new Map<string, string>();
+  readonly #preferredLogDirs = new Map<string, string>();
   readonly #quota: ReplicationQuota;
   #timer: Timer | undefined;
   #isClosed = false;
@@ -58,7 +58,7 @@ export class DirectoryMoves {
     this.#options = options;
     this.#quota = new ReplicationQuota({
       clock,
-      rateBytesPerSecond: () => config.number(RATE),
+      rateBytesPerSecond: () => config.number(RATE_CONFIG),
       throttledPartitions: () => '*',
       windowSizeMs: config.number('alter.log.dirs.replication.quota.window.size.seconds') * 1000,
       windowCount: config.number('alter.log.dirs.replication.quota.window.num'),
@@ -66,18 +66,18 @@ export class DirectoryMoves {
   }
 
   /** Stores the preferred data dir for a replica that a reassignment will add. */
-  prefer(topicPartition: string, path: string): void {
-    this.#preferences.set(topicPartition, path);
-    if (this.#preferences.size <= MAX_PREFERENCES) return;
-    const [oldest = ''] = this.#preferences.keys();
-    this.#preferences.delete(oldest);
+  setPreferredLogDir(topicPartition: string, path: string): void {
+    this.#preferredLogDirs.set(topicPartition, path);
+    if (this.#preferredLogDirs.size <= MAX_PREFERRED_LOG_DIRS) return;
+    const [oldest = ''] = this.#preferredLogDirs.keys();
+    this.#preferredLogDirs.delete(oldest);
   }
 
   /** The data dir for a new log: the preferred one, or else the assigned one; undefined when any will do. */
   pathForNewLog(topicPartition: string, assigned: Uuid | undefined): string | undefined {
     const { directoryIds } = this.#options.logManager;
-    const preferred = this.#preferences.get(topicPartition);
-    this.#preferences.delete(topicPartition);
+    const preferred = this.#preferredLogDirs.get(topicPartition);
+    this.#preferredLogDirs.delete(topicPartition);
     if (preferred !== undefined && directoryIds.has(preferred)) return preferred;
     return [...directoryIds].find(([, id]) => id === assigned)?.[0];
   }
@@ -87,7 +87,7 @@ export class DirectoryMoves {
     const { logManager } = this.#options;
     if (this.#moves.get(partition)?.path === path) return;
     this.#moves.delete(partition);
-    this.report(partition);
+    this.reportDirectory(partition);
     logManager.futureLogs.cancel(partition.log);
     if (path === this.#pathOf(partition)) return;
     if (logManager.hasOfflineDirectories) {
@@ -105,12 +105,12 @@ export class DirectoryMoves {
 
   // An earlier copy of the log must be renamed first: after a crash, the two would be indistinguishable.
   #hasPendingRename({ log }: Partition): boolean {
-    return this.#options.logManager.dataDirectories.renames.isWaiting(log.topicPartition);
+    return this.#options.logManager.dataDirectories.renames.isPending(log.topicPartition);
   }
 
   #add(partition: Partition, path: string, future: FutureLog | undefined): void {
-    this.#moves.set(partition, { partition, path, future, phase: 'copying', nextMs: 0 });
-    this.#runIn(0);
+    this.#moves.set(partition, { partition, path, future, phase: 'copying', nextStepAtMs: 0 });
+    this.#scheduleStep(0);
   }
 
   /** The data dir to which a partition moves; undefined when it does not move. */
@@ -128,14 +128,14 @@ export class DirectoryMoves {
     for (const { partition } of [...this.#moves.values()].filter((move) => move.path === path)) {
       this.#moves.delete(partition);
       this.#options.logManager.futureLogs.unregister(partition.log);
-      this.report(partition);
+      this.reportDirectory(partition);
     }
   }
 
   /**
    * Reports a replica's data dir to the controller, unless the metadata has it. Returns true when no report is needed.
    */
-  report(partition: Partition): boolean {
+  reportDirectory(partition: Partition): boolean {
     const { nodeId, logManager, image, assignments } = this.#options;
     if (!supportsDirectoryAssignment(image.metadataVersion)) return true;
     if (this.#options.isLost(partition)) return false;
@@ -153,14 +153,16 @@ export class DirectoryMoves {
     return this.#options.logManager.directoryOf(topic, partition) ?? '';
   }
 
-  #runIn(delayMs: number): void {
+  #scheduleStep(delayMs: number): void {
     this.#timer?.cancel();
     if (this.#moves.size > 0 && !this.#isClosed) this.#timer = this.#options.clock.schedule(delayMs, () => this.#run());
   }
 
   #run(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const move = this.#quota.isExceeded ? undefined : [...this.#moves.values()].find(({ nextMs }) => nextMs <= nowMs);
+    const move = this.#quota.isExceeded
+      ? undefined
+      : [...this.#moves.values()].find(({ nextStepAtMs }) => nextStepAtMs <= nowMs);
     if (move !== undefined) {
       // Round-robin, because one move may never catch up with its producers.
       this.#moves.delete(move.partition);
@@ -168,47 +170,47 @@ export class DirectoryMoves {
       try {
         this.#step(move, nowMs);
       } catch (error) {
-        this.#failed(move, error);
+        this.#onMoveFailed(move, error);
       }
     }
-    this.#runIn(move === undefined ? POLL_MS : 0);
+    this.#scheduleStep(move === undefined ? POLL_INTERVAL_MS : 0);
   }
 
   #step(move: Move, nowMs: number): void {
     const { config, logManager, logger } = this.#options;
     const { partition, path } = move;
     if (this.#hasPendingRename(partition)) {
-      move.nextMs = nowMs + POLL_MS;
+      move.nextStepAtMs = nowMs + POLL_INTERVAL_MS;
       return;
     }
     move.future ??= logManager.futureLogs.start(partition.log, path);
     const { copy } = move.future;
     if (copy.unsyncedBytes > (move.phase === 'syncing' ? 0 : MAX_UNSYNCED_BYTES)) {
-      move.nextMs = Number.POSITIVE_INFINITY;
+      move.nextStepAtMs = Number.POSITIVE_INFINITY;
       copy.syncNext((error) => {
-        move.nextMs = 0;
-        if (error !== undefined) this.#failed(move, error);
-        this.#runIn(0);
+        move.nextStepAtMs = 0;
+        if (error !== undefined) this.#onMoveFailed(move, error);
+        this.#scheduleStep(0);
       });
       return;
     }
     if (move.phase === 'syncing') move.phase = 'announced';
     // A step takes a tenth of a second's quota at most.
-    this.#quota.record(copy.step(Math.min(MAX_STEP_BYTES, Math.floor(config.number(RATE) / 10) + 1)));
+    this.#quota.record(copy.step(Math.min(MAX_STEP_BYTES, Math.floor(config.number(RATE_CONFIG) / 10) + 1)));
     if (!copy.isComplete) return;
     if (move.phase === 'copying') move.phase = 'syncing';
-    else if (this.report(partition) && logManager.futureLogs.complete(partition.log)) {
+    else if (this.reportDirectory(partition) && logManager.futureLogs.complete(partition.log)) {
       this.#moves.delete(partition);
       logger.info(`${partition} has moved to ${path}`);
-    } else move.nextMs = nowMs + POLL_MS;
+    } else move.nextStepAtMs = nowMs + POLL_INTERVAL_MS;
   }
 
   // A full disk may get space again. A disk that has failed ends its moves.
-  #failed(move: Move, error: unknown): void {
+  #onMoveFailed(move: Move, error: unknown): void {
     const { clock, logger } = this.#options;
     const { partition, path } = move;
     if (this.#isClosed || this.#moves.get(partition) !== move) return;
-    move.nextMs = clock.monotonicMs() + STORAGE_BACKOFF_MS;
+    move.nextStepAtMs = clock.monotonicMs() + STORAGE_BACKOFF_MS;
     if (this.#pathOf(partition) === path) this.#moves.delete(partition);
     else if (!isDiskFailure(error)) logger.error(`${partition} cannot be moved to ${path} now`, error);
   }

@@ -28,7 +28,7 @@ export function appendFetched(log: PartitionLog, leaderEpoch: number, fetched: F
     // Delete old records before appending: on a full disk the new ones need their space, and must not share their
     // segment.
     if (fetched.logStartOffset > log.logStartOffset) adoptOffsets(log, fetched);
-    startWithWholeBatch(log, records);
+    alignEmptyLogToBatch(log, records);
     sizeBytes = log.appendAsFollower(records, leaderEpoch).sizeBytes;
   }
   adoptOffsets(log, fetched);
@@ -43,7 +43,7 @@ function adoptOffsets(log: PartitionLog, fetched: FetchedRecords): void {
 
 // The leader's log may start in the middle of a batch (DeleteRecords). A new replica gets the whole batch, and can
 // append it only if its empty log starts at the first offset of the batch.
-function startWithWholeBatch(log: PartitionLog, records: Buffer): void {
+function alignEmptyLogToBatch(log: PartitionLog, records: Buffer): void {
   if (log.logStartOffset !== log.logEndOffset || records.length < recordBatch.BATCH_HEADER_SIZE) return;
   const first = recordBatch.baseOffset(records, 0);
   if (first < log.logEndOffset && recordBatch.lastOffset(records, 0) >= log.logEndOffset) {

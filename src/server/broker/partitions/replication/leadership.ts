@@ -2,13 +2,13 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { IdleFetchSet } from '../idle-fetches.ts';
 import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';
 
-export interface LeadershipEnvironment extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface LeadershipEnvironment extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   /** `replica.lag.time.max.ms`. */
   readonly replicaLagTimeMaxMs: number;
   minInsyncReplicas(topic: string): number;
@@ -45,7 +45,7 @@ const STALE_STATE_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_REQUEST',
   'NEW_LEADER_ELECTED',
 ]);
-const RETRY_MS = 50;
+const RETRY_BACKOFF_MS = 50;
 
 /**
  * The leader's state of a partition: the progress of each follower, the ISR and the high watermark (Kafka's Partition
@@ -60,7 +60,7 @@ export class Leadership {
   readonly #environment: LeadershipEnvironment;
   readonly #followers = new Map<number, ReplicaState>();
   #isr: readonly number[] = [];
-  #pending: PendingIsr | undefined;
+  #pendingIsr: PendingIsr | undefined;
   #leaderEpoch = -1;
   #partitionEpoch = -1;
   #epochStartOffset = 0;
@@ -81,12 +81,12 @@ export class Leadership {
   }
 
   get maximalIsr(): readonly number[] {
-    return this.#pending?.maximalIsr ?? this.#isr;
+    return this.#pendingIsr?.maximalIsr ?? this.#isr;
   }
 
   /** True while an ISR change is in flight. */
   get isChangingIsr(): boolean {
-    return this.#pending !== undefined;
+    return this.#pendingIsr !== undefined;
   }
 
   /** True when no replica can leave the ISR for lagging, until the partition changes. */
@@ -124,7 +124,7 @@ export class Leadership {
     const isNewState = isNewEpoch || registration.partitionEpoch !== this.#partitionEpoch;
     if (isNewState) {
       this.#isr = registration.isr;
-      this.#pending = undefined;
+      this.#pendingIsr = undefined;
     }
     if (isNewEpoch) {
       this.#epochStartOffset = log.logEndOffset;
@@ -157,7 +157,7 @@ export class Leadership {
   /** Called when this broker is no longer the leader. Later responses of the controller are ignored. */
   end(): void {
     this.#isEnded = true;
-    this.#pending = undefined;
+    this.#pendingIsr = undefined;
     this.wakeFollowers();
   }
 
@@ -198,10 +198,10 @@ export class Leadership {
 
   /** Updates a follower after its fetch. Throws NOT_LEADER_OR_FOLLOWER when that broker has registered again since. */
   followerFetched(follower: ReplicaState, fetchOffset: number, logStartOffset: number, brokerEpoch: number): void {
-    const known = this.#aliveBrokerEpoch(follower.brokerId);
-    if (brokerEpoch !== -1 && known !== undefined && known > brokerEpoch) {
+    const registeredEpoch = this.#aliveBrokerEpoch(follower.brokerId);
+    if (brokerEpoch !== -1 && registeredEpoch !== undefined && registeredEpoch > brokerEpoch) {
       const sender = `broker ${follower.brokerId} of epoch ${brokerEpoch}`;
-      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `${sender} sent a fetch, but its epoch is now ${known}`);
+      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `${sender} sent a fetch, but its epoch is now ${registeredEpoch}`);
     }
     const lowWatermarkBefore = this.lowWatermark;
     const hasLostRecords = fetchOffset < follower.logEndOffset;
@@ -240,10 +240,10 @@ export class Leadership {
     const { maximalIsr } = this;
     for (const follower of this.#followers.values()) {
       if (follower.logEndOffset >= lowest) continue;
-      const counts =
+      const limitsHighWatermark =
         maximalIsr.includes(follower.brokerId) ||
         (follower.isCaughtUp(logEndOffset, clock.nowMs(), replicaLagTimeMaxMs) && this.#isEligible(follower));
-      if (counts) lowest = follower.logEndOffset;
+      if (limitsHighWatermark) lowest = follower.logEndOffset;
     }
     return lowest > highWatermark && log.updateHighWatermark(lowest) > highWatermark;
   }
@@ -257,7 +257,7 @@ export class Leadership {
   }
 
   #maybeExpandIsr(follower: ReplicaState): void {
-    if (this.#pending !== undefined || this.#isr.includes(follower.brokerId)) return;
+    if (this.#pendingIsr !== undefined || this.#isr.includes(follower.brokerId)) return;
     const { highWatermark } = this.#partition.log;
     if (follower.logEndOffset < highWatermark || follower.logEndOffset < this.#epochStartOffset) return;
     if (!this.#isEligible(follower)) return;
@@ -270,7 +270,7 @@ export class Leadership {
 
   /** Asks to remove the replicas from the ISR that have not caught up for `replica.lag.time.max.ms`. */
   maybeShrinkIsr(): void {
-    if (this.#pending !== undefined) return;
+    if (this.#pendingIsr !== undefined) return;
     const { clock, nodeId, replicaLagTimeMaxMs, logger } = this.#environment;
     const { logEndOffset } = this.#partition.log;
     const nowMs = clock.nowMs();
@@ -298,14 +298,14 @@ export class Leadership {
       })),
     };
     const pending = { update, maximalIsr };
-    this.#pending = pending;
+    this.#pendingIsr = pending;
     this.#submit(pending);
   }
 
   #submit(pending: PendingIsr): void {
     this.#partition.alterIsr(pending.update, (outcome) => {
       // New metadata or a new leader may have replaced this change.
-      if (this.#isEnded || this.#pending !== pending) return;
+      if (this.#isEnded || this.#pendingIsr !== pending) return;
       if (outcome.error === undefined) this.#isrChanged(outcome.isr, outcome.leaderEpoch, outcome.partitionEpoch);
       else this.#isrRejected(pending, outcome.error);
     });
@@ -317,7 +317,7 @@ export class Leadership {
     else if (isr.length > this.#isr.length) this.#partition.traffic.isrExpands++;
     this.#isr = isr;
     this.#partitionEpoch = partitionEpoch;
-    this.#pending = undefined;
+    this.#pendingIsr = undefined;
     this.#environment.logger.info(`${this.#partition}: the ISR is now [${isr}], partition epoch ${partitionEpoch}`);
     this.advanceHighWatermark();
     this.#partition.onOffsetsChanged();
@@ -327,12 +327,12 @@ export class Leadership {
     const { logger, clock } = this.#environment;
     if (STALE_STATE_ERRORS.has(errorName)) return;
     if (REJECTION_ERRORS.has(errorName)) {
-      this.#pending = undefined;
+      this.#pendingIsr = undefined;
       return;
     }
     logger.warn(`${this.#partition}: the ISR could not be changed (${errorName}), trying again`);
-    clock.schedule(RETRY_MS, () => {
-      if (!this.#isEnded && this.#pending === pending) this.#submit(pending);
+    clock.schedule(RETRY_BACKOFF_MS, () => {
+      if (!this.#isEnded && this.#pendingIsr === pending) this.#submit(pending);
     });
   }
 
@@ -340,7 +340,7 @@ export class Leadership {
    * The result for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
    * NONE or an error.
    */
-  acknowledgement(offset: number): 'NONE' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {
+  checkEnoughReplicasReachOffset(offset: number): 'NONE' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {
     if (this.#partition.log.highWatermark < offset) return undefined;
     return this.maximalIsr.length >= this.minInsyncReplicas ? 'NONE' : 'NOT_ENOUGH_REPLICAS_AFTER_APPEND';
   }

@@ -2,23 +2,23 @@ import type { Timer } from '../../../../common/base/clock.ts';
 import { collectEach } from '../../../../common/base/collector.ts';
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import { LOST_DIRECTORY, MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY, type Uuid } from '../../../../common/base/uuid.ts';
-import type { NodeLink } from '../../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
 import { RECOVERED } from '../../../metadata/partition-registration.ts';
 import { supportsDirectoryAssignment } from '../../../metadata/record-versions.ts';
 import { isActive } from '../../../metadata/registrations.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DirectoryAssignments } from './directory-assignments.ts';
 import { queryReplicaLogEnds, type ReplicaLogEnd } from './replica-ends.ts';
 
-export interface LostReplicasOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'image'> {
+export interface LostReplicasOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'> {
   readonly logManager: LogManager;
   readonly assignments: Pick<DirectoryAssignments, 'assign'>;
   /** The timeout of a request to another broker, and of the verification of a loss that is only suspected. */
   readonly timeoutMs: number;
   brokerEpoch(): number;
-  link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'close'>;
+  openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'close'>;
 }
 
 /** A replica on this broker that was found without records that it had. */
@@ -60,7 +60,7 @@ interface BrokerLogEnds {
   readonly ends: ReadonlyMap<Partition, ReplicaLogEnd>;
 }
 
-const RETRY_MS = 200;
+const RETRY_BACKOFF_MS = 200;
 const MAX_PER_REQUEST = 10_000;
 
 /**
@@ -72,12 +72,12 @@ const MAX_PER_REQUEST = 10_000;
  */
 export class LostReplicas {
   /** Called when a blocked replica may lead again. */
-  onReleased: (partition: Partition) => void = () => {};
+  onLeadershipUnblocked: (partition: Partition) => void = () => {};
   readonly #options: LostReplicasOptions;
   readonly #recoveries = new Map<Partition, Recovery>();
   /** Completed recoveries, which `ottla doctor` reports. */
   readonly #finished = new Map<Partition, Recovery>();
-  readonly #links = new Map<number, Pick<NodeLink, 'send' | 'close'>>();
+  readonly #channels = new Map<number, Pick<NodeChannel, 'send' | 'close'>>();
   #timer: Timer | undefined;
   #isQuerying = false;
   #isClosed = false;
@@ -129,26 +129,27 @@ export class LostReplicas {
   }
 
   /** Takes the next step for a replica; called when it has its new metadata. */
-  advance(partition: Partition): void {
-    const isMarked = this.#directoryOf(partition) === LOST_DIRECTORY;
+  advanceRecovery(partition: Partition): void {
+    const isMarkedLost = this.#directoryOf(partition) === LOST_DIRECTORY;
     const recovery =
-      this.#recoveries.get(partition) ?? (isMarked ? this.#startRecovery(partition, 'lost', false) : undefined);
+      this.#recoveries.get(partition) ?? (isMarkedLost ? this.#startRecovery(partition, 'lost', false) : undefined);
     if (recovery === undefined) return;
     const { nodeId } = this.#options;
     const { leader, isr, replicas } = partition.registration;
     const hasOtherLeader = leader >= 0 && leader !== nodeId;
     if (recovery.phase === 'suspect') {
-      if (isMarked) Object.assign(recovery, { phase: 'lost', isReported: false });
+      if (isMarkedLost) Object.assign(recovery, { phase: 'lost', isReported: false });
       else if (hasOtherLeader) this.#recoveries.delete(partition);
       else if (leader === nodeId) this.#scheduleQuery(0);
     }
     if (recovery.phase === 'lost') {
       recovery.wasOutsideIsr = leader !== nodeId && (recovery.wasOutsideIsr || !isr.includes(nodeId));
-      recovery.hasResigned ||= isMarked || !supportsDirectoryAssignment(this.#options.image.metadataVersion);
-      if (hasOtherLeader && isr.includes(nodeId) && recovery.wasOutsideIsr) this.#release(partition, recovery, true);
-      else if (replicas.length === 1) this.#release(partition, recovery, false);
+      recovery.hasResigned ||= isMarkedLost || !supportsDirectoryAssignment(this.#options.image.metadataVersion);
+      if (hasOtherLeader && isr.includes(nodeId) && recovery.wasOutsideIsr)
+        this.#unblockLeadership(partition, recovery, true);
+      else if (replicas.length === 1) this.#unblockLeadership(partition, recovery, false);
       else if (!hasOtherLeader && recovery.hasResigned && this.#isLastCandidate(partition)) this.#scheduleQuery(0);
-      else if (!hasOtherLeader || isr.includes(nodeId)) this.#assign(partition, LOST_DIRECTORY);
+      else if (!hasOtherLeader || isr.includes(nodeId)) this.#assignDirectory(partition, LOST_DIRECTORY);
     } else if (recovery.phase !== 'suspect') this.#finishRecovery(partition, recovery);
   }
 
@@ -163,7 +164,7 @@ export class LostReplicas {
     return [isr, elr, lastKnownElr].find((candidates) => candidates.length > 0)?.includes(nodeId) === true;
   }
 
-  #assign(partition: Partition, directoryId: Uuid | undefined): void {
+  #assignDirectory(partition: Partition, directoryId: Uuid | undefined): void {
     const { image, assignments } = this.#options;
     if (directoryId === undefined || !supportsDirectoryAssignment(image.metadataVersion)) return;
     if (directoryId === LOST_DIRECTORY && this.#directoryOf(partition) === LOST_DIRECTORY) return;
@@ -175,21 +176,21 @@ export class LostReplicas {
   #requestElection(partition: Partition): void {
     const { logManager } = this.#options;
     const path = logManager.directoryOf(partition.topic, partition.partition) ?? '';
-    this.#assign(partition, logManager.directoryIds.get(path));
+    this.#assignDirectory(partition, logManager.directoryIds.get(path));
   }
 
   #finishRecovery(partition: Partition, recovery: Recovery): void {
     const isLeaderless = partition.registration.leader < 0 && this.#isLastCandidate(partition);
     if (isLeaderless || this.#directoryOf(partition) === LOST_DIRECTORY) {
       this.#requestElection(partition);
-      this.#scheduleQuery(RETRY_MS);
+      this.#scheduleQuery(RETRY_BACKOFF_MS);
       return;
     }
     this.#recoveries.delete(partition);
     if (recovery.isReported) this.#finished.set(partition, recovery);
   }
 
-  #release(partition: Partition, recovery: Recovery, hasCaughtUp: boolean): void {
+  #unblockLeadership(partition: Partition, recovery: Recovery, hasCaughtUp: boolean): void {
     const { logger, logManager } = this.#options;
     const { logEndOffset, sizeBytes, topicPartition } = partition.log;
     const { formerEndOffset } = recovery;
@@ -199,14 +200,14 @@ export class LostReplicas {
     if (recovery.isReported && isRestored) logger.warn(`${partition} is in sync again after the loss of its records`);
     else if (recovery.isReported) {
       const message = `${partition} goes on at offset ${logEndOffset}, because no replica has the lost records`;
-      logManager.damage.report(partition, {
+      logManager.corruptionRegistry.report(partition, {
         kind: 'truncated',
         firstOffset: logEndOffset,
         nextOffset: formerEndOffset,
         message,
       });
     }
-    this.onReleased(partition);
+    this.onLeadershipUnblocked(partition);
   }
 
   #scheduleQuery(delayMs: number): void {
@@ -231,7 +232,7 @@ export class LostReplicas {
   }
 
   #queryReplicas(): void {
-    const { nodeId, image, timeoutMs, link } = this.#options;
+    const { nodeId, image, timeoutMs, openChannel } = this.#options;
     const leaderEpochs = new Map<Partition, number>();
     const byBroker = new Map<number, Partition[]>();
     for (const [partition, recovery] of [...this.#recoveries]) {
@@ -246,7 +247,7 @@ export class LostReplicas {
       }
     }
     if (leaderEpochs.size === 0) {
-      this.#closeLinks();
+      this.#closeChannels();
       return;
     }
     this.#isQuerying = true;
@@ -254,27 +255,27 @@ export class LostReplicas {
       [...byBroker],
       ([id, partitions], done) => {
         const brokerEpoch = image.brokers.get(id)?.epoch ?? -1;
-        const brokerLink = getOrInsert(this.#links, id, () => link(`broker-${nodeId}-repair`, id));
-        queryReplicaLogEnds(brokerLink, partitions, timeoutMs, (ends) => done([id, { brokerEpoch, ends }]));
+        const channel = getOrInsert(this.#channels, id, () => openChannel(`broker-${nodeId}-repair`, id));
+        queryReplicaLogEnds(channel, partitions, timeoutMs, (ends) => done([id, { brokerEpoch, ends }]));
       },
-      (logEnds) => this.#decideAll(leaderEpochs, new Map(logEnds)),
+      (logEnds) => this.#chooseLeaders(leaderEpochs, new Map(logEnds)),
     );
   }
 
-  #decideAll(leaderEpochs: ReadonlyMap<Partition, number>, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
+  #chooseLeaders(leaderEpochs: ReadonlyMap<Partition, number>, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
     this.#isQuerying = false;
     if (this.#isClosed) return;
-    this.#scheduleQuery(RETRY_MS);
+    this.#scheduleQuery(RETRY_BACKOFF_MS);
     for (const [partition, leaderEpoch] of leaderEpochs) {
       const recovery = this.#recoveries.get(partition);
       if (recovery === undefined || !this.#needsLogEnds(partition, recovery)) continue;
       // Another leader may have changed the logs meanwhile.
-      if (partition.leaderEpoch === leaderEpoch) this.#decide(partition, recovery, logEnds);
+      if (partition.leaderEpoch === leaderEpoch) this.#chooseLeader(partition, recovery, logEnds);
       else this.#scheduleQuery(0);
     }
   }
 
-  #decide(partition: Partition, recovery: Recovery, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
+  #chooseLeader(partition: Partition, recovery: Recovery, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
     const { nodeId, clock, logger, timeoutMs } = this.#options;
     const endOf = (id: number): ReplicaLogEnd | undefined => logEnds.get(id)?.ends.get(partition);
     const others = this.#otherReplicas(partition);
@@ -285,10 +286,10 @@ export class LostReplicas {
       if (holder !== undefined) {
         logger.error(`${partition} was found empty here, though broker ${holder} has records of it`);
         recovery.phase = 'lost';
-        this.advance(partition);
+        this.advanceRecovery(partition);
       } else if (awaited.length === 0 || clock.monotonicMs() >= recovery.verifyDeadlineMs) {
         this.#recoveries.delete(partition);
-        this.onReleased(partition);
+        this.onLeadershipUnblocked(partition);
       }
       return;
     }
@@ -297,7 +298,7 @@ export class LostReplicas {
     }
     recovery.awaited = awaited;
     if (awaited.length > 0) {
-      this.#assign(partition, LOST_DIRECTORY);
+      this.#assignDirectory(partition, LOST_DIRECTORY);
       return;
     }
     const { logEndOffset, latestEpoch = -1 } = partition.log;
@@ -306,14 +307,14 @@ export class LostReplicas {
       const end = endOf(id);
       if (end !== undefined && isBetter(end, best, recovery.formerEndOffset ?? 0)) best = { id, ...end };
     }
-    if (best.id === nodeId) this.#release(partition, recovery, false);
+    if (best.id === nodeId) this.#unblockLeadership(partition, recovery, false);
     else if (partition.registration.leader !== nodeId) this.#requestElection(partition);
-    else this.#handOver(partition, best.id, logEnds.get(best.id)?.brokerEpoch ?? -1);
+    else this.#transferLeadership(partition, best.id, logEnds.get(best.id)?.brokerEpoch ?? -1);
   }
 
   // When the metadata has the new ISR, `advanceRecovery` takes this replica out of it. After an error, the next round
   // tries again.
-  #handOver(partition: Partition, successor: number, successorEpoch: number): void {
+  #transferLeadership(partition: Partition, successor: number, successorEpoch: number): void {
     const { nodeId, logger, brokerEpoch } = this.#options;
     const { leaderEpoch, partitionEpoch } = partition;
     const isr = [
@@ -347,15 +348,15 @@ export class LostReplicas {
     this.#finished.delete(partition);
   }
 
-  #closeLinks(): void {
-    for (const link of this.#links.values()) link.close();
-    this.#links.clear();
+  #closeChannels(): void {
+    for (const channel of this.#channels.values()) channel.close();
+    this.#channels.clear();
   }
 
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#closeLinks();
+    this.#closeChannels();
   }
 }
 

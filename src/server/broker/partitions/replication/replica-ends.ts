@@ -1,6 +1,6 @@
 import { groupBy } from '../../../../common/base/get-or-insert.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';
-import type { NodeLink } from '../../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode } from '../../../../common/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../../common/protocol/messages/02-list-offsets.ts';
@@ -21,7 +21,7 @@ interface EpochSearch {
   highest: number;
 }
 
-const CONSUMER = -1;
+const CONSUMER_REPLICA_ID = -1;
 /** The replica id with which ListOffsets asks any replica for the end of its log. */
 const DEBUGGING_CONSUMER = -2;
 const LATEST_TIMESTAMP = -1;
@@ -33,7 +33,7 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
  * that fail are omitted from the result.
  */
 export function queryReplicaLogEnds(
-  link: Pick<NodeLink, 'send'>,
+  channel: Pick<NodeChannel, 'send'>,
   partitions: readonly Partition[],
   timeoutMs: number,
   done: (ends: ReadonlyMap<Partition, ReplicaLogEnd>) => void,
@@ -43,7 +43,7 @@ export function queryReplicaLogEnds(
     partitions: topicEntries.map(({ partition }) => ({ partitionIndex: partition, timestamp: LATEST_TIMESTAMP })),
   }));
   const request = { replicaId: DEBUGGING_CONSUMER, topics };
-  link.send(listOffsetsRequest, listOffsetsResponse, request, timeoutMs, ({ response }) => {
+  channel.send(listOffsetsRequest, listOffsetsResponse, request, timeoutMs, ({ response }) => {
     const endOffsets = new Map<string, number>();
     for (const { name, partitions: results } of response?.topics ?? []) {
       for (const { partitionIndex, errorCode, offset } of results) {
@@ -55,25 +55,25 @@ export function queryReplicaLogEnds(
       if (endOffset === undefined) return [];
       return { partition, endOffset, lowest: -1, highest: endOffset > 0 ? partition.leaderEpoch : -1 };
     });
-    searchEpochs(link, searches, timeoutMs, done);
+    searchEpochs(channel, searches, timeoutMs, done);
   });
 }
 
 // No API returns a follower's latest epoch. But a fetch beyond the log end returns where an epoch ends (KIP-595), and
 // is out of range when that epoch is newer than the log. That allows a binary search.
 function searchEpochs(
-  link: Pick<NodeLink, 'send'>,
+  channel: Pick<NodeChannel, 'send'>,
   searches: readonly EpochSearch[],
   timeoutMs: number,
   done: (ends: ReadonlyMap<Partition, ReplicaLogEnd>) => void,
 ): void {
-  const open = searches.filter(({ lowest, highest }) => lowest < highest);
-  if (open.length === 0) {
+  const unfinished = searches.filter(({ lowest, highest }) => lowest < highest);
+  if (unfinished.length === 0) {
     done(new Map(searches.map(({ partition, endOffset, lowest }) => [partition, { endOffset, latestEpoch: lowest }])));
     return;
   }
   const middleOf = ({ lowest, highest }: EpochSearch): number => Math.ceil((lowest + highest) / 2);
-  const topics = [...groupBy(open, ({ partition }) => partition.topicId)].map(([topicId, topicEntries]) => ({
+  const topics = [...groupBy(unfinished, ({ partition }) => partition.topicId)].map(([topicId, topicEntries]) => ({
     topicId,
     partitions: topicEntries.map((search) => ({
       partition: search.partition.partition,
@@ -82,8 +82,8 @@ function searchEpochs(
       partitionMaxBytes: 0,
     })),
   }));
-  const request = { replicaId: CONSUMER, maxWaitMs: 0, maxBytes: 0, sessionEpoch: NO_SESSION, topics };
-  link.send(
+  const request = { replicaId: CONSUMER_REPLICA_ID, maxWaitMs: 0, maxBytes: 0, sessionEpoch: NO_SESSION, topics };
+  channel.send(
     fetchRequest,
     fetchResponse,
     request,
@@ -102,7 +102,7 @@ function searchEpochs(
         else return false;
         return true;
       });
-      searchEpochs(link, remaining, timeoutMs, done);
+      searchEpochs(channel, remaining, timeoutMs, done);
     },
     FIRST_VERSION_WITH_TOPIC_IDS,
   );

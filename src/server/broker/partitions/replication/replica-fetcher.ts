@@ -1,12 +1,12 @@
 import type { Timer } from '../../../../common/base/clock.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { FetchSession, type SessionFetchPosition } from '../../../../common/network/fetch-session.ts';
-import type { NodeLink } from '../../../../common/network/node-network.ts';
+import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../../common/protocol/messages/02-list-offsets.ts';
 import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DataLossTracker } from './data-loss.ts';
 import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from './follower-log.ts';
@@ -23,9 +23,9 @@ export interface FetchSettings {
   readonly socketTimeoutMs: number;
 }
 
-export interface ReplicaFetcherOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface ReplicaFetcherOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   /** The connection to the leader's broker; the fetcher closes it. */
-  readonly link: Pick<NodeLink, 'send' | 'disconnect' | 'close'>;
+  readonly channel: Pick<NodeChannel, 'send' | 'disconnect' | 'close'>;
   readonly leaderId: number;
   readonly settings: FetchSettings;
   readonly quota: ReplicationQuota;
@@ -54,7 +54,7 @@ const EARLIEST = -2;
 /** The delay after the log of a partition could not be written. */
 const STORAGE_BACKOFF_MS = 5000;
 /** The delay before the quota is checked again when all partitions are throttled. */
-const THROTTLED_MS = 100;
+const THROTTLE_BACKOFF_MS = 100;
 
 /**
  * Fetches all partitions that this broker follows from one leader, one request at a time in a session. Each fetch starts
@@ -115,7 +115,7 @@ export class ReplicaFetcher {
     this.#timer?.cancel();
     this.#states.clear();
     this.#byTopicId.clear();
-    this.#options.link.close();
+    this.#options.channel.close();
   }
 
   #scheduleFetch(delayMs: number): void {
@@ -128,7 +128,7 @@ export class ReplicaFetcher {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#isClosed || this.#isInFlight) return;
-    const { settings, nodeId, brokerEpoch, link } = this.#options;
+    const { settings, nodeId, brokerEpoch, channel } = this.#options;
     const nextMs = this.#updateSession();
     const request = this.#session.next(settings.fetchMaxBytes);
     if (request === undefined) {
@@ -138,7 +138,7 @@ export class ReplicaFetcher {
     this.#isInFlight = true;
     // The leader must respond before the next partition that is omitted from this request is due.
     const untilNextMs = Math.max(0, nextMs - this.#options.clock.monotonicMs());
-    link.send(
+    channel.send(
       fetchRequest,
       fetchResponse,
       {
@@ -153,7 +153,7 @@ export class ReplicaFetcher {
       ({ response, error }) => {
         this.#isInFlight = false;
         if (this.#isClosed) return;
-        if (response === undefined) this.#failed(error);
+        if (response === undefined) this.#onFetchFailed(error);
         else this.#handleResponse(response);
       },
       FIRST_VERSION_WITH_BROKER_EPOCH,
@@ -179,7 +179,7 @@ export class ReplicaFetcher {
         (isQuotaExceeded && !state.isInSync && quota.isThrottled(partition.topic, partition.partition))
       ) {
         this.#session.forget(partition);
-        nextMs = Math.min(nextMs, isDelayed ? state.notBeforeMs : nowMs + THROTTLED_MS);
+        nextMs = Math.min(nextMs, isDelayed ? state.notBeforeMs : nowMs + THROTTLE_BACKOFF_MS);
         continue;
       }
       this.#session.set(partition, positionOf(partition, state));
@@ -190,7 +190,7 @@ export class ReplicaFetcher {
   }
 
   // Delays all partitions, because the connection broke or the leader is unresponsive.
-  #failed(error: KafkaError): void {
+  #onFetchFailed(error: KafkaError): void {
     const { logger, leaderId, settings } = this.#options;
     logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
     this.#session.handleError(false);
@@ -301,7 +301,7 @@ export class ReplicaFetcher {
   #handleError(partition: Partition, state: PartitionFetchState, errorCode: number): void {
     const { logger } = this.#options;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      this.#reset(partition, state);
+      this.#handleOutOfRange(partition, state);
       return;
     }
     // The partition is added again when the metadata has the newer epoch.
@@ -314,7 +314,7 @@ export class ReplicaFetcher {
     this.#delay(state);
   }
 
-  #reset(partition: Partition, state: PartitionFetchState): void {
+  #handleOutOfRange(partition: Partition, state: PartitionFetchState): void {
     state.isSuspended = true;
     const retry = (error: unknown): void => {
       this.#options.logger.warn(`${partition}: the leader's offsets are unknown: ${String(error)}`);
@@ -361,13 +361,13 @@ export class ReplicaFetcher {
     failed: (error: unknown) => void,
     done: (offset: number) => void,
   ): void {
-    const { link, nodeId, settings } = this.#options;
+    const { channel, nodeId, settings } = this.#options;
     const requestedPartition = {
       partitionIndex: partition.partition,
       currentLeaderEpoch: state.leaderEpoch,
       timestamp,
     };
-    link.send(
+    channel.send(
       listOffsetsRequest,
       listOffsetsResponse,
       { replicaId: nodeId, topics: [{ name: partition.topic, partitions: [requestedPartition] }] },

@@ -1,19 +1,19 @@
 import { javaStringHash, kafkaAbs } from '../../../../common/base/java/hash.ts';
-import type { NodeLink } from '../../../../common/network/node-network.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { NodeChannel } from '../../../../common/network/node-network.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DataLossTracker } from './data-loss.ts';
 import { type FetchSettings, ReplicaFetcher } from './replica-fetcher.ts';
 import type { ReplicationQuota } from './replication-quota.ts';
 
-export interface ReplicaFetchersOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+export interface ReplicaFetchersOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly settings: FetchSettings;
   readonly quota: ReplicationQuota;
   readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
   /** `num.replica.fetchers`: the connections per source broker. May change at run time. */
   fetcherCount(): number;
   brokerEpoch(): number;
-  link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'disconnect' | 'close'>;
+  openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'disconnect' | 'close'>;
 }
 
 interface Assignment {
@@ -58,7 +58,7 @@ export class ReplicaFetchers {
   }
 
   #createFetcher(leaderId: number, fetcherId: number): ReplicaFetcher {
-    const { nodeId, clock, logger, settings, quota, dataLoss, brokerEpoch, link } = this.#options;
+    const { nodeId, clock, logger, settings, quota, dataLoss, brokerEpoch, openChannel } = this.#options;
     return new ReplicaFetcher({
       nodeId,
       clock,
@@ -68,7 +68,7 @@ export class ReplicaFetchers {
       dataLoss,
       brokerEpoch,
       leaderId,
-      link: link(`broker-${nodeId}-fetcher-${fetcherId}`, leaderId),
+      channel: openChannel(`broker-${nodeId}-fetcher-${fetcherId}`, leaderId),
     });
   }
 

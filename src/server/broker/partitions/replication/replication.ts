@@ -2,12 +2,12 @@ import type { Timer } from '../../../../common/base/clock.ts';
 import type { NodeNetwork } from '../../../../common/network/node-network.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
 import { RESOURCE_TOPIC } from '../../../metadata/metadata-image.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import { brokerAddress } from '../../peers/broker-channel.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 import type { Partition } from '../partition.ts';
 import { AlterPartitionSender } from './alter-partition-sender.ts';
-import { DamageRepair } from './damage-repair.ts';
+import { CorruptionRepair } from './damage-repair.ts';
 import { DataLossTracker } from './data-loss.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';
 import { DirectoryMoves } from './directory-moves.ts';
@@ -17,10 +17,10 @@ import { type ReplicaSelector, replicaSelector } from './replica-selector.ts';
 import { ReplicationQuota, throttledPartitions } from './replication-quota.ts';
 
 export interface ReplicationOptions
-  extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'fileSystem'> {
+  extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'fileSystem'> {
   readonly logManager: LogManager;
   readonly channel: Pick<ControllerChannel, 'alterPartition' | 'assignReplicasToDirs'>;
-  readonly network: Pick<NodeNetwork, 'link'>;
+  readonly network: Pick<NodeNetwork, 'brokerChannel'>;
   readonly interBrokerListenerName: string;
   brokerEpoch(): number;
 }
@@ -38,8 +38,8 @@ export class Replication {
   readonly fetchers: ReplicaFetchers;
   readonly alterPartitions: AlterPartitionSender;
   readonly directories: DirectoryAssignments;
-  readonly moves: DirectoryMoves;
-  readonly repair: DamageRepair;
+  readonly directoryMoves: DirectoryMoves;
+  readonly repair: CorruptionRepair;
   readonly lostReplicas: LostReplicas;
   readonly dataLoss: DataLossTracker;
   /** The data directory for the files that belong to no partition. */
@@ -50,7 +50,7 @@ export class Replication {
   readonly selector: ReplicaSelector | undefined;
   readonly #options: ReplicationOptions;
   /** The led partitions that have changed since their whole ISR was last seen at the log end. */
-  readonly #mayLag = new Set<Partition>();
+  readonly #isrShrinkCandidates = new Set<Partition>();
   #shrinkTimer: Timer | undefined;
 
   constructor(options: ReplicationOptions) {
@@ -71,11 +71,11 @@ export class Replication {
       brokerEpoch,
       assignments: this.directories,
       timeoutMs: config.number('broker.session.timeout.ms'),
-      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId)),
+      openChannel: (clientId, brokerId) => network.brokerChannel(clientId, () => addressOf(brokerId)),
     });
     this.stateDirectory = [...logManager.directoryIds.keys()][0] ?? '';
     this.dataLoss = new DataLossTracker({ ...options, directory: this.stateDirectory });
-    this.moves = new DirectoryMoves({
+    this.directoryMoves = new DirectoryMoves({
       nodeId,
       clock,
       logger,
@@ -85,12 +85,12 @@ export class Replication {
       assignments: this.directories,
       isLost: (partition) => this.lostReplicas.ownsDirectoryAssignment(partition),
     });
-    this.repair = new DamageRepair({
+    this.repair = new CorruptionRepair({
       nodeId,
       clock,
       logger,
       requestTimeoutMs: config.number('replica.socket.timeout.ms'),
-      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId)),
+      openChannel: (clientId, brokerId) => network.brokerChannel(clientId, () => addressOf(brokerId)),
     });
     this.fetchers = new ReplicaFetchers({
       nodeId,
@@ -109,7 +109,7 @@ export class Replication {
       fetcherCount: () => config.number('num.replica.fetchers'),
       brokerEpoch,
       // The buffer of a response can be reused, because the fetched records are written to the log at once.
-      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId), true),
+      openChannel: (clientId, brokerId) => network.brokerChannel(clientId, () => addressOf(brokerId), true),
     });
   }
 
@@ -128,18 +128,18 @@ export class Replication {
   /** Called when a partition's offsets or leadership change. Marks it for the next fetch or ISR check. */
   partitionChanged(partition: Partition): void {
     if (!partition.isLeader) this.fetchers.markDirty(partition);
-    else if (partition.isr.length > 1) this.#mayLag.add(partition);
+    else if (partition.isr.length > 1) this.#isrShrinkCandidates.add(partition);
   }
 
   /** Removes lagging replicas from the ISRs at each interval, as Kafka does, until {@link close}. */
-  startShrinking(intervalMs: number): void {
+  scheduleIsrShrink(intervalMs: number): void {
     this.#shrinkTimer = this.#options.clock.schedule(intervalMs, () => {
-      for (const partition of this.#mayLag) {
+      for (const partition of this.#isrShrinkCandidates) {
         const { leadership } = partition;
-        if (leadership === undefined || leadership.isIsrAtLogEnd) this.#mayLag.delete(partition);
+        if (leadership === undefined || leadership.isIsrAtLogEnd) this.#isrShrinkCandidates.delete(partition);
         else leadership.maybeShrinkIsr();
       }
-      this.startShrinking(intervalMs);
+      this.scheduleIsrShrink(intervalMs);
     });
   }
 
@@ -154,7 +154,7 @@ export class Replication {
     this.fetchers.close();
     this.alterPartitions.close();
     this.directories.close();
-    this.moves.close();
+    this.directoryMoves.close();
     this.repair.close();
     this.lostReplicas.close();
     this.dataLoss.close();

@@ -1,9 +1,9 @@
 import type { Timer } from '../../../../common/base/clock.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
 import { replaceFile } from '../../../log/directories/text-file.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 
-export interface RejectedWritesFileOptions extends FromNode<'clock' | 'logger' | 'fileSystem'> {
+export interface RejectedWritesFileOptions extends PickNodeContext<'clock' | 'logger' | 'fileSystem'> {
   /** The data directory for the file. */
   readonly directory: string;
 }
@@ -45,7 +45,7 @@ export class RejectedWritesFile<Entry> {
   }
 
   /** Saves the content in the background. */
-  changed(recordCount: number): void {
+  markDirty(recordCount: number): void {
     this.#delayMs = SAVE_DELAY_MS + recordCount * DELAY_PER_RECORD_MS;
     this.#saveLater();
   }

@@ -8,7 +8,7 @@ import { crc32c } from '../../../../common/records/crc32c.ts';
 import { BATCH_HEADER_SIZE, hasProducerId } from '../../../../common/records/record-batch.ts';
 import { forEachRecord, type RecordCursor } from '../../../../common/records/record-cursor.ts';
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import { quoteName } from '../../listeners/client-problems.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 import { LOSS_RETENTION_MS } from '../../partitions/replication/data-loss.ts';
@@ -62,7 +62,7 @@ interface TopicRejections {
   /** No record counts as lost before this time. */
   retriesUntilMs: number;
   isLowerBound: boolean;
-  running: Promise<void> | undefined;
+  activeSearch: Promise<void> | undefined;
 }
 
 interface SavedTopic {
@@ -71,17 +71,17 @@ interface SavedTopic {
   readonly records: readonly [string, RejectedRecord][];
 }
 
-interface Options extends FromNode<'image'>, RejectedWritesFileOptions {
+interface Options extends PickNodeContext<'image'>, RejectedWritesFileOptions {
   readonly replicaManager: Pick<ReplicaManager, 'get'>;
   readonly channel: BrokerChannel;
 }
 
 /** The first retry comes within this time. */
-const FIRST_RETRY_MS = 3000;
+const FIRST_RETRY_TIMEOUT_MS = 3000;
 /** kafkajs backs off for up to 30 s. */
 const MAX_BACKOFF_MS = 35_000;
 /** The time that a producer needs to find a new leader. librdkafka waits up to 10 s before it reconnects. */
-const NEW_LEADER_MS = 15_000;
+const LEADER_DISCOVERY_TIMEOUT_MS = 15_000;
 const CHECK_INTERVAL_MS = 1000;
 const MAX_RECORDS_PER_TOPIC = 10_000;
 const MAX_RECORDS = 50_000;
@@ -117,7 +117,7 @@ export class RejectedWrites {
     const nowMs = clock.nowMs();
     const rejections = this.#rejectionsOf(topic);
     const replica = replicaManager.get(topic, partition);
-    if (!replica?.isLeader) expectRetries(rejections, nowMs + NEW_LEADER_MS);
+    if (!replica?.isLeader) expectRetries(rejections, nowMs + LEADER_DISCOVERY_TIMEOUT_MS);
     const limit = Math.min(MAX_RECORDS_PER_TOPIC, rejections.records.size + MAX_RECORDS - this.#recordCount);
     const rejected = { partition, endOffset: replica?.log.logEndOffset, firstMs: nowMs, lastMs: nowMs, producer };
     const keepsTimestamps = KEEPS_TIMESTAMPS.test(producer.software ?? '');
@@ -128,7 +128,10 @@ export class RejectedWrites {
       const known = rejections.records.get(key);
       if (known !== undefined) {
         // This is a retry. The producer backs off exponentially, and its later batches wait behind this one.
-        expectRetries(rejections, nowMs + Math.min(MAX_BACKOFF_MS, FIRST_RETRY_MS + 2 * (nowMs - known.firstMs)));
+        expectRetries(
+          rejections,
+          nowMs + Math.min(MAX_BACKOFF_MS, FIRST_RETRY_TIMEOUT_MS + 2 * (nowMs - known.firstMs)),
+        );
         Object.assign(known, { lastMs: nowMs, producer, count: Math.max(count, known.count) });
         if (known.state === 'lost') known.state = 'missing';
       } else if (rejections.records.size < limit) {
@@ -145,25 +148,25 @@ export class RejectedWrites {
         rejections.scan.rewindTo(minTimestamp);
       } else rejections.isLowerBound = true;
     }
-    this.#changed();
+    this.#markDirty();
     this.#checkLater();
   }
 
   metadataChanged({ deletedTopics, partitionChanges }: MetadataDelta): void {
     const { clock, image } = this.#options;
-    for (const { name } of deletedTopics.values()) if (this.#topics.delete(name)) this.#changed();
+    for (const { name } of deletedTopics.values()) if (this.#topics.delete(name)) this.#markDirty();
     for (const { topicId, before, after } of partitionChanges) {
       const rejections = this.#topics.get(image.topicById(topicId)?.name ?? '');
       if (rejections !== undefined && after.leader !== before.leader)
-        expectRetries(rejections, clock.nowMs() + NEW_LEADER_MS);
+        expectRetries(rejections, clock.nowMs() + LEADER_DISCOVERY_TIMEOUT_MS);
     }
   }
 
   /** Searches the topics again and returns the records that are not there. A topic that cannot be read keeps its last result. */
-  async unwritten(): Promise<UnwrittenRecords[]> {
+  async findUnwritten(): Promise<UnwrittenRecords[]> {
     const checks = Array.from(this.#topics, async ([topic, rejections]) => {
       // A search that is under way may have passed the latest retries.
-      await rejections.running;
+      await rejections.activeSearch;
       await this.#check(topic, rejections);
     });
     if (checks.length > 0) await withTimeout(this.#options.clock, CHECK_INTERVAL_MS, Promise.all(checks));
@@ -171,7 +174,7 @@ export class RejectedWrites {
   }
 
   clear(): void {
-    if (this.#topics.size > 0) this.#changed();
+    if (this.#topics.size > 0) this.#markDirty();
     this.#topics.clear();
     this.#file.flush();
   }
@@ -183,7 +186,7 @@ export class RejectedWrites {
       const topic = image.topicById(topicId);
       if (topic === undefined) return;
       const rejections = Object.assign(this.#rejectionsOf(topic.name), { isLowerBound });
-      expectRetries(rejections, clock.nowMs() + NEW_LEADER_MS);
+      expectRetries(rejections, clock.nowMs() + LEADER_DISCOVERY_TIMEOUT_MS);
       for (const [key, record] of records) {
         if (clock.nowMs() - record.lastMs > LOSS_RETENTION_MS) continue;
         rejections.scan.rewindTo(record.minTimestamp);
@@ -203,14 +206,14 @@ export class RejectedWrites {
     return [...this.#topics.values()].reduce((sum, { records }) => sum + records.size, 0);
   }
 
-  #changed(): void {
-    this.#file.changed(this.#recordCount);
+  #markDirty(): void {
+    this.#file.markDirty(this.#recordCount);
   }
 
   #rejectionsOf(topic: string): TopicRejections {
     return getOrInsert(this.#topics, topic, (): TopicRejections => {
       const scan = new TopicScan(this.#options.channel);
-      return { records: new Map(), scan, retriesUntilMs: 0, isLowerBound: false, running: undefined };
+      return { records: new Map(), scan, retriesUntilMs: 0, isLowerBound: false, activeSearch: undefined };
     });
   }
 
@@ -228,19 +231,19 @@ export class RejectedWrites {
   }
 
   #check(topic: string, rejections: TopicRejections): Promise<void> {
-    if (rejections.running !== undefined) return rejections.running;
+    if (rejections.activeSearch !== undefined) return rejections.activeSearch;
     const progress = () =>
       `${rejections.records.size} ${[...rejections.records.values()].filter(({ state }) => state === 'lost').length}`;
     const before = progress();
-    rejections.running = this.#search(topic, rejections)
+    rejections.activeSearch = this.#search(topic, rejections)
       // A leader is unavailable. The next check tries again.
       .catch(() => {})
       .finally(() => {
-        rejections.running = undefined;
-        if (progress() !== before) this.#changed();
+        rejections.activeSearch = undefined;
+        if (progress() !== before) this.#markDirty();
         if (rejections.records.size === 0 && this.#topics.get(topic) === rejections) this.#topics.delete(topic);
       });
-    return rejections.running;
+    return rejections.activeSearch;
   }
 
   async #search(name: string, rejections: TopicRejections): Promise<void> {
@@ -271,7 +274,8 @@ export class RejectedWrites {
       const isUnknown = scan.readBytes >= MAX_SCAN_BYTES || startOffset > (record.endOffset ?? startOffset);
       // A single copy means that the application has sent the record again.
       if ((copyCount === 1 && !record.isRepeatedPayload) || (isUnknown && record.state !== 'lost')) records.delete(key);
-      else if (startMs >= Math.max(record.lastMs + FIRST_RETRY_MS, rejections.retriesUntilMs)) record.state = 'lost';
+      else if (startMs >= Math.max(record.lastMs + FIRST_RETRY_TIMEOUT_MS, rejections.retriesUntilMs))
+        record.state = 'lost';
       else if (record.state === 'unchecked') record.state = 'missing';
     }
     for (const { isLost, count, clientId, error } of hadLoss ? [] : summarize(name, rejections)) {

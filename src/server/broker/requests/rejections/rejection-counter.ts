@@ -61,10 +61,10 @@ interface Entry {
 }
 
 /** The rejections of one client id in one API that a success would end. */
-interface Watch {
+interface SuccessWatch {
   readonly byResource: Map<string, Set<Entry>>;
   /** The responses without errors since the last rejection. */
-  cleanCount: number;
+  errorFreeCount: number;
 }
 
 /**
@@ -77,7 +77,7 @@ const MAX_REASON_LENGTH = 400;
 /** A client retries after a failover within this time, unless it has backed off. */
 const RETRY_GAP_MS = 10_000;
 /** The minimum interval between sweeps for expired entries. */
-const SWEEP_MS = 1000;
+const SWEEP_INTERVAL_MS = 1000;
 /** This many responses without errors after a rejection are all searched for a success. */
 const FULL_CHECK_COUNT = 32;
 /** Later, only one in this many is searched. It is a prime, so that each topic of a round-robin client gets sampled. */
@@ -93,7 +93,7 @@ export class RejectionCounter {
   /** The rejections beyond the limit of entries, by API, error and circumstance. */
   readonly #overflow = new Map<string, Entry>();
   /** The watches by API and client id. */
-  readonly #watches = new Map<string, Map<string, Watch>>();
+  readonly #watches = new Map<string, Map<string, SuccessWatch>>();
   readonly #sizes = { allowed: 0, others: 0 };
   #sweptMs = 0;
   #leaderChangeMs = Number.NEGATIVE_INFINITY;
@@ -105,7 +105,7 @@ export class RejectionCounter {
   /** @param producerEpoch that of the request, if it has one */
   add(input: Rejection, connection: ConnectionInfo, producerEpoch?: number): Omit<RejectionSummary, 'isConnected'> {
     const nowMs = this.#clock.nowMs();
-    if (Math.abs(nowMs - this.#sweptMs) >= SWEEP_MS) this.#sweep(nowMs);
+    if (Math.abs(nowMs - this.#sweptMs) >= SWEEP_INTERVAL_MS) this.#sweep(nowMs);
     const rejection = withTruncatedStrings(input);
     const key = keyOf(rejection, connection.remoteAddress);
     const entry = this.#entries.get(key) ?? this.#createEntry(key, rejection, connection, nowMs);
@@ -151,7 +151,10 @@ export class RejectionCounter {
   /** True when a response without errors may resolve a rejection. This is the only check on the success path. */
   awaitsSuccess(api: string, clientId: string): boolean {
     const watch = this.#watches.get(api)?.get(truncateString(clientId));
-    return watch !== undefined && (++watch.cleanCount <= FULL_CHECK_COUNT || watch.cleanCount % SAMPLE_INTERVAL === 0);
+    return (
+      watch !== undefined &&
+      (++watch.errorFreeCount <= FULL_CHECK_COUNT || watch.errorFreeCount % SAMPLE_INTERVAL === 0)
+    );
   }
 
   /** Clears the rejections that a successful request resolves. */
@@ -214,10 +217,10 @@ export class RejectionCounter {
     const isNearLimit = this.#sizes.allowed > MAX_ENTRIES / 2;
     for (const [key, entry] of this.#entries) {
       const { summary, tolerance } = entry;
-      const quietMs = nowMs - summary.lastMs;
+      const idleMs = nowMs - summary.lastMs;
       const isEvictable =
-        tolerance === UNLIMITED_TOLERANCE || (tolerance !== null && (summary.hasEnded || quietMs > MAX_STREAK_GAP_MS));
-      if (quietMs <= REJECTION_RETENTION_MS && !(isNearLimit && isEvictable)) continue;
+        tolerance === UNLIMITED_TOLERANCE || (tolerance !== null && (summary.hasEnded || idleMs > MAX_STREAK_GAP_MS));
+      if (idleMs <= REJECTION_RETENTION_MS && !(isNearLimit && isEvictable)) continue;
       this.#entries.delete(key);
       this.#sizes[poolOf(tolerance)]--;
       this.#unwatch(entry);
@@ -228,9 +231,13 @@ export class RejectionCounter {
 
   #watch(entry: Entry): void {
     const { summary } = entry;
-    const byClient = getOrInsert(this.#watches, summary.api, () => new Map<string, Watch>());
-    const watch = getOrInsert(byClient, summary.clientId, (): Watch => ({ byResource: new Map(), cleanCount: 0 }));
-    watch.cleanCount = 0;
+    const byClient = getOrInsert(this.#watches, summary.api, () => new Map<string, SuccessWatch>());
+    const watch = getOrInsert(
+      byClient,
+      summary.clientId,
+      (): SuccessWatch => ({ byResource: new Map(), errorFreeCount: 0 }),
+    );
+    watch.errorFreeCount = 0;
     getOrInsert(watch.byResource, resourceKeyOf(summary), () => new Set<Entry>()).add(entry);
   }
 

@@ -18,7 +18,7 @@ import {
   UNKNOWN_TOPIC_ERRORS,
 } from '../../../../common/protocol/expected-errors.ts';
 import type { ProduceRequest, ProduceResponseInput } from '../../../../common/protocol/messages/00-produce.ts';
-import { type ErrorResource, visitOutcomes } from '../../../../common/protocol/outcomes.ts';
+import { type ErrorResource, visitErrorCodes } from '../../../../common/protocol/outcomes.ts';
 import { isInterNodeRequest } from '../../../../common/protocol/request-resources.ts';
 import type { MessageSchema } from '../../../../common/protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
@@ -26,7 +26,7 @@ import { THIS_NODE } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
 import type { MetadataReader } from '../../../metadata/metadata-image.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
@@ -48,8 +48,8 @@ type Struct = Record<string, unknown>;
 export const MAX_APPLICATION_TOPICS = 10;
 /** These libraries split a batch that is too large, and retry. */
 const SPLITTING_PRODUCERS = ['apache-kafka-java', 'ottla'];
-const MAX_PARTITIONS = 5;
-const MAX_NAMES = 2000;
+const MAX_REPORTED_PARTITIONS = 5;
+const MAX_TRACKED_NAMES = 2000;
 /** The test API's `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
 const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
   ...LOST_MEMBERSHIP_ERRORS,
@@ -79,7 +79,7 @@ export class RejectionTracker {
   #clearedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
-    { clock, image, config, loggers }: FromNode<'clock' | 'image' | 'config' | 'loggers'>,
+    { clock, image, config, loggers }: PickNodeContext<'clock' | 'image' | 'config' | 'loggers'>,
     replicas: Pick<ReplicaManager, 'get'>,
     writes: RejectedWrites,
   ) {
@@ -126,12 +126,12 @@ export class RejectionTracker {
   /** The rejections of the last minutes. A failed topic lookup has ended once the topic exists. */
   all(): RejectionSummary[] {
     // A client may have learned of new partitions before this broker, and has then retried.
-    const hasGrown = (summary: RejectionSummary): boolean =>
+    const partitionsExistNow = (summary: RejectionSummary): boolean =>
       summary.circumstance === 'no-partition' &&
       summary.partitions.every((partition) => partition < this.#partitionCountOf(summary));
     return this.counter
       .all()
-      .filter((summary) => !hasGrown(summary))
+      .filter((summary) => !partitionsExistNow(summary))
       .map((summary) =>
         isTopicLookup(summary) && this.#image.topic(summary.topic ?? '') ? { ...summary, hasEnded: true } : summary,
       );
@@ -147,26 +147,27 @@ export class RejectionTracker {
       { code: number; subject: ErrorResource; message: string | null; partitions: number[] }
     >();
     const successes: ErrorResource[] = [];
-    visitOutcomes(schema, apiVersion, request, body, {
+    visitErrorCodes(schema, apiVersion, request, body, {
       topicName: (id) => this.#topicNameOf(id),
-      outcome(code, subject, message) {
-        if (code === 0) return void successes.push(subject);
-        const first = () => ({ code, subject, message, partitions: [] });
-        const { partitions } = getOrInsert(found, `${code} ${resourceKeyOf(subject)}`, first);
-        if (subject.partition !== null && partitions.length < MAX_PARTITIONS) partitions.push(subject.partition);
+      onErrorCode(code, resource, message) {
+        if (code === 0) return void successes.push(resource);
+        const first = () => ({ code, subject: resource, message, partitions: [] });
+        const { partitions } = getOrInsert(found, `${code} ${resourceKeyOf(resource)}`, first);
+        if (resource.partition !== null && partitions.length < MAX_REPORTED_PARTITIONS)
+          partitions.push(resource.partition);
       },
     });
-    const rejected = new Set(Array.from(found.values(), ({ subject }) => resourceKeyOf(subject)));
-    for (const subject of successes)
-      if (rejected.size === 0 || !rejected.has(resourceKeyOf(subject)))
-        this.counter.recordSuccess(api, clientId, subject, connection);
+    const rejected = new Set(Array.from(found.values(), ({ subject: resource }) => resourceKeyOf(resource)));
+    for (const resource of successes)
+      if (rejected.size === 0 || !rejected.has(resourceKeyOf(resource)))
+        this.counter.recordSuccess(api, clientId, resource, connection);
     const retriable = new Set<string>();
     const instance = request['groupInstanceId'] ?? request['instanceId'];
     const epoch = request['producerEpoch'] ?? request['v3AndBelowProducerEpoch'];
-    for (const { code, subject, message, partitions } of found.values()) {
-      const { topic, group, transactionalId } = subject;
+    for (const { code, subject: resource, message, partitions } of found.values()) {
+      const { topic, group, transactionalId } = resource;
       const error = errorNameOf(code);
-      const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, subject) : undefined;
+      const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, resource) : undefined;
       const rejection: Rejection = {
         ...{ api, error, clientId, topic, partitions, group, transactionalId },
         circumstance:
@@ -177,12 +178,12 @@ export class RejectionTracker {
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
       };
-      const explained =
+      const classified =
         rejection.circumstance === 'own' || rejection.circumstance === 'fault'
           ? rejection
           : this.#withHistory(this.#withPartitionCount(rejection), connection);
-      this.#log(this.counter.add(explained, connection, typeof epoch === 'number' ? epoch : undefined), connection);
-      if (api === 'Produce' && mayBeRetried(explained)) retriable.add(`${code} ${topic}`);
+      this.#log(this.counter.add(classified, connection, typeof epoch === 'number' ? epoch : undefined), connection);
+      if (api === 'Produce' && mayBeRetried(classified)) retriable.add(`${code} ${topic}`);
     }
     if (retriable.size > 0) this.#trackWrites(context, body, (code, topic) => retriable.has(`${code} ${topic}`));
   }
@@ -323,7 +324,7 @@ export class RejectionTracker {
 
 function dropOldest(map: Map<string, unknown>): void {
   for (const oldest of map.keys()) {
-    if (map.size <= MAX_NAMES) return;
+    if (map.size <= MAX_TRACKED_NAMES) return;
     map.delete(oldest);
   }
 }

@@ -6,7 +6,7 @@ import type { ResponseDetails, ResponseSink } from '../../listeners/connection-i
 import type { RequestContext } from '../request-context.ts';
 import type { BrokerServices } from '../services.ts';
 
-const SIZE_BYTES = 4;
+const SIZE_PREFIX_BYTES = 4;
 
 /**
  * Every response passes through this sink, which counts its errors. Bytes that come without their unencoded response,
@@ -28,7 +28,7 @@ export class TrackingResponseSink implements ResponseSink {
   send(chunks: Uint8Array[], encoded?: ResponseDetails): void {
     const { counter } = this.#services.monitoring.rejections;
     if (encoded?.hasErrors !== false || counter.awaitsSuccess(this.#schema.name, this.#context.clientId))
-      this.#count(encoded ?? chunks);
+      this.#recordErrors(encoded ?? chunks);
     this.#sink.send(chunks);
   }
 
@@ -40,13 +40,13 @@ export class TrackingResponseSink implements ResponseSink {
     const { clientId, connection } = this.#context;
     if (rejection instanceof Error)
       this.#services.monitoring.rejections.recordDisconnect(this.#schema.name, clientId, connection, rejection);
-    else if (rejection !== undefined) this.#count(rejection);
+    else if (rejection !== undefined) this.#recordErrors(rejection);
     else if (this.#schema.name === 'Produce' && this.#context.injectedCodes !== undefined)
       this.#services.monitoring.rejections.recordDroppedProduce(this.#context);
     this.#sink.disconnect(reason);
   }
 
-  #count(response: ResponseDetails | Uint8Array[]): void {
+  #recordErrors(response: ResponseDetails | Uint8Array[]): void {
     const { monitoring, logger } = this.#services;
     try {
       monitoring.rejections.recordResponse(
@@ -61,7 +61,7 @@ export class TrackingResponseSink implements ResponseSink {
 
   #decode(chunks: Uint8Array[]): ResponseDetails {
     const { apiVersion } = this.#context;
-    const reader = new Reader(Buffer.concat(chunks), SIZE_BYTES);
+    const reader = new Reader(Buffer.concat(chunks), SIZE_PREFIX_BYTES);
     readResponseHeader(this.#schema, apiVersion, reader);
     return { body: this.#schema.decode(reader, apiVersion), hasErrors: true };
   }

@@ -4,7 +4,7 @@ import { METADATA_TOPIC_ID, type Uuid, ZERO_UUID } from '../../../../common/base
 import type { GetTelemetrySubscriptionsResponseInput } from '../../../../common/protocol/messages/71-get-telemetry-subscriptions.ts';
 import type { PushTelemetryRequest } from '../../../../common/protocol/messages/72-push-telemetry.ts';
 import { codecId, codecName, decompress } from '../../../../common/records/compression.ts';
-import type { FromNode } from '../../config/node-context.ts';
+import type { PickNodeContext } from '../../config/node-context.ts';
 import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 import { type DataPoint, readDataPoints } from './otlp.ts';
 import {
@@ -15,7 +15,7 @@ import {
   subscriptionFor,
 } from './subscriptions.ts';
 
-export type ClientTelemetryOptions = FromNode<'clock' | 'random' | 'logger' | 'config' | 'image'>;
+export type ClientTelemetryOptions = PickNodeContext<'clock' | 'random' | 'logger' | 'config' | 'image'>;
 
 /** The sender of a request. */
 export interface TelemetrySender {

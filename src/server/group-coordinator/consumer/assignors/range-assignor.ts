@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../../common/base/uuid.ts';
-import { topicIdOrder } from '../../modern/hash-order.ts';
+import { topicIdsInHashOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec, MemberSpec } from './assignor.ts';
 
 interface TopicRange {
@@ -49,5 +49,5 @@ function takeRanges(member: MemberSpec, ranges: ReadonlyMap<Uuid, TopicRange>): 
     if (partitions.size > 0) assignment.set(topicId, partitions);
   }
   const capacity = Math.floor(member.subscribedTopicIds.size / 0.75 + 1);
-  return new Map(topicIdOrder(assignment.keys(), capacity).map((id) => [id, assignment.get(id) ?? new Set()]));
+  return new Map(topicIdsInHashOrder(assignment.keys(), capacity).map((id) => [id, assignment.get(id) ?? new Set()]));
 }

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../../common/base/uuid.ts';
-import { copyCapacity, partitionOrder, topicIdOrder } from '../../modern/hash-order.ts';
+import { hashMapCopyCapacity, partitionsInHashOrder, topicIdsInHashOrder } from '../../modern/hash-order.ts';
 import type { PartitionsByTopicId } from '../../modern/partitions.ts';
 import type { GroupAssignment, GroupSpec, MemberSpec } from './assignor.ts';
 import { assignHeterogeneous } from './uniform-heterogeneous.ts';
@@ -35,9 +35,9 @@ export function assignUniform(group: GroupSpec): GroupAssignment {
 // Sorts the partitions in the order of Kafka's maps, which start as copies of the member's current assignment.
 function inKafkaOrder({ current }: MemberSpec, partitions: PartitionsByTopicId = new Map()): PartitionsByTopicId {
   return new Map(
-    topicIdOrder(partitions.keys(), current.size).map((topicId) => {
-      const capacity = Math.max(copyCapacity(current.get(topicId)?.size ?? 0), SET_CAPACITY);
-      return [topicId, new Set(partitionOrder(partitions.get(topicId) ?? [], capacity))];
+    topicIdsInHashOrder(partitions.keys(), current.size).map((topicId) => {
+      const capacity = Math.max(hashMapCopyCapacity(current.get(topicId)?.size ?? 0), SET_CAPACITY);
+      return [topicId, new Set(partitionsInHashOrder(partitions.get(topicId) ?? [], capacity))];
     }),
   );
 }
@@ -47,22 +47,22 @@ function assignHomogeneous(group: GroupSpec): GroupAssignment {
   const { members } = group;
   const topicIds = members[0]?.subscribedTopicIds ?? new Set<Uuid>();
   if (topicIds.size === 0) return new Map();
-  const { unassigned, count } = countPartitions(group, topicIdOrder(topicIds));
+  const { unassigned, count } = countPartitions(group, topicIdsInHashOrder(topicIds));
   const quota = Math.floor(count / members.length);
-  let withExtra = count % members.length;
+  let extraPartitionCount = count % members.length;
   const assignment = new Map<string, PartitionsByTopicId>();
   const quotas: MemberQuota[] = [];
   members.forEach((member, i) => {
-    let hasExtra = withExtra > 0;
+    let hasExtra = extraPartitionCount > 0;
     const limit = hasExtra ? quota + 1 : quota;
     const { size, hasOtherTopics } = countSubscribedPartitions(member.current, topicIds);
     let remainingQuota = Math.max(0, limit - size);
     // This member does not need its extra partition, because enough other members can take the extra ones.
-    if (remainingQuota > 0 && hasExtra && members.length - i > withExtra) {
+    if (remainingQuota > 0 && hasExtra && members.length - i > extraPartitionCount) {
       remainingQuota--;
       hasExtra = false;
     }
-    if (hasExtra) withExtra--;
+    if (hasExtra) extraPartitionCount--;
     assignment.set(member.memberId, member.current);
     if (remainingQuota === 0 && size <= limit && !hasOtherTopics) return;
     quotas.push({ member, partitions: keepCurrent(member, topicIds, limit, unassigned), remainingQuota });
@@ -110,7 +110,7 @@ function keepCurrent(
 ): Map<Uuid, Set<number>> {
   const retained = new Map<Uuid, Set<number>>();
   let size = 0;
-  for (const topicId of topicIdOrder(current.keys())) {
+  for (const topicId of topicIdsInHashOrder(current.keys())) {
     if (!topicIds.has(topicId)) continue;
     const partitions = new Set<number>();
     for (const partition of partitionsOf(current, topicId)) {
@@ -127,7 +127,7 @@ function keepCurrent(
 }
 
 function partitionsOf(current: PartitionsByTopicId, topicId: Uuid): number[] {
-  return partitionOrder(current.get(topicId) ?? []);
+  return partitionsInHashOrder(current.get(topicId) ?? []);
 }
 
 function assignRemainingPartitions(quotas: readonly MemberQuota[], unassigned: readonly UnassignedPartition[]): void {

@@ -1,7 +1,7 @@
 /** The uniform assignor for members that subscribe to different topics. */
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
-import { compareTopicIds, partitionOrder } from '../../modern/hash-order.ts';
+import { compareTopicIds, partitionsInHashOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec } from './assignor.ts';
 import { MemberAssignmentBalancer } from './member-assignment-balancer.ts';
 
@@ -81,7 +81,7 @@ class AssignmentBuilder {
     const retained = new Map<Uuid, Set<number>>();
     for (const [topicId, partitions] of current) {
       if (!subscribed.has(topicId)) continue;
-      retained.set(topicId, new Set(partitionOrder(partitions)));
+      retained.set(topicId, new Set(partitionsInHashOrder(partitions)));
       this.sizes[member] = (this.sizes[member] ?? 0) + partitions.size;
       const { owners } = this.#topic(topicId);
       for (const partition of partitions) owners[partition] = member;

@@ -63,19 +63,19 @@ function regexesToResolve(
   after: ConsumerGroupMember,
   isNew: boolean,
 ): readonly string[] | undefined {
-  if (!isNew && group.byRegex.counts.size === 0) return undefined;
+  if (!isNew && group.regexCounts.counts.size === 0) return undefined;
   if (group.regexTimer.isSet) return undefined;
   const nowMs = ctx.clock.nowMs();
   const last: ResolvedRegularExpression | undefined = group.regularExpressions.values().next().value;
-  const lastMs = last?.timestampMs ?? Number.NEGATIVE_INFINITY;
-  if (!ctx.config.resolvesRegexesEagerly && nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
-  const used = [...group.byRegex.countsAfter([before], after).keys()];
+  const lastResolvedMs = last?.timestampMs ?? Number.NEGATIVE_INFINITY;
+  if (!ctx.config.resolvesRegexesEagerly && nowMs <= lastResolvedMs + MIN_REFRESH_INTERVAL_MS) return undefined;
+  const subscribedRegexes = [...group.regexCounts.countsAfter([before], after).keys()];
   const isDue =
     isNew ||
-    used.length !== group.regularExpressions.size ||
-    (last?.version ?? 0) < ctx.metadata.newTopicsVersion ||
-    nowMs > lastMs + ctx.config.consumerRegexRefreshIntervalMs;
-  return isDue && used.length > 0 ? used : undefined;
+    subscribedRegexes.length !== group.regularExpressions.size ||
+    (last?.version ?? 0) < ctx.metadata.lastVersionWithNewTopics ||
+    nowMs > lastResolvedMs + ctx.config.consumerRegexRefreshIntervalMs;
+  return isDue && subscribedRegexes.length > 0 ? subscribedRegexes : undefined;
 }
 
 /**

@@ -16,8 +16,8 @@ const MAX_TOPIC_NAME_LENGTH = 249;
  * @param maxInputLength the length of the longest string to match. Above the topic name limit, the pattern limit
  *   shrinks in proportion.
  */
-export function compileTopicRegex(regex: string, longestName = MAX_TOPIC_NAME_LENGTH): RE2JS {
-  const maxLength = MAX_EXPANDED_LENGTH * Math.min(1, MAX_TOPIC_NAME_LENGTH / longestName);
+export function compileTopicRegex(regex: string, maxInputLength = MAX_TOPIC_NAME_LENGTH): RE2JS {
+  const maxLength = MAX_EXPANDED_LENGTH * Math.min(1, MAX_TOPIC_NAME_LENGTH / maxInputLength);
   const { RE2JS, RE2JSSyntaxException } = loadRe2js();
   try {
     if (regex.length > maxLength || expandedLength(regex) > maxLength)

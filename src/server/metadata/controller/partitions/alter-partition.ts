@@ -17,8 +17,8 @@ import {
 } from '../../partition-registration.ts';
 import { checkBrokerEpoch } from '../brokers.ts';
 import type { ControllerResult, ControllerState } from '../controller-state.ts';
-import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
-import { updatePartitions } from './partition-updates.ts';
+import { buildPartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
+import { generateLeaderAndIsrUpdates } from './partition-updates.ts';
 
 const FIRST_VERSION_WITH_BROKER_EPOCHS = 3;
 
@@ -33,7 +33,7 @@ interface IsrMember {
  * AlterPartition: a leader reports which replicas are in sync. Throws KafkaError STALE_BROKER_EPOCH; all other errors
  * are reported per partition.
  */
-export function decideAlterPartition(
+export function processAlterPartition(
   state: ControllerState,
   request: AlterPartitionRequest,
   apiVersion: number,
@@ -74,7 +74,7 @@ function alterPartition(
   if (partition === undefined) return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
   const error = validateAlterPartition(state, leaderId, partition, data, isr);
   if (error !== undefined) return { partitionIndex, errorCode: ErrorCode[error] };
-  const record = decidePartitionChange(state, electionConfig, partitionIndex, partition, {
+  const record = buildPartitionChange(state, electionConfig, partitionIndex, partition, {
     election: electionConfig.uncleanElection ? 'unclean' : 'online',
     isr: isr.map(({ brokerId }) => brokerId),
     leaderRecoveryState: data.leaderRecoveryState,
@@ -131,7 +131,7 @@ function isEligible(state: ControllerState, { brokerId, brokerEpoch }: IsrMember
 }
 
 /** AssignReplicasToDirs (KIP-858): a broker reports the log directories of its replicas. */
-export function decideAssignReplicasToDirs(
+export function processAssignReplicasToDirs(
   state: ControllerState,
   request: AssignReplicasToDirsRequest,
 ): ControllerResult<AssignReplicasToDirsResponseInput> {
@@ -150,7 +150,7 @@ export function decideAssignReplicasToDirs(
         if (partition === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION';
         if (!partition.replicas.includes(brokerId)) return 'NOT_LEADER_OR_FOLLOWER';
         const target = { directory: { brokerId, directoryId: id } };
-        const record = decidePartitionChange(state, electionConfig, partitionIndex, partition, target);
+        const record = buildPartitionChange(state, electionConfig, partitionIndex, partition, target);
         if (record !== undefined) records.push(record);
         if (broker.directories.length > 0 && !broker.directories.includes(id)) inOfflineDirectory.add(partition);
         return 'NONE';
@@ -166,7 +166,7 @@ export function decideAssignReplicasToDirs(
   }));
   if (inOfflineDirectory.size > 0) {
     const filter = (partition: PartitionRegistration): boolean => inOfflineDirectory.has(partition);
-    records.push(...updatePartitions(state, { removed: brokerId }, filter));
+    records.push(...generateLeaderAndIsrUpdates(state, { brokerToRemove: brokerId }, filter));
   }
   return { records, response: { directories } };
 }

@@ -8,7 +8,7 @@ import type { TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER } from '../../partition-registration.ts';
 import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
-import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
+import { buildPartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 import { forEachPartition } from './partition-updates.ts';
 
 const PREFERRED = 0;
@@ -21,7 +21,7 @@ type PartitionResult = NonNullable<TopicResult['partitionResult']>[number];
  * ElectLeaders for the named partitions or for all. A response for all partitions leaves out those that need no
  * election. Throws KafkaError INVALID_REQUEST for an unknown election type.
  */
-export function decideElectLeaders(
+export function processElectLeaders(
   state: ControllerState,
   request: ElectLeadersRequest,
 ): ControllerResult<ElectLeadersResponseInput> {
@@ -78,7 +78,7 @@ function electLeader(
     throw errorWithDefaultMessage('ELECTION_NOT_NEEDED');
   const isPreferred = electionType === PREFERRED;
   const election = isPreferred ? 'preferred' : 'unclean';
-  const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election });
+  const record = buildPartitionChange(state, electionConfig, partitionId, partition, { election });
   if (record !== undefined) return record;
   throw errorWithDefaultMessage(isPreferred ? 'PREFERRED_LEADER_NOT_AVAILABLE' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE');
 }
@@ -94,7 +94,7 @@ export function balanceLeaders(state: ControllerState, limit: number): MetadataR
     state,
     ({ leader, replicas }) => records.length < limit && leader !== replicas[0],
     (electionConfig, partitionId, partition) => {
-      const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election: 'preferred' });
+      const record = buildPartitionChange(state, electionConfig, partitionId, partition, { election: 'preferred' });
       if (record !== undefined) records.push(record);
     },
     state.image.imbalancedTopics(),
@@ -110,7 +110,7 @@ export function electUncleanLeaders(state: ControllerState, limit: number): Meta
     ({ leader }) => records.length < limit && leader === NO_LEADER,
     (electionConfig, partitionId, partition) => {
       if (!electionConfig.uncleanElection) return;
-      const record = decidePartitionChange(state, electionConfig, partitionId, partition, { election: 'unclean' });
+      const record = buildPartitionChange(state, electionConfig, partitionId, partition, { election: 'unclean' });
       if (record !== undefined) records.push(record);
     },
     state.image.imbalancedTopics(),

@@ -44,7 +44,7 @@ export interface PartitionTarget {
 type Change = MetadataRecordBody<'PartitionChangeRecord'>;
 
 /** The new state of the partition while it is being computed. */
-interface Plan {
+interface NextPartitionState {
   isr: readonly number[];
   replicas: readonly number[];
   removing: readonly number[];
@@ -72,7 +72,7 @@ export function topicElectionConfig(state: ControllerState, topic: TopicImage): 
  * whose new replicas are in sync, updates the eligible leader replicas (KIP-966), and elects a leader if one is missing
  * or requested. Behaves like Kafka's PartitionChangeBuilder.
  */
-export function decidePartitionChange(
+export function buildPartitionChange(
   state: ControllerState,
   electionConfig: TopicElectionConfig,
   partitionId: number,
@@ -87,32 +87,32 @@ export function decidePartitionChange(
     partitionChangeRecordVersion(metadataVersion),
   );
   const change = record.body;
-  const plan: Plan = {
+  const next: NextPartitionState = {
     isr: target.isr ?? partition.isr,
     replicas: target.replicas ?? partition.replicas,
     removing: target.removingReplicas ?? partition.removingReplicas,
     adding: target.addingReplicas ?? partition.addingReplicas,
     elr: partition.elr,
   };
-  completeReassignment(plan);
-  if (elrEnabled) updateElr(plan, partition, electionConfig.minIsr, target.uncleanShutdownReplicas ?? []);
+  completeReassignment(next);
+  if (elrEnabled) updateElr(next, partition, electionConfig.minIsr, target.uncleanShutdownReplicas ?? []);
   const isAcceptable = leaderAcceptor(state, partition, target.isAcceptableLeader);
-  elect(change, plan, partition, target.election ?? 'online', elrEnabled, isAcceptable);
+  elect(change, next, partition, target.election ?? 'online', elrEnabled, isAcceptable);
   // A new leader epoch tells the leader that replicas were removed.
-  if (change.leader === NO_LEADER_CHANGE && !partition.replicas.every((id) => plan.replicas.includes(id))) {
+  if (change.leader === NO_LEADER_CHANGE && !partition.replicas.every((id) => next.replicas.includes(id))) {
     change.leader = partition.leader;
   }
   const isUnclean = change.isr !== null;
-  if (isUnclean || !elrEnabled) plan.elr = [];
-  if (!sameList(plan.elr, partition.elr)) change.eligibleLeaderReplicas = [...plan.elr];
-  if (change.isr === null && (plan.isr.length > 0 || elrEnabled) && !sameList(plan.isr, partition.isr)) {
-    change.isr = [...plan.isr];
+  if (isUnclean || !elrEnabled) next.elr = [];
+  if (!sameList(next.elr, partition.elr)) change.eligibleLeaderReplicas = [...next.elr];
+  if (change.isr === null && (next.isr.length > 0 || elrEnabled) && !sameList(next.isr, partition.isr)) {
+    change.isr = [...next.isr];
   }
   if (elrEnabled) updateLastKnownLeader(change, partition);
-  if (supportsDirectoryAssignment(metadataVersion)) updateDirectories(state, change, plan, partition, target);
-  if (plan.replicas.length > 0 && !sameList(plan.replicas, partition.replicas)) change.replicas = [...plan.replicas];
-  if (!sameList(plan.removing, partition.removingReplicas)) change.removingReplicas = [...plan.removing];
-  if (!sameList(plan.adding, partition.addingReplicas)) change.addingReplicas = [...plan.adding];
+  if (supportsDirectoryAssignment(metadataVersion)) updateDirectories(state, change, next, partition, target);
+  if (next.replicas.length > 0 && !sameList(next.replicas, partition.replicas)) change.replicas = [...next.replicas];
+  if (!sameList(next.removing, partition.removingReplicas)) change.removingReplicas = [...next.removing];
+  if (!sameList(next.adding, partition.addingReplicas)) change.addingReplicas = [...next.adding];
   const recoveryState = target.leaderRecoveryState ?? partition.leaderRecoveryState;
   if (recoveryState !== partition.leaderRecoveryState) change.leaderRecoveryState = recoveryState;
   return isNoChange(change) ? undefined : record;
@@ -132,29 +132,34 @@ function leaderAcceptor(
 }
 
 /** Completes the reassignment when all new replicas are in sync; if the number of replicas shrinks, all must be in sync. */
-function completeReassignment(plan: Plan): void {
-  if (plan.removing.length === 0 && plan.adding.length === 0) return;
-  const isr = plan.isr.filter((id) => !plan.removing.includes(id));
-  const replicas = plan.replicas.filter((id) => !plan.removing.includes(id));
-  if (plan.removing.length > 0 && (isr.length === 0 || replicas.length === 0)) return;
-  if (!plan.adding.every((id) => isr.includes(id))) return;
-  const isShrinking = plan.adding.length < plan.removing.length;
+function completeReassignment(next: NextPartitionState): void {
+  if (next.removing.length === 0 && next.adding.length === 0) return;
+  const isr = next.isr.filter((id) => !next.removing.includes(id));
+  const replicas = next.replicas.filter((id) => !next.removing.includes(id));
+  if (next.removing.length > 0 && (isr.length === 0 || replicas.length === 0)) return;
+  if (!next.adding.every((id) => isr.includes(id))) return;
+  const isShrinking = next.adding.length < next.removing.length;
   if (isShrinking && !replicas.every((id) => isr.includes(id))) return;
-  plan.isr = isr;
-  plan.replicas = replicas;
-  plan.removing = [];
-  plan.adding = [];
+  next.isr = isr;
+  next.replicas = replicas;
+  next.removing = [];
+  next.adding = [];
 }
 
 /** Replicas that leave an ISR below min ISR stay eligible, unless they crashed or are no longer replicas. */
-function updateElr(plan: Plan, partition: PartitionRegistration, minIsr: number, unclean: readonly number[]): void {
-  if (plan.isr.length >= minIsr) {
-    plan.elr = [];
+function updateElr(
+  next: NextPartitionState,
+  partition: PartitionRegistration,
+  minIsr: number,
+  unclean: readonly number[],
+): void {
+  if (next.isr.length >= minIsr) {
+    next.elr = [];
     return;
   }
-  const candidates = new Set([...plan.elr, ...partition.isr]);
-  plan.elr = [...candidates]
-    .filter((id) => plan.replicas.includes(id) && !plan.isr.includes(id) && !unclean.includes(id))
+  const candidates = new Set([...next.elr, ...partition.isr]);
+  next.elr = [...candidates]
+    .filter((id) => next.replicas.includes(id) && !next.isr.includes(id) && !unclean.includes(id))
     .sort((a, b) => a - b);
 }
 
@@ -165,17 +170,17 @@ interface ElectionResult {
 
 function elect(
   change: Change,
-  plan: Plan,
+  next: NextPartitionState,
   partition: PartitionRegistration,
   election: Election,
   elrEnabled: boolean,
   isAcceptable: (id: number) => boolean,
 ): void {
-  const elected = chooseLeader(plan, partition, election, elrEnabled, isAcceptable);
+  const elected = chooseLeader(next, partition, election, elrEnabled, isAcceptable);
   if (elected.id === partition.leader) return;
-  if (plan.elr.includes(elected.id)) {
-    plan.isr = [elected.id];
-    plan.elr = plan.elr.filter((id) => id !== elected.id);
+  if (next.elr.includes(elected.id)) {
+    next.isr = [elected.id];
+    next.elr = next.elr.filter((id) => id !== elected.id);
   }
   change.leader = elected.id;
   if (!elected.isUnclean) return;
@@ -184,25 +189,25 @@ function elect(
 }
 
 function chooseLeader(
-  plan: Plan,
+  next: NextPartitionState,
   partition: PartitionRegistration,
   election: Election,
   elrEnabled: boolean,
   isAcceptable: (id: number) => boolean,
 ): ElectionResult {
   const isValid = (id: number): boolean =>
-    (plan.isr.includes(id) || (plan.isr.length === 0 && plan.elr.includes(id))) && isAcceptable(id);
-  const preferred = plan.replicas[0] ?? NO_LEADER;
+    (next.isr.includes(id) || (next.isr.length === 0 && next.elr.includes(id))) && isAcceptable(id);
+  const preferred = next.replicas[0] ?? NO_LEADER;
   if (election === 'preferred' && isValid(preferred)) return { id: preferred, isUnclean: false };
   if (isValid(partition.leader)) return { id: partition.leader, isUnclean: false };
-  const online = plan.replicas.find(isValid);
+  const online = next.replicas.find(isValid);
   if (online !== undefined) return { id: online, isUnclean: false };
   const [lastKnown] = partition.lastKnownElr;
-  const mayUseLastKnown = elrEnabled && plan.isr.length === 0 && plan.elr.length === 0;
+  const mayUseLastKnown = elrEnabled && next.isr.length === 0 && next.elr.length === 0;
   if (mayUseLastKnown && partition.lastKnownElr.length === 1 && lastKnown !== undefined && isAcceptable(lastKnown)) {
     return { id: lastKnown, isUnclean: true };
   }
-  const unclean = election === 'unclean' ? plan.replicas.find(isAcceptable) : undefined;
+  const unclean = election === 'unclean' ? next.replicas.find(isAcceptable) : undefined;
   return unclean === undefined ? { id: NO_LEADER, isUnclean: false } : { id: unclean, isUnclean: true };
 }
 
@@ -215,12 +220,12 @@ function updateLastKnownLeader(change: Change, partition: PartitionRegistration)
 function updateDirectories(
   state: ControllerState,
   change: Change,
-  plan: Plan,
+  next: NextPartitionState,
   partition: PartitionRegistration,
   target: PartitionTarget,
 ): void {
-  if (plan.replicas.length === 0) return;
-  const directories = plan.replicas.map((id) => {
+  if (next.replicas.length === 0) return;
+  const directories = next.replicas.map((id) => {
     if (target.directory?.brokerId === id) return target.directory.directoryId;
     return partition.directories[partition.replicas.indexOf(id)] ?? defaultDirectory(state.image, id);
   });

@@ -6,15 +6,15 @@ import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER, type PartitionRegistration } from '../../partition-registration.ts';
 import { brokerRegistrationChangeVersion } from '../../record-versions.ts';
 import { type ControllerState, isBrokerActive, isElrEnabled } from '../controller-state.ts';
-import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
+import { buildPartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 
 interface BrokerUpdate {
   /** This broker leaves every ISR and leads no partition any more. */
-  readonly removed?: number;
+  readonly brokerToRemove?: number;
   /** This broker may lead from now on, although it is not active in the image yet. */
-  readonly added?: number;
+  readonly brokerToAdd?: number;
   /** This broker came back after a crash: it leaves every ISR and ELR and leads no partition any more. */
-  readonly crashed?: number;
+  readonly brokerWithUncleanShutdown?: number;
 }
 
 type PartitionFilter = (partition: PartitionRegistration) => boolean;
@@ -35,20 +35,20 @@ export function registrationChange(
 }
 
 /** Updates ISR, ELR and leader of all partitions that match the filter. */
-export function updatePartitions(
+export function generateLeaderAndIsrUpdates(
   state: ControllerState,
   update: BrokerUpdate,
   filter: PartitionFilter,
 ): MetadataRecord[] {
-  const isRemoved = (id: number): boolean => id === update.removed || id === update.crashed;
+  const isRemoved = (id: number): boolean => id === update.brokerToRemove || id === update.brokerWithUncleanShutdown;
   const isAcceptableLeader = (id: number): boolean =>
-    !isRemoved(id) && (id === update.added || isBrokerActive(state.image, id));
+    !isRemoved(id) && (id === update.brokerToAdd || isBrokerActive(state.image, id));
   const records: MetadataRecord[] = [];
   forEachPartition(state, filter, (electionConfig, partitionId, partition) => {
-    const record = decidePartitionChange(state, electionConfig, partitionId, partition, {
+    const record = buildPartitionChange(state, electionConfig, partitionId, partition, {
       election: electionConfig.uncleanElection ? 'unclean' : 'online',
       isr: partition.isr.filter((id) => !isRemoved(id)),
-      uncleanShutdownReplicas: update.crashed === undefined ? [] : [update.crashed],
+      uncleanShutdownReplicas: update.brokerWithUncleanShutdown === undefined ? [] : [update.brokerWithUncleanShutdown],
       isAcceptableLeader,
     });
     if (record !== undefined) records.push(record);
@@ -85,20 +85,20 @@ const inIsr =
 
 /** Fences a broker whose session has expired or that asked for it. */
 export function fenceBroker(state: ControllerState, id: number, epoch: number): MetadataRecord[] {
-  const records = updatePartitions(state, { removed: id }, inIsr(id));
+  const records = generateLeaderAndIsrUpdates(state, { brokerToRemove: id }, inIsr(id));
   return [...records, registrationChange(id, epoch, { fenced: 1 })];
 }
 
 /** Unfences a broker. It can then lead partitions that have no leader. */
 export function unfenceBroker(state: ControllerState, id: number, epoch: number): MetadataRecord[] {
-  const records = updatePartitions(state, { added: id }, ({ leader }) => leader === NO_LEADER);
+  const records = generateLeaderAndIsrUpdates(state, { brokerToAdd: id }, ({ leader }) => leader === NO_LEADER);
   return [registrationChange(id, epoch, { fenced: -1 }), ...records];
 }
 
 /** Moves leaderships away from a broker that wants to stop. */
 export function startControlledShutdown(state: ControllerState, id: number, epoch: number): MetadataRecord[] {
   const isAlreadyShuttingDown = state.image.brokers.get(id)?.inControlledShutdown ?? false;
-  const records = updatePartitions(state, { removed: id }, inIsr(id));
+  const records = generateLeaderAndIsrUpdates(state, { brokerToRemove: id }, inIsr(id));
   return isAlreadyShuttingDown ? records : [registrationChange(id, epoch, { inControlledShutdown: 1 }), ...records];
 }
 
@@ -106,7 +106,11 @@ export function startControlledShutdown(state: ControllerState, id: number, epoc
 export function unregisterBroker(state: ControllerState, id: number, epoch: number): MetadataRecord[] {
   const isInIsr = inIsr(id);
   return [
-    ...updatePartitions(state, { removed: id }, (partition) => isInIsr(partition) || partition.elr.includes(id)),
+    ...generateLeaderAndIsrUpdates(
+      state,
+      { brokerToRemove: id },
+      (partition) => isInIsr(partition) || partition.elr.includes(id),
+    ),
     metadataRecord('UnregisterBrokerRecord', { brokerId: id, brokerEpoch: epoch }),
   ];
 }
@@ -118,8 +122,13 @@ export function handlePreviousIncarnation(
   wasCleanShutdown: boolean,
 ): MetadataRecord[] {
   const isInIsr = inIsr(id);
-  if (!isElrEnabled(state.image) || wasCleanShutdown) return updatePartitions(state, { removed: id }, isInIsr);
-  return updatePartitions(state, { crashed: id }, (partition) => isInIsr(partition) || partition.elr.includes(id));
+  if (!isElrEnabled(state.image) || wasCleanShutdown)
+    return generateLeaderAndIsrUpdates(state, { brokerToRemove: id }, isInIsr);
+  return generateLeaderAndIsrUpdates(
+    state,
+    { brokerWithUncleanShutdown: id },
+    (partition) => isInIsr(partition) || partition.elr.includes(id),
+  );
 }
 
 /** Handles failed directories: the broker no longer leads partitions that have their replica there. */
@@ -132,7 +141,7 @@ export function handleDirectoriesOffline(
   const directories = state.image.brokers.get(id)?.directories ?? [];
   const newlyOffline = directories.filter((directory) => offline.includes(directory));
   if (newlyOffline.length === 0) return [];
-  const records = updatePartitions(state, { removed: id }, (partition) =>
+  const records = generateLeaderAndIsrUpdates(state, { brokerToRemove: id }, (partition) =>
     partition.directories.some((directory) => newlyOffline.includes(directory)),
   );
   const logDirs = directories.filter((directory) => !offline.includes(directory));

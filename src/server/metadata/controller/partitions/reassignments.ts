@@ -12,10 +12,10 @@ import type { MetadataRecord } from '../../metadata-record.ts';
 import { isReassigning, type PartitionRegistration } from '../../partition-registration.ts';
 import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 import { checkManualAssignment } from '../topics/new-partitions.ts';
-import { decidePartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
+import { buildPartitionChange, type TopicElectionConfig, topicElectionConfig } from './partition-change.ts';
 
 /** AlterPartitionReassignments (KIP-455): starts or changes a reassignment; `replicas` null cancels it. */
-export function decideAlterPartitionReassignments(
+export function processAlterPartitionReassignments(
   state: ControllerState,
   request: AlterPartitionReassignmentsRequest,
 ): ControllerResult<AlterPartitionReassignmentsResponseInput> {
@@ -83,7 +83,7 @@ function cancel(
     }
     isr = [first];
   }
-  return decidePartitionChange(state, electionConfig, partitionId, partition, {
+  return buildPartitionChange(state, electionConfig, partitionId, partition, {
     election: electionConfig.uncleanElection ? 'unclean' : 'online',
     isr,
     replicas,
@@ -114,7 +114,7 @@ function reassign(
   // when the new target adds none; a replica can then be both added and removed, and the reassignment never ends.
   const isOriginal = (id: number): boolean => partition.replicas.includes(id) && !partition.addingReplicas.includes(id);
   const adding = target.filter((id) => !isOriginal(id)).sort(ascending);
-  return decidePartitionChange(state, electionConfig, partitionId, partition, {
+  return buildPartitionChange(state, electionConfig, partitionId, partition, {
     replicas: [...target, ...removing],
     removingReplicas: removing,
     addingReplicas: adding,

@@ -30,7 +30,7 @@ const { ANY, MATCH } = AclPattern;
 const MAX_DELETIONS = 10_000;
 
 /** CreateAcls: an entry that already exists is reported as a success and not written again. */
-export function decideCreateAcls(
+export function processCreateAcls(
   state: ControllerState,
   request: CreateAclsRequest,
 ): ControllerResult<CreateAclsResponseInput> {
@@ -109,7 +109,7 @@ export function hasUnknownElements(acl: Filter | Creation): boolean {
 }
 
 /** DeleteAcls: removes every entry that matches a filter. */
-export function decideDeleteAcls(
+export function processDeleteAcls(
   state: ControllerState,
   request: DeleteAclsRequest,
 ): ControllerResult<DeleteAclsResponseInput> {

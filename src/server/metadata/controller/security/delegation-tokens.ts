@@ -17,7 +17,7 @@ import {
   tokenHmac,
   tokenPrincipalFields,
 } from '../../../../common/security/delegation-tokens.ts';
-import { type KafkaPrincipal, principalText } from '../../../../common/security/principal.ts';
+import { formatPrincipal, type KafkaPrincipal } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../configs/broker-config.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { DelegationTokenData } from '../../security-image.ts';
@@ -60,7 +60,7 @@ function isExpired(token: DelegationTokenData, nowMs: number): boolean {
 }
 
 function mayRenew({ owner, renewers }: DelegationTokenData, principal: KafkaPrincipal): boolean {
-  return owner === principalText(principal) || renewers.includes(principalText(principal));
+  return owner === formatPrincipal(principal) || renewers.includes(formatPrincipal(principal));
 }
 
 function errorResult(errorCode: number): ControllerResult<TokenExpiry> {
@@ -75,7 +75,7 @@ function expireAfter(token: DelegationTokenData, nowMs: number, durationMs: numb
   };
 }
 
-export function decideCreateToken(
+export function processCreateToken(
   state: ControllerState,
   request: CreateDelegationTokenRequest,
   requester: KafkaPrincipal,
@@ -107,8 +107,8 @@ export function decideCreateToken(
   );
   const tokenId = randomUuid(random);
   const record = metadataRecord('DelegationTokenRecord', {
-    owner: principalText(owner),
-    requester: principalText(requester),
+    owner: formatPrincipal(owner),
+    requester: formatPrincipal(requester),
     renewers: request.renewers.map(({ principalName }) => `User:${principalName}`),
     issueTimestamp: nowMs,
     maxTimestamp,

@@ -19,7 +19,7 @@ import { addRecords, apiError, type ControllerResult, type ControllerState } fro
 export type QuotaAlterations = AlterClientQuotasRequest & { readonly resolvableHosts?: ReadonlySet<string> };
 
 /** AlterClientQuotas (KIP-546): an entity gets all of its changes or none. */
-export function decideAlterClientQuotas(
+export function processAlterClientQuotas(
   state: ControllerState,
   request: QuotaAlterations,
 ): ControllerResult<AlterClientQuotasResponseInput> {
@@ -102,7 +102,7 @@ const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 16_384;
 
 /** AlterUserScramCredentials (KIP-554): a request may name each user only once. */
-export function decideAlterUserScramCredentials(
+export function processAlterUserScramCredentials(
   state: ControllerState,
   request: AlterUserScramCredentialsRequest,
 ): ControllerResult<AlterUserScramCredentialsResponseInput> {
@@ -110,12 +110,12 @@ export function decideAlterUserScramCredentials(
   for (const { name } of [...request.deletions, ...request.upsertions]) counts.set(name, (counts.get(name) ?? 0) + 1);
   const records: MetadataRecord[] = [];
   const results: NonNullable<AlterUserScramCredentialsResponseInput['results']>[number][] = [];
-  const change = (name: string, decide: () => MetadataRecord): void => {
+  const change = (name: string, buildRecord: () => MetadataRecord): void => {
     const count = counts.get(name);
     if (count === undefined) return;
     counts.delete(name);
     try {
-      const record = decide();
+      const record = buildRecord();
       if (count > 1) {
         const message = 'A user credential cannot be altered twice in the same request';
         throw new KafkaError('DUPLICATE_RESOURCE', message);

@@ -68,7 +68,7 @@ export interface PartitionCreations extends CreatePartitionsRequest, ControllerM
 }
 
 /** CreatePartitions: each topic succeeds or fails separately. */
-export function decideCreatePartitions(
+export function processCreatePartitions(
   state: ControllerState,
   request: PartitionCreations,
 ): ControllerResult<CreatePartitionsResponseInput> {

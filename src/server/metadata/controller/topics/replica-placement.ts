@@ -20,7 +20,10 @@ export class ReplicaPlacer {
   constructor(random: Random, brokers: readonly BrokerRegistration[]) {
     this.#random = random;
     for (const broker of brokers) {
-      const rack = getOrInsert(this.#racks, broker.rack, () => ({ unfenced: new Ring(), fenced: new Ring() }));
+      const rack = getOrInsert(this.#racks, broker.rack, () => ({
+        unfenced: new BrokerList(),
+        fenced: new BrokerList(),
+      }));
       (broker.fenced ? rack.fenced : rack.unfenced).add(broker.id);
     }
     for (const rack of this.#racks.values()) {
@@ -116,12 +119,12 @@ function hasUncordonedDirectory(broker: BrokerRegistration): boolean {
 }
 
 interface Rack {
-  readonly unfenced: Ring;
-  readonly fenced: Ring;
+  readonly unfenced: BrokerList;
+  readonly fenced: BrokerList;
 }
 
 /** The brokers of a rack in a circle. Each epoch visits all of them and starts one broker later than the epoch before. */
-class Ring {
+class BrokerList {
   readonly #brokers: number[] = [];
   #index = 0;
   #offset = 0;

@@ -19,7 +19,7 @@ import { RESOURCE_TOPIC } from '../../metadata-image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import { partitionToRecord } from '../../partition-registration.ts';
 import { checkTopicName, hasCollisionCharacters, unifyCollisionCharacters } from '../../topic-name.ts';
-import { decideConfigChange } from '../config-changes.ts';
+import { configChangeRecords } from '../config-changes.ts';
 import {
   addRecords,
   apiError,
@@ -65,7 +65,7 @@ const MAX_PARTITIONS_PER_REQUEST = 10_000;
  * many partitions in total.
  * @param isForwarded true when a broker has already checked the request
  */
-export function decideCreateTopics(
+export function processCreateTopics(
   state: ControllerState,
   request: TopicCreations,
   isForwarded: boolean,
@@ -149,7 +149,7 @@ function createTopic(
   checkNewName(state, topic.name);
   const configs = creationConfigs(topic);
   const changes = [...configs].map(([name, value]) => ({ name, value }));
-  const configRecords = decideConfigChange(state, RESOURCE_TOPIC, topic.name, { changes, isNew: true, isForwarded });
+  const configRecords = configChangeRecords(state, RESOURCE_TOPIC, topic.name, { changes, isNew: true, isForwarded });
   const assignments = topic.assignments.length > 0 ? manualAssignments(state, topic) : placedAssignments(state, topic);
   const topicId = randomUuid(state.random);
   const records: MetadataRecord[] = [metadataRecord('TopicRecord', { name: topic.name, topicId }), ...configRecords];
@@ -270,7 +270,7 @@ function responseConfigs(
  * DeleteTopics by name or by id. Throws KafkaError TOPIC_DELETION_DISABLED (INVALID_REQUEST before version 3) when
  * delete.topic.enable is false.
  */
-export function decideDeleteTopics(
+export function processDeleteTopics(
   state: ControllerState,
   request: TopicDeletions,
   apiVersion: number,

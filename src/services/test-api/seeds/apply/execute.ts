@@ -78,8 +78,8 @@ export async function executeSeedPlan(
     return [...undoLog.records.values()].reduce((sum, count) => sum + count, 0);
   } catch (error) {
     if (session.isEnded) throw error;
-    const remainder = await undoLog.rollBack(session, client, plan);
-    if (remainder === undefined || !(error instanceof KafkaError)) throw error;
-    throw new PartialSeedError(error.errorName, `${error.message}; ${remainder}`, { cause: error });
+    const notRolledBack = await undoLog.rollBack(session, client, plan);
+    if (notRolledBack === undefined || !(error instanceof KafkaError)) throw error;
+    throw new PartialSeedError(error.errorName, `${error.message}; ${notRolledBack}`, { cause: error });
   }
 }

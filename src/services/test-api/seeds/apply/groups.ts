@@ -8,7 +8,7 @@ import { partitionName, type TopicPartition } from '../../../../common/base/topi
 import { unknownNameHint } from '../parse/field.ts';
 import { checkPartition, type ParsedGroup } from '../parse/parse.ts';
 import { seedError } from '../parse/source-location.ts';
-import type { KnownTopic } from './topics.ts';
+import type { ResolvedTopic } from './topics.ts';
 
 /** The range that a seed's relative offsets refer to: its own records, or the existing ones when it writes none. */
 export interface SeedOffsetRange {
@@ -45,7 +45,7 @@ export async function checkNoMembers(client: KafkaClient, groups: readonly Parse
  */
 export function resolveOffsets(
   group: ParsedGroup,
-  topics: ReadonlyMap<string, KnownTopic>,
+  topics: ReadonlyMap<string, ResolvedTopic>,
   ranges: ReadonlyMap<string, SeedOffsetRange>,
 ): GroupCommit {
   const offsets = group.offsets.flatMap((seedOffset) => {

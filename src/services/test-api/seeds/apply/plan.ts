@@ -17,7 +17,7 @@ import type { SeedProgress, SeedResources } from '../store/seed-store.ts';
 import { checkNoMembers, type GroupCommit, resolveOffsets, type SeedOffsetRange } from './groups.ts';
 import { checkRecords, type TopicWrite } from './records.ts';
 import { needsRegistry, registerSchemas, type SeedRecordSource, withRegistryIf } from './schemas.ts';
-import { checkTopicMatches, findTopics, type KnownTopic, validateCreation } from './topics.ts';
+import { checkTopicMatches, findTopics, type ResolvedTopic, validateCreation } from './topics.ts';
 
 /** A seed's record counts, by topic and partition. */
 export type SeedRecordCounts = ReadonlyMap<string, readonly number[]>;
@@ -28,7 +28,7 @@ export interface PlanOptions {
   /** An interrupted seeding to resume. The records that it wrote are skipped. */
   readonly resumeFrom?: SeedProgress | undefined;
   /** True to write no records to a topic that has some. */
-  readonly fillsOnlyEmpty?: boolean;
+  readonly skipsNonEmptyTopics?: boolean;
   /** True when the caller has just restored the topics' partitions and configs. */
   readonly skipsTopicCheck?: boolean;
   /** The result of {@link checkSeedRecords}, when the caller has just validated the seed against these topics. */
@@ -40,7 +40,7 @@ export interface SeedPlan {
   readonly options: PlanOptions;
   readonly progress: SeedProgress;
   /** The topics that are written, as they are or will be. */
-  readonly topics: readonly KnownTopic[];
+  readonly topics: readonly ResolvedTopic[];
   /** The current offset ranges, by `topic-partition`. */
   readonly currentRanges: ReadonlyMap<string, SeedOffsetRange>;
   readonly writes: readonly TopicWrite[];
@@ -52,7 +52,7 @@ export interface SeedPlan {
 
 export async function readOffsetRanges(
   client: KafkaClient,
-  topics: readonly KnownTopic[],
+  topics: readonly ResolvedTopic[],
 ): Promise<Map<string, SeedOffsetRange>> {
   const partitions = topics.flatMap(({ name: topic, partitions: length }) =>
     Array.from({ length }, (_, partition) => ({ topic, partition })),
@@ -67,16 +67,16 @@ export async function readOffsetRanges(
 
 /** Returns the records still to write, and sets the topic's `ranges` to the offsets of the seed's records. */
 export function missingRecords(
-  { name }: KnownTopic,
+  { name }: ResolvedTopic,
   counts: readonly number[],
   ranges: Map<string, SeedOffsetRange>,
-  { resumeFrom, fillsOnlyEmpty = false }: PlanOptions,
-): Pick<TopicWrite, 'counts' | 'skips' | 'hasExistingRecords'> | undefined {
+  { resumeFrom, skipsNonEmptyTopics = false }: PlanOptions,
+): Pick<TopicWrite, 'counts' | 'skipCounts' | 'hasExistingRecords'> | undefined {
   const currentRanges = counts.map((_, i) => ranges.get(partitionName(name, i)) ?? { first: 0, end: 0 });
   const hasExistingRecords = currentRanges.some(({ first, end }) => end > first);
-  const isAlreadyPopulated = hasExistingRecords && (fillsOnlyEmpty || resumeFrom?.filled?.includes(name) === true);
+  const isAlreadyPopulated = hasExistingRecords && (skipsNonEmptyTopics || resumeFrom?.filled?.includes(name) === true);
   if (isAlreadyPopulated || counts.every((count) => count === 0)) return undefined;
-  const skips = currentRanges.map(({ first: start, end }, i) => {
+  const skipCounts = currentRanges.map(({ first: start, end }, i) => {
     const count = counts[i] ?? 0;
     // The records of the last attempt may have been rolled back or cleared.
     const first =
@@ -84,7 +84,7 @@ export function missingRecords(
     ranges.set(partitionName(name, i), { first, end: first + count });
     return Math.min(count, end - first);
   });
-  return skips.some((skip, i) => skip !== counts[i]) ? { counts, skips, hasExistingRecords } : undefined;
+  return skipCounts.some((skip, i) => skip !== counts[i]) ? { counts, skipCounts, hasExistingRecords } : undefined;
 }
 
 /** Validates all records against the existing or planned topics. Throws KafkaError with the location in the seed. */
@@ -92,7 +92,7 @@ export async function checkSeedRecords(
   { clock }: TestApiSession,
   source: SeedRecordSource,
   topics: readonly ParsedTopic[],
-  knownTopics: ReadonlyMap<string, KnownTopic>,
+  knownTopics: ReadonlyMap<string, ResolvedTopic>,
   warnings = new SeedWarnings(),
 ): Promise<SeedRecordCounts> {
   const counts = new Map<string, number[]>();

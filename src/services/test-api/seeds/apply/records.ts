@@ -23,7 +23,7 @@ import type { ParsedSeedRecord } from '../parse/records.ts';
 import { RECORDS_PER_CHUNK } from '../parse/records-file.ts';
 import { messageAt, type SeedWarnings, type SourceLocation, seedError } from '../parse/source-location.ts';
 import type { SeedRecordSource } from './schemas.ts';
-import type { KnownTopic } from './topics.ts';
+import type { ResolvedTopic } from './topics.ts';
 
 /** Upper bounds for the encoding overhead. */
 const BATCH_OVERHEAD_BYTES = 100;
@@ -36,21 +36,21 @@ const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 /** The records of a topic that are to be written. */
 export interface TopicWrite {
   readonly parsed: ParsedTopic;
-  readonly topic: KnownTopic;
+  readonly topic: ResolvedTopic;
   /** For each partition: the number of the seed's records. */
   readonly counts: readonly number[];
   /** For each partition: how many of them an earlier attempt has written. */
-  readonly skips: readonly number[];
+  readonly skipCounts: readonly number[];
   readonly hasExistingRecords: boolean;
 }
 
 /** The value of a numeric limit config; Infinity when it is not set. */
-function limitOf({ effectiveConfigs }: KnownTopic, name: string): number {
+function limitOf({ effectiveConfigs }: ResolvedTopic, name: string): number {
   return Number(effectiveConfigs.get(name) ?? Number.POSITIVE_INFINITY);
 }
 
 /** The smaller of the two limits of a batch. */
-function batchLimitOf(topic: KnownTopic): { readonly name: string; readonly bytes: number } {
+function batchLimitOf(topic: ResolvedTopic): { readonly name: string; readonly bytes: number } {
   const name =
     limitOf(topic, 'segment.bytes') < limitOf(topic, 'max.message.bytes') ? 'segment.bytes' : 'max.message.bytes';
   return { name, bytes: limitOf(topic, name) };
@@ -66,7 +66,7 @@ function contentBytes({ key, value, headers }: ParsedSeedRecord): number {
  * A record above half the limit is sent in its own batch. Broker-side compression slightly enlarges incompressible
  * data.
  */
-function sizeProblem({ key, value, headers }: ParsedSeedRecord, topic: KnownTopic): string | undefined {
+function sizeProblem({ key, value, headers }: ParsedSeedRecord, topic: ResolvedTopic): string | undefined {
   const limit = batchLimitOf(topic);
   const batch = new BatchBuilder();
   batch.append(0, key, value, headers);
@@ -82,7 +82,7 @@ function sizeProblem({ key, value, headers }: ParsedSeedRecord, topic: KnownTopi
 }
 
 /** Returns a function that finds the problem of a record. */
-function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedSeedRecord) => string | undefined {
+function createRecordValidator(topic: ResolvedTopic, nowMs: number): (record: ParsedSeedRecord) => string | undefined {
   const needsKeys = topic.effectiveConfigs.get('cleanup.policy')?.includes('compact') === true;
   const usesLogAppendTime = topic.effectiveConfigs.get('message.timestamp.type') === 'LogAppendTime';
   const limitsMs = {
@@ -90,7 +90,7 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedSeedRecord)
     after: limitOf(topic, 'message.timestamp.after.max.ms'),
   };
   const safeBytes = batchLimitOf(topic).bytes / 2 - BATCH_OVERHEAD_BYTES;
-  const timeProblem = (record: ParsedSeedRecord): string | undefined => {
+  const timestampProblem = (record: ParsedSeedRecord): string | undefined => {
     const timestampMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
     // An exported records file has a timestamp on every line, so with LogAppendTime these are ignored.
     if (timestampMs === undefined || (usesLogAppendTime && record.isFromFile)) return undefined;
@@ -104,12 +104,12 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedSeedRecord)
   };
   return (record) => {
     if (needsKeys && record.key === null) return `${topic.name} is compacted, so each record needs a key`;
-    return timeProblem(record) ?? (contentBytes(record) <= safeBytes ? undefined : sizeProblem(record, topic));
+    return timestampProblem(record) ?? (contentBytes(record) <= safeBytes ? undefined : sizeProblem(record, topic));
   };
 }
 
 /** Deterministic, so that group offsets can refer to the records and an interrupted seeding can resume. */
-function partitionerOf({ partitions }: KnownTopic): (record: ParsedSeedRecord) => number {
+function partitionerOf({ partitions }: ResolvedTopic): (record: ParsedSeedRecord) => number {
   let keyless = 0;
   return ({ partition, key }) =>
     partition ?? (key ? partitionOfKey(key, 0, key.length, partitions) : keyless++ % partitions);
@@ -119,7 +119,7 @@ function partitionerOf({ partitions }: KnownTopic): (record: ParsedSeedRecord) =
  * Describes a `min.insync.replicas` above the replication factor. Older brokers reject such writes; Apache Kafka 4 and
  * ottla cap the minimum.
  */
-function replicaProblem(topic: KnownTopic): string | undefined {
+function replicaProblem(topic: ResolvedTopic): string | undefined {
   const { name, replicationFactor: replicas } = topic;
   const minimum = Number(topic.effectiveConfigs.get('min.insync.replicas') ?? 1);
   return replicas > 0 && minimum > replicas
@@ -131,18 +131,18 @@ function replicaProblem(topic: KnownTopic): string | undefined {
 export async function checkRecords(
   source: SeedRecordSource,
   parsed: ParsedTopic,
-  topic: KnownTopic,
+  topic: ResolvedTopic,
   nowMs: number,
   warnings: SeedWarnings,
 ): Promise<number[]> {
   const counts = new Array<number>(topic.partitions).fill(0);
-  const [problemOf, partitionOf] = [checkerOf(topic, nowMs), partitionerOf(topic)];
+  const [problemOf, partitionOf] = [createRecordValidator(topic, nowMs), partitionerOf(topic)];
   for await (const records of source(parsed, { warnings })) {
     for (const record of records) {
       checkPartition(topic.name, record, topic.partitions);
       const problem = problemOf(record);
       if (problem !== undefined) throw seedError(record.location, `: ${problem}`);
-      if (record.hasSuspectUnit) warnOfUnit(record, warnings);
+      if (record.hasSuspectUnit) warnOfTimestampUnit(record, warnings);
       if (record.timeWarning !== undefined && warnings.accepts(`time ${topic.name}`))
         warnings.add(messageAt(record.location, `: ${record.timeWarning}`), `time ${topic.name}`);
       const partition = partitionOf(record);
@@ -158,7 +158,7 @@ export async function checkRecords(
   return counts;
 }
 
-function warnOfUnit({ timestampMs = 0, location }: ParsedSeedRecord, warnings: SeedWarnings): void {
+function warnOfTimestampUnit({ timestampMs = 0, location }: ParsedSeedRecord, warnings: SeedWarnings): void {
   const unit = guessTimestampUnit(String(timestampMs));
   const kind = `${unit} ${location.topic}`;
   if (unit === undefined || !warnings.accepts(kind)) return;
@@ -220,7 +220,7 @@ class Sender {
   /** Records without a timestamp get consecutive milliseconds up to now, which keeps their order across partitions. */
   async #send(producer: Producer, source: SeedRecordSource, write: TopicWrite, nowMs: number): Promise<void> {
     const { parsed, topic, counts } = write;
-    const skips = [...write.skips];
+    const skips = [...write.skipCounts];
     const inFlight = counts.map((): SourceLocation[] => []);
     this.#inFlight.set(topic.name, inFlight);
     // Appends to a non-empty topic cannot be rolled back, so they wait until all earlier writes have succeeded.
@@ -228,7 +228,7 @@ class Sender {
     const partitionOf = partitionerOf(topic);
     const earliestMs = nowMs - Math.floor(limitOf(topic, 'message.timestamp.before.max.ms') / 2);
     let nextMs = nowMs - counts.reduce((sum, count) => sum + count, 0);
-    for await (const records of source(parsed, { isChecked: true })) {
+    for await (const records of source(parsed, { isValidated: true })) {
       for (const record of records) {
         const { key, value, headers, relativeMs, location } = record;
         const partition = partitionOf(record);

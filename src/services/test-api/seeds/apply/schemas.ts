@@ -51,7 +51,7 @@ async function register(
       const response = await registry.handle({ ...request, isForwarded: false });
       return { status: response.status, json: parseObject(response.body) ?? {} };
     };
-    const change = async (method: string, path: string, body: object) => {
+    const sendOrThrow = async (method: string, path: string, body: object) => {
       const { status, json } = await send(method, path, body);
       if (status === 200) return json;
       const errorName = status >= 500 ? 'BROKER_NOT_AVAILABLE' : 'INVALID_REQUEST';
@@ -59,7 +59,7 @@ async function register(
     };
     const name = encodeURIComponent(subject);
     const level = compatibility && (await send('GET', `/config/${name}`)).json['compatibilityLevel'];
-    if (compatibility?.toUpperCase() !== level) await change('PUT', `/config/${name}`, { compatibility });
+    if (compatibility?.toUpperCase() !== level) await sendOrThrow('PUT', `/config/${name}`, { compatibility });
     const pinned = references.map((reference) => ({
       ...reference,
       version: reference.version ?? versions.get(reference.subject) ?? -1,
@@ -67,7 +67,7 @@ async function register(
     const legacyMatch = legacyType && registry.subjects.find(subject, { type: legacyType, text, references: pinned });
     const schemaType = legacyMatch && (await legacyMatch.catch(() => undefined)) ? legacyType : type;
     const body = { schema: text, references: pinned, schemaType };
-    const { id, version } = await change('POST', `/subjects/${name}/versions`, body);
+    const { id, version } = await sendOrThrow('POST', `/subjects/${name}/versions`, body);
     versions.set(subject, Number(version));
     ids.push(Number(id));
   }

@@ -33,14 +33,14 @@ import type { SeededTopicSpec } from '../store/seed-store.ts';
 const MAX_ROUNDS = 5;
 
 /** A topic as it is, or as it will be when it is created. */
-export interface KnownTopic extends SeededTopicSpec {
+export interface ResolvedTopic extends SeededTopicSpec {
   readonly exists: boolean;
   /** All configs, also the broker's defaults. */
   readonly effectiveConfigs: ReadonlyMap<string, string | null>;
 }
 
 /** The topics among the names that exist. */
-export async function findTopics(client: KafkaClient, names: readonly string[]): Promise<Map<string, KnownTopic>> {
+export async function findTopics(client: KafkaClient, names: readonly string[]): Promise<Map<string, ResolvedTopic>> {
   const nameSet = new Set(names);
   const current = (await listTopics(client)).map(({ name }) => name).filter((name) => nameSet.has(name));
   if (current.length === 0) return new Map();
@@ -50,7 +50,7 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
     describeTopics(client, current).then(unwrapResults),
     describeConfigs(client, resources),
   ]);
-  const topics = described.map(({ resource: { name }, error, entries }): KnownTopic => {
+  const topics = described.map(({ resource: { name }, error, entries }): ResolvedTopic => {
     if (error !== undefined) throw error;
     const { partitions = [] } = descriptions.get(name) ?? {};
     const overrides = entries.filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
@@ -67,7 +67,7 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
  * Throws KafkaError TOPIC_ALREADY_EXISTS when an existing topic has other partitions, replicas or configs. Configs are
  * compared by value: a broker reports `0.50` as `0.5`.
  */
-export function checkTopicMatches(topic: ParsedTopic, found: KnownTopic): void {
+export function checkTopicMatches(topic: ParsedTopic, found: ResolvedTopic): void {
   const counts = (['partitions', 'replicationFactor'] as const).flatMap((name) =>
     (topic[name] ?? found[name]) === found[name] ? [] : `${name} ${found[name]}, and the seed has ${topic[name]}`,
   );
@@ -94,7 +94,7 @@ export async function validateCreation(
   client: KafkaClient,
   topics: readonly NewSeedTopic[],
   requestName = (name: string) => name,
-): Promise<KnownTopic[]> {
+): Promise<ResolvedTopic[]> {
   if (topics.length === 0) return [];
   const creatable = topics.map(({ name, partitions = -1, replicationFactor = -1, configs }) => ({
     ...{ name: requestName(name), numPartitions: partitions, replicationFactor, assignments: [] },
@@ -129,9 +129,9 @@ export async function validateCreation(
 export async function validateTopicSpecs(
   client: KafkaClient,
   specs: readonly SeededTopicSpec[],
-  found: ReadonlyMap<string, KnownTopic>,
+  found: ReadonlyMap<string, ResolvedTopic>,
   parsed: readonly ParsedTopic[],
-): Promise<KnownTopic[]> {
+): Promise<ResolvedTopic[]> {
   const locations = new Map(parsed.map(({ name, location }) => [name, location]));
   const retainedReplication = new Map<string, number>();
   const changing = specs.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewSeedTopic[] => {
@@ -214,19 +214,19 @@ async function restoreCounts(
   client: KafkaClient,
   target: TestCluster,
   specs: readonly SeededTopicSpec[],
-): Promise<Map<string, KnownTopic>> {
+): Promise<Map<string, ResolvedTopic>> {
   const names = specs.map(({ name }) => name);
   for (let round = 1; ; round++) {
     await claimTopics(client, target, names);
     const found = await findTopics(client, names);
-    const tooLarge = specs.flatMap(({ name, partitions, replicationFactor }) => {
+    const toRecreate = specs.flatMap(({ name, partitions, replicationFactor }) => {
       const topic = found.get(name);
       const hasOtherReplicas =
         round === 1 && replicationFactor !== -1 && replicationFactor !== topic?.replicationFactor;
       return topic !== undefined && (topic.partitions > partitions || hasOtherReplicas) ? name : [];
     });
-    await deleteOwnedTopics(client, target, tooLarge);
-    for (const name of tooLarge) found.delete(name);
+    await deleteOwnedTopics(client, target, toRecreate);
+    for (const name of toRecreate) found.delete(name);
     await increasePartitions(
       client,
       target,

@@ -50,14 +50,14 @@ export class SeedUndoLog {
   readonly records = new Map<string, number>();
   /** The commits that were sent. */
   readonly commits: GroupCommit[] = [];
-  #offsets: ReadonlyMap<string, Offsets> = new Map();
+  #previousOffsets: ReadonlyMap<string, Offsets> = new Map();
   /** The registry before the seed, and the seed's subjects. */
   #registry: { readonly before: ReadonlyMap<string, string>; readonly subjects: readonly string[] } | undefined;
   /** The keys of the registry records that the seed wrote; undefined when registration failed. */
   #changedKeys: readonly string[] | undefined;
 
   async saveOffsets(client: KafkaClient, { commits, knownGroups }: SeedPlan): Promise<void> {
-    this.#offsets = await offsetsOf(
+    this.#previousOffsets = await offsetsOf(
       client,
       commits.filter(({ group }) => knownGroups.has(group.id)),
     );
@@ -114,7 +114,7 @@ export class SeedUndoLog {
     const remaining: string[] = [];
     for (const { group, offsets } of this.commits) {
       const { id } = group;
-      const [before, now] = [this.#offsets.get(id), currentOffsets.get(id)];
+      const [before, now] = [this.#previousOffsets.get(id), currentOffsets.get(id)];
       const changed = offsets.flatMap(({ topic, partition, offset }) => {
         const name = partitionName(topic, partition);
         const earlier = before?.get(name)?.committed;

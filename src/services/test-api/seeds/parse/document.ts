@@ -8,13 +8,13 @@ import { characterName, safeLine } from '../../../../common/base/text/escape.ts'
 import { isJson, JsonError } from '../../../../common/base/text/json-reader.ts';
 import { type DocumentTree, jsonTree, TooDeepError } from '../../../../common/base/text/tree.ts';
 import { describeJsonError } from './json-error.ts';
-import { INVISIBLE, messageAt, type SeedWarnings, seedError, truncateText } from './source-location.ts';
+import { INVISIBLE_CHARACTER, messageAt, type SeedWarnings, seedError, truncateText } from './source-location.ts';
 
 const MAX_YAML_LENGTH = 4 * 1024 * 1024;
 export const RECORDS_FILE_HINT =
   'put the records of a large seed into a file of JSON lines, and name that in recordsFile';
 /** An invisible character used as indentation, or after a dash or a colon. */
-const INVISIBLE_AS_SPACE = new RegExp(`(?:^[ -]*|:)(${INVISIBLE.source})`, 'm');
+const INVISIBLE_AS_SPACE = new RegExp(`(?:^[ -]*|:)(${INVISIBLE_CHARACTER.source})`, 'm');
 /** Matches input that is meant as JSON. Block-style YAML starts differently. */
 const START_OF_JSON = /^[\s\u200b-\u200f\u2060]*(?:(?:#.*|---)\n\s*){0,100}[[{/]/;
 /**
@@ -25,7 +25,7 @@ const NON_STRING_PATTERNS = [
   /\n|"|(?<!:\/?)\/\/|(?:^|[\s\d])\/\*|\*\/$|\s'/,
   /^(?:true|false|null|-?\d[\d.e+-]*)(?:\s+(?:true|false|null|-?\d[\d.e+-]*))+$/i,
   /^(?:NaN|[-+]?Infinity|None|nil|undefined|True|False|TRUE|FALSE|[-+]?(?:\.\d+|\d+\.|0x[\da-fA-F]+)|\+\d+(?:\.\d+)?)$/,
-  INVISIBLE,
+  INVISIBLE_CHARACTER,
   /^[\u2018-\u201f]/,
 ];
 
@@ -56,12 +56,12 @@ async function yamlTree(
 }
 
 /** Parses invalid JSON as YAML when that is unambiguous, because only quotes are missing. */
-async function withMissingQuotes(text: string, file: string): Promise<DocumentTree | undefined> {
-  let maps = 0;
+async function parseUnquotedJson(text: string, file: string): Promise<DocumentTree | undefined> {
+  let unbracedMapCount = 0;
   let hasEmptyValue = false;
   const tree = await yamlTree(text, file, (node) => {
     if (node.kind !== 'map') return;
-    maps++;
+    unbracedMapCount++;
     hasEmptyValue ||= node.sourceMembers?.some(({ value }) => value.kind === 'plain' && value.text === '') === true;
   }).catch(() => undefined);
   if (tree === undefined || hasEmptyValue) return undefined;
@@ -69,16 +69,16 @@ async function withMissingQuotes(text: string, file: string): Promise<DocumentTr
   const budget = new StepBudget(TOKENS_PER_STEP);
   for (const { type, source } of yamlTokens(text)) {
     if (budget.shouldYield()) await sleep(systemClock, 0);
-    if (type === 'flow-map-start') maps--;
+    if (type === 'flow-map-start') unbracedMapCount--;
     if (type === 'text' && NON_STRING_PATTERNS.some((pattern) => pattern.test(source.trim()))) return undefined;
     if (type === 'double-quoted-scalar' && !isJson(source.replaceAll('\t', ' '))) return undefined;
     if (type === 'single-quoted-scalar' && /[\\\n]/.test(source)) return undefined;
   }
-  return maps === 0 ? tree : undefined;
+  return unbracedMapCount === 0 ? tree : undefined;
 }
 
 async function treeOf(text: string, file: string | undefined, warnings: SeedWarnings): Promise<DocumentTree> {
-  const warnOfSpace = (tree: DocumentTree): void => {
+  const warnOfInvisibleCharacter = (tree: DocumentTree): void => {
     const [, character] = (tree.kind === 'plain' && INVISIBLE_AS_SPACE.exec(tree.text)) || [];
     if (character === undefined) return;
     const problem = `: ${characterName(character)} is not whitespace in YAML, so it is part of a string; replace it, or add quotes`;
@@ -89,12 +89,12 @@ async function treeOf(text: string, file: string | undefined, warnings: SeedWarn
     return await runStepsAsync(jsonTree(text, file ?? 'the seed'), systemClock);
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
-    if (!isJsonFile) return yamlTree(text, file, warnOfSpace);
+    if (!isJsonFile) return yamlTree(text, file, warnOfInvisibleCharacter);
     const location = { file, line: error.line, field: '' };
     const problem = `: it is not valid JSON: ${describeJsonError(text, error)}`;
     const tree = START_OF_JSON.test(text)
-      ? await withMissingQuotes(text, file)
-      : await yamlTree(text, file, warnOfSpace);
+      ? await parseUnquotedJson(text, file)
+      : await yamlTree(text, file, warnOfInvisibleCharacter);
     if (tree?.kind !== 'map') throw seedError(location, problem);
     warnings.add(messageAt(location, `${problem}; the file is read as YAML, so fix it or name it .yaml`));
     return tree;

@@ -52,7 +52,7 @@ export class SeedField {
     return seedError(this.location, problem);
   }
 
-  mustBe(expected: string, hint = ''): KafkaError {
+  mismatchError(expected: string, hint = ''): KafkaError {
     const tree = this.#tree;
     const scalar =
       'text' in tree && (tree.kind === 'plain' ? truncateText(tree.text, 200) || 'nothing' : formatInput(tree.text));
@@ -66,7 +66,7 @@ export class SeedField {
   }
 
   *eachItem(expected = 'a list'): Generator<SeedField, void> {
-    if (this.#tree.kind !== 'list') throw this.mustBe(expected);
+    if (this.#tree.kind !== 'list') throw this.mismatchError(expected);
     const { file, field, topic } = this.location;
     for (const [i, item] of this.#tree.items.entries())
       yield new SeedField(item, { file, line: item.line, field: `${field}[${i}]`, topic });
@@ -74,7 +74,7 @@ export class SeedField {
 
   /** The members of an object with any names. */
   members(expected = 'an object'): Map<string, SeedField> {
-    if (this.#tree.kind !== 'map') throw this.mustBe(expected);
+    if (this.#tree.kind !== 'map') throw this.mismatchError(expected);
     const { file, field, topic } = this.location;
     const members = new Map<string, SeedField>();
     for (const [name, { key, value }] of this.#tree.members)
@@ -113,7 +113,7 @@ export class SeedField {
   /** A scalar as it was written. */
   text(expected = 'a string'): string {
     const tree = this.#tree;
-    if ((tree.kind !== 'plain' && tree.kind !== 'quoted') || this.isNull) throw this.mustBe(expected);
+    if ((tree.kind !== 'plain' && tree.kind !== 'quoted') || this.isNull) throw this.mismatchError(expected);
     if (!tree.text.isWellFormed()) throw this.error('has an unpaired surrogate, which UTF-8 cannot encode');
     return tree.text;
   }
@@ -121,7 +121,7 @@ export class SeedField {
   name(): string {
     const text = this.text();
     if (text === '' || Buffer.byteLength(text) > MAX_NAME_BYTES)
-      throw this.mustBe(`a string of 1 to ${MAX_NAME_BYTES} bytes`);
+      throw this.mismatchError(`a string of 1 to ${MAX_NAME_BYTES} bytes`);
     return text;
   }
 
@@ -142,19 +142,19 @@ export class SeedField {
   /**
    * Validates the value, or an input derived from it, against a valibot schema. The error points to the invalid child.
    */
-  as<T>(schema: v.GenericSchema<unknown, T>, input = this.literal): T {
+  validate<T>(schema: v.GenericSchema<unknown, T>, input = this.literal): T {
     const { issues, output } = v.safeParse(schema, input);
     if (issues === undefined) return output;
     const [{ path, message }] = issues;
     const childOf = (field: SeedField, { key }: { key: unknown }): SeedField =>
       (typeof key === 'number' ? field.items()[key] : field.members().get(String(key))) ?? field;
-    throw (path ?? []).reduce(childOf, this).mustBe(message);
+    throw (path ?? []).reduce(childOf, this).mismatchError(message);
   }
 
   /** The bytes of a key, value or header: a scalar as it was written, and anything else as JSON. */
   content(): Buffer | null {
     if (this.isNull) return null;
-    if (this.kind === 'binary') return Buffer.from(this.as(BYTES, this.base64) ?? '', 'base64');
+    if (this.kind === 'binary') return Buffer.from(this.validate(BYTES, this.base64) ?? '', 'base64');
     return Buffer.from('text' in this.#tree ? this.text() : this.json());
   }
 

@@ -7,7 +7,7 @@ import { isRegularFile, readTextFile, TextError } from '../../../../common/base/
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import { seedJson } from '../serialize.ts';
 import { contentDigest, type DiskFile, type SeedSource } from '../source.ts';
-import { MAX_RECORD_FILES_BYTES, type RecordsFileContent, TOO_MANY_BYTES } from './chunks.ts';
+import { MAX_RECORD_FILES_BYTES, type RecordsFileContent, SIZE_LIMIT_MESSAGE } from './chunks.ts';
 import { RECORDS_FILE_HINT } from './document.ts';
 import { type ParsedSeed, parseSeed, type SeedFileResolver, withFiles } from './parse.ts';
 import { recordsOf } from './records-file.ts';
@@ -15,7 +15,7 @@ import { recordsOf } from './records-file.ts';
 export const MAX_CHARACTERS = 64 * 1024 * 1024;
 const MAX_CACHED = 8;
 /** This many records per file are validated before a broker starts. The rest are validated during planning. */
-const FIRST_RECORDS = 1000;
+const PREVALIDATED_RECORD_COUNT = 1000;
 
 /** Parsed seeds by content digest and name. Records files are resolved again on each use. */
 const cache = new Map<string, ParsedSeed>();
@@ -43,7 +43,7 @@ function withSizeLimits(files: SeedFileResolver): SeedFileResolver {
       const content = files.records(name, displayName);
       if ('text' in content) count(content.text);
       else bytes += nodeFileSystem.fileSizeBytes(content.path);
-      if (bytes > MAX_RECORD_FILES_BYTES) throw new Error(TOO_MANY_BYTES);
+      if (bytes > MAX_RECORD_FILES_BYTES) throw new Error(SIZE_LIMIT_MESSAGE);
       return content;
     },
   };
@@ -85,7 +85,7 @@ async function checkFirstRecords({ topics }: ParsedSeed): Promise<void> {
     let count = 0;
     for await (const { length } of recordsOf({ ...topic, records: [] })) {
       count += length;
-      if (count >= FIRST_RECORDS) break;
+      if (count >= PREVALIDATED_RECORD_COUNT) break;
     }
   }
 }

@@ -36,8 +36,8 @@ const RECORD_HEAP_BYTES = 900;
 const ITEMS_PER_STEP = 250;
 const BYTES_PER_ITEM = 512;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
-const OFFSET_FORMS = 'earliest, latest, or the number of records that the group has read';
-const OFFSET = v.pipe(v.number(OFFSET_FORMS), v.minValue(0, OFFSET_FORMS), v.maxValue(0x7fffffff, OFFSET_FORMS));
+const OFFSET_FORMATS = 'earliest, latest, or the number of records that the group has read';
+const OFFSET = v.pipe(v.number(OFFSET_FORMATS), v.minValue(0, OFFSET_FORMATS), v.maxValue(0x7fffffff, OFFSET_FORMATS));
 
 export interface ParsedTopic {
   readonly location: SourceLocation;
@@ -116,7 +116,7 @@ export function withFiles(seed: ParsedSeed, files: SeedFileResolver): ParsedSeed
 
 function topicName(field: SeedField): string {
   const name = field.text();
-  if (!TOPIC_NAME.test(name)) throw field.mustBe("a topic's name: 1 to 249 letters, digits, dots, _ and -");
+  if (!TOPIC_NAME.test(name)) throw field.mismatchError("a topic's name: 1 to 249 letters, digits, dots, _ and -");
   if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) throw field.error(`: ${name} is written by the broker`);
   return name;
 }
@@ -141,7 +141,7 @@ function configOf(name: string, field: SeedField, warnings: SeedWarnings): [stri
 function countOf(field: SeedField | undefined, max?: number): number | undefined {
   return field === undefined || (field.kind === 'plain' && field.text() === '-1')
     ? undefined
-    : field.as(integerField('A count.', 1, max));
+    : field.validate(integerField('A count.', 1, max));
 }
 
 /** Inline records are all held in the heap. Too many would crash the process, which may be the broker. */
@@ -166,7 +166,7 @@ function* readTopic(
 ): Steps<ParsedTopic> {
   const name = topicName(topic.kind === 'map' ? topic.require('name', topic.fields(TOPIC).name) : topic);
   const fields = topic.kind === 'map' ? topic.inTopic(name).fields(TOPIC) : {};
-  const needsSchema = fields.schema?.as(TOPIC.entries.schema) ?? false;
+  const needsSchema = fields.schema?.validate(TOPIC.entries.schema) ?? false;
   const partitions = countOf(fields.partitions);
   const field = fields.recordsFile;
   const file = field && { ...fileOf(field, files.records), field, needsSchema };
@@ -223,7 +223,8 @@ function readSchema(entry: SeedField, files: SeedFileResolver, warnings: SeedWar
     : { name: '', content: (isInline ? schema.json() : schema?.text()) ?? '' };
   if (schema && /^\S+\.(?:avsc|proto|json)$/.test(text)) throw schema.error('names a file; did you mean file?');
   const typeName = type?.text().toUpperCase() ?? guessedType(entry, name, text, warnings);
-  if (type && !SCHEMA_TYPES.some((known) => known === typeName)) throw type.mustBe(`one of ${SCHEMA_TYPES.join(', ')}`);
+  if (type && !SCHEMA_TYPES.some((known) => known === typeName))
+    throw type.mismatchError(`one of ${SCHEMA_TYPES.join(', ')}`);
   const legacyType = type === undefined ? legacyTypeOf(name, text) : undefined;
   return {
     location: entry.location,
@@ -246,8 +247,8 @@ function readSchema(entry: SeedField, files: SeedFileResolver, warnings: SeedWar
 function readOffset(field: SeedField, topic: string, partition?: string): ParsedOffset {
   if (partition !== undefined && !/^(?:0|[1-9]\d{0,8})$/.test(partition))
     throw field.error(`: a partition is a number, received ${formatInput(partition)}`);
-  const text = field.text(OFFSET_FORMS);
-  const offset = text === 'earliest' || text === 'latest' ? text : field.as(OFFSET);
+  const text = field.text(OFFSET_FORMATS);
+  const offset = text === 'earliest' || text === 'latest' ? text : field.validate(OFFSET);
   return {
     location: field.location,
     topic,
@@ -283,13 +284,13 @@ function checkUnique<T extends { readonly location: SourceLocation }>(
 
 /** Kafka rejects topics whose names differ only in `.` and `_`, because their metric names would collide. */
 export function checkCollisions(topics: readonly ParsedTopic[], others: readonly string[] = []): void {
-  const unified = (name: string): string => name.replaceAll('.', '_');
-  const seen = new Map(others.map((name) => [unified(name), name]));
+  const normalize = (name: string): string => name.replaceAll('.', '_');
+  const seen = new Map(others.map((name) => [normalize(name), name]));
   for (const { name, location } of topics) {
-    const other = seen.get(unified(name)) ?? name;
+    const other = seen.get(normalize(name)) ?? name;
     const problem = `: ${name} collides with the topic ${other}, because Kafka treats . and _ as the same`;
     if (other !== name) throw seedError(location, problem, 'INVALID_TOPIC_EXCEPTION');
-    seen.set(unified(name), name);
+    seen.set(normalize(name), name);
   }
 }
 

@@ -25,7 +25,7 @@ import { SeedField } from './field.ts';
 import { describeJsonError } from './json-error.ts';
 import { type ParsedSeedRecord, VALUE_FIELD_HINT } from './records.ts';
 import { messageAt, type SeedWarnings, type SourceLocation, seedError } from './source-location.ts';
-import { type SeedTimestamp, timeOf } from './times.ts';
+import { parseSeedTimestamp, type SeedTimestamp } from './times.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
@@ -42,7 +42,7 @@ export interface RecordsFile {
 export interface PassOptions {
   readonly warnings?: SeedWarnings;
   /** True when an earlier pass has already validated the JSON syntax. */
-  readonly isChecked?: boolean;
+  readonly isValidated?: boolean;
 }
 
 interface TopicRecords {
@@ -51,7 +51,8 @@ interface TopicRecords {
   readonly records: readonly ParsedSeedRecord[];
 }
 
-const NOT_ENCODED = 'the record had a schema, and is written as plain JSON; give its topic schema: true to encode it';
+const NOT_ENCODED_WARNING =
+  'the record had a schema, and is written as plain JSON; give its topic schema: true to encode it';
 
 /** True for an exported key or value that holds decoded JSON instead of the original bytes. */
 const isDecoded = (metadata: EncodingInfo | undefined): boolean =>
@@ -81,8 +82,8 @@ function errorOf(error: unknown, text: string, location: SourceLocation): KafkaE
  * Returns a function that parses a JSON entry into a record, or into undefined when it is empty. An entry's `topic` is
  * ignored.
  */
-function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { warnings, isChecked }: PassOptions) {
-  const parse = isChecked ? recordFromValidJson : recordFromJson;
+function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { warnings, isValidated }: PassOptions) {
+  const parse = isValidated ? recordFromValidJson : recordFromJson;
   let location: SourceLocation = { file, line: 0, field: '', topic };
   let time: SeedTimestamp | undefined;
   const onUnknownField = (name: string): void => {
@@ -91,7 +92,9 @@ function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { 
       warnings.add(messageAt(location, `: the field ${formatInput(name)} is unknown and is ignored`), kind);
   };
   const readTime = (text: string): number | undefined => {
-    time = timeOf(new SeedField({ kind: 'quoted', line: location.line, text }, { ...location, field: 'timestamp' }));
+    time = parseSeedTimestamp(
+      new SeedField({ kind: 'quoted', line: location.line, text }, { ...location, field: 'timestamp' }),
+    );
     return time.timestampMs;
   };
   const takeTime = (): SeedTimestamp | undefined => {
@@ -115,7 +118,7 @@ function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { 
         (isDecoded(keyEncodingInfo) || isDecoded(valueEncodingInfo)) &&
         warnings?.accepts(`decoded ${topic}`)
       )
-        warnings.add(messageAt(location, `: ${NOT_ENCODED}`), `decoded ${topic}`);
+        warnings.add(messageAt(location, `: ${NOT_ENCODED_WARNING}`), `decoded ${topic}`);
       const parsedTime = takeTime();
       return {
         key,
@@ -151,7 +154,7 @@ async function* recordsOfFile(
   const settings = {
     name: file.name,
     encoding: 'auto',
-    entries: 'records',
+    inputFormat: 'records',
     maxBytes: MAX_LINE_BYTES,
     onNotUtf8: undefined,
   } as const;

@@ -7,13 +7,13 @@ import { formatInput, suggestName } from '../../options.ts';
 import { producerRecord, recordToWrite } from '../../records/fields.ts';
 import { RECORD } from '../fields.ts';
 import type { SeedField } from './field.ts';
-import { INVISIBLE, type SourceLocation } from './source-location.ts';
-import { type SeedTimestamp, timeOf } from './times.ts';
+import { INVISIBLE_CHARACTER, type SourceLocation } from './source-location.ts';
+import { parseSeedTimestamp, type SeedTimestamp } from './times.ts';
 
 const HEADER = { entries: { name: true, value: true } };
 export const VALUE_FIELD_HINT = 'put the content of a record under "value", as in {"value": {"item": "tea"}}';
 const RECORD_FIELDS = Object.keys(RECORD.entries);
-const FIELD_WITHOUT_SPACE = new RegExp(`^(?:${RECORD_FIELDS.join('|')}):(${INVISIBLE.source})`);
+const FIELD_WITHOUT_SPACE = new RegExp(`^(?:${RECORD_FIELDS.join('|')}):(${INVISIBLE_CHARACTER.source})`);
 
 export interface ParsedSeedRecord extends Omit<RecordFromJson, 'topic'>, SeedTimestamp {
   readonly location: SourceLocation;
@@ -39,7 +39,8 @@ function checkIsRecord(record: SeedField): void {
 
 /** @param needsSchema the topic's default for `schema` */
 export function readRecord(record: SeedField, needsSchema: boolean): ParsedSeedRecord {
-  if (record.kind === 'list' || record.isNull) throw record.mustBe('a string or an object with key, value and more');
+  if (record.kind === 'list' || record.isNull)
+    throw record.mismatchError('a string or an object with key, value and more');
   const [, invisible] = (record.kind === 'plain' && FIELD_WITHOUT_SPACE.exec(record.text())) || [];
   if (invisible !== undefined)
     throw record.error(`has ${characterName(invisible)} after a colon, where YAML needs a plain space`);
@@ -48,7 +49,7 @@ export function readRecord(record: SeedField, needsSchema: boolean): ParsedSeedR
   const headers = fields.headers?.members('an object with a value for each name');
   for (const [name, header] of headers ?? [])
     if (!name.isWellFormed()) throw header.error('has an unpaired surrogate in its name, which UTF-8 cannot encode');
-  const checked = record.as(recordToWrite, {
+  const checked = record.validate(recordToWrite, {
     key: fields.key?.content(),
     value: fields.value?.content(),
     headers: headers && new Map(Array.from(headers, ([name, value]) => [name, value.content()])),
@@ -59,5 +60,11 @@ export function readRecord(record: SeedField, needsSchema: boolean): ParsedSeedR
     schema: fields.schema?.literal ?? needsSchema,
   });
   const { partition, ...content } = producerRecord(checked);
-  return { ...content, partition, ...timeOf(fields.timestamp), location: record.location, isFromFile: false };
+  return {
+    ...content,
+    partition,
+    ...parseSeedTimestamp(fields.timestamp),
+    location: record.location,
+    isFromFile: false,
+  };
 }

@@ -6,7 +6,8 @@ const MAX_PROBLEM_LENGTH = 700;
 const MAX_WARNINGS = 10;
 
 /** Zero-width characters and non-ASCII whitespace. */
-export const INVISIBLE = /[\u0085\u00a0\u00ad\u1680\u180e\u2000-\u200f\u2028-\u202f\u205f-\u2069\u3000\ufeff]/;
+export const INVISIBLE_CHARACTER =
+  /[\u0085\u00a0\u00ad\u1680\u180e\u2000-\u200f\u2028-\u202f\u205f-\u2069\u3000\ufeff]/;
 
 /** A location in a seed. For a seed that is not a file, only `field` applies. */
 export interface SourceLocation {
@@ -32,7 +33,7 @@ export function messageAt({ file, line, field, topic }: SourceLocation, rest: st
     truncateText(field, MAX_FIELD_LENGTH) || (file !== undefined && isStandalone ? undefined : 'the seed');
   const location = [file && `${file}:${line}`, subject].filter(Boolean).join(': ');
   const problem = truncateText(rest, MAX_PROBLEM_LENGTH);
-  const [invisible] = INVISIBLE.exec(`${subject} ${problem}`) ?? [];
+  const [invisible] = INVISIBLE_CHARACTER.exec(`${subject} ${problem}`) ?? [];
   const notes = (invisible ? `; it has ${characterName(invisible)}` : '') + (topic ? ` (topic ${topic})` : '');
   return safeLine((isStandalone ? location + problem : `${location} ${problem}`) + notes);
 }

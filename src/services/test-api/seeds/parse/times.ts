@@ -4,7 +4,7 @@ import { isImplausibleTimestamp, timestampUnitHint } from '../../../../common/ba
 import { parseTimestampInput, timestampHint } from '../../../../common/base/text/timestamps.ts';
 import type { SeedField } from './field.ts';
 
-const TIME_FORMS = 'a time such as -2h, 8d ago, +5m, now, 2026-12-17T06:00Z or milliseconds since 1970';
+const TIMESTAMP_FORMATS = 'a time such as -2h, 8d ago, +5m, now, 2026-12-17T06:00Z or milliseconds since 1970';
 
 export interface SeedTimestamp {
   readonly timestampMs: number | undefined;
@@ -16,17 +16,17 @@ export interface SeedTimestamp {
   readonly timeWarning?: string | undefined;
 }
 
-export function timeOf(field: SeedField | undefined): SeedTimestamp {
+export function parseSeedTimestamp(field: SeedField | undefined): SeedTimestamp {
   if (field === undefined) return { timestampMs: undefined };
-  const text = field.text(TIME_FORMS).trim();
+  const text = field.text(TIMESTAMP_FORMATS).trim();
   if (/^\d+(?:\.\d+)?$/.test(text)) {
     const { literal } = field;
     if (typeof literal !== 'number' || !Number.isSafeInteger(literal))
-      throw field.mustBe(TIME_FORMS, timestampUnitHint(text));
+      throw field.mismatchError(TIMESTAMP_FORMATS, timestampUnitHint(text));
     return { timestampMs: literal, hasSuspectUnit: isImplausibleTimestamp(literal) };
   }
   const { timeMs = -1, relativeMs, warning: timeWarning } = parseTimestampInput(text, 0) ?? {};
   if (relativeMs !== undefined) return { timestampMs: undefined, relativeMs, timeWarning };
-  if (timeMs < 0) throw field.mustBe(TIME_FORMS, timestampHint(text));
+  if (timeMs < 0) throw field.mismatchError(TIMESTAMP_FORMATS, timestampHint(text));
   return { timestampMs: timeMs, timeWarning };
 }

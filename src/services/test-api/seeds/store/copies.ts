@@ -11,7 +11,7 @@ import { nodeFileSystem as disk, type FileHandle } from '../../../../common/base
 import { OWNER_ONLY, SEED_COPY_PREFIX } from '../../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { TestCluster } from '../../test-cluster.ts';
-import { chunksOf, MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../parse/chunks.ts';
+import { chunksOf, MAX_RECORD_FILES_BYTES, SIZE_LIMIT_MESSAGE } from '../parse/chunks.ts';
 import { parseSource } from '../parse/load.ts';
 import type { ParsedSeed } from '../parse/parse.ts';
 import { contentDigest, type DiskFile, type SeedSource, type StoredSeedSource } from '../source.ts';
@@ -39,7 +39,7 @@ async function digestOfFile(path: string, copy?: FileHandle): Promise<string> {
     hash.update(chunk);
     copy?.write([chunk], position);
     position += chunk.length;
-    if (position > MAX_RECORD_FILES_BYTES) throw new Error(TOO_MANY_BYTES);
+    if (position > MAX_RECORD_FILES_BYTES) throw new Error(SIZE_LIMIT_MESSAGE);
   }
   return hash.digest('hex');
 }

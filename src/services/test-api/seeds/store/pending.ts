@@ -17,7 +17,7 @@ import type { TestCluster } from '../../test-cluster.ts';
 
 const FILE_NAME = `${SNAPSHOT_FILE_PREFIX}pending.json`;
 const HEARTBEAT_INTERVAL_MS = 100;
-const AHEAD_MS = 500;
+const MTIME_LEAD_MS = 500;
 /** Reserves space for {@link PendingMarker.left}, because the file may be unable to grow on a full disk. */
 const PADDING = ' '.repeat(40);
 
@@ -43,7 +43,7 @@ export interface PendingMarker {
   /** The process that runs or ran the operation. */
   readonly pid: number;
   /** The operation wrote nothing after this time. */
-  readonly untilMs: number;
+  readonly activeUntilMs: number;
   /**
    * Set when a broker kept running after the operation failed: the digest of its data at that point, or null when
    * unknown.
@@ -70,7 +70,7 @@ export function readPendingMarker(target: TestCluster): PendingMarker | undefine
     pid = 0,
     left: contentDigest,
   }: Partial<PendingMarker> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
-  return { work: operation, pid, left: contentDigest, untilMs: stats.mtimeMs };
+  return { work: operation, pid, left: contentDigest, activeUntilMs: stats.mtimeMs };
 }
 
 /** The message for an interrupted operation that is not resumed. */
@@ -146,12 +146,12 @@ export async function withPendingMarker<T>(
       // An older mtime only makes the next startup less likely to resume the operation.
     }
   };
-  const keepTouching = (): void => {
-    touch(AHEAD_MS);
-    timer = clock.schedule(HEARTBEAT_INTERVAL_MS, keepTouching, true);
+  const heartbeat = (): void => {
+    touch(MTIME_LEAD_MS);
+    timer = clock.schedule(HEARTBEAT_INTERVAL_MS, heartbeat, true);
   };
   let timer: Timer | undefined;
-  keepTouching();
+  heartbeat();
   try {
     const result = await steps();
     removePendingMarker(target);

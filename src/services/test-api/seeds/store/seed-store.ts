@@ -65,7 +65,7 @@ export interface SeedChange {
 
 interface CachedFile {
   /** Differs when another process has changed the file. */
-  readonly stamp: string;
+  readonly fingerprint: string;
   readonly store: SeedStore;
   /** The number of changes that may still be appended. */
   readonly appendsLeft: number;
@@ -107,12 +107,12 @@ function applyChange(
   return { seeds, shapes: [...store.shapes.filter(({ name }) => !names.has(name)), ...topicSpecs] };
 }
 
-function stampOf(path: string): string | undefined {
+function fingerprintOf(path: string): string | undefined {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
 }
 
-function readFile(path: string, stamp: string): CachedFile {
+function readFile(path: string, fingerprint: string): CachedFile {
   const [snapshot, ...changes] = nodeFileSystem.readFile(path).toString().trimEnd().split('\n').map(parseObject);
   const { seeds, shapes: topicSpecs } = snapshot ?? {};
   // A kill may have left the last line truncated.
@@ -121,7 +121,7 @@ function readFile(path: string, stamp: string): CachedFile {
   if (!Array.isArray(seeds) || !Array.isArray(topicSpecs) || changes.some((change) => change?.['like'] === undefined))
     throw new KafkaError('KAFKA_STORAGE_ERROR', `${path} is damaged; remove it, and the next seed is written anew`);
   const store = (changes as Partial<SeedChange>[] as SeedChange[]).reduce(applyChange, { seeds, shapes: topicSpecs });
-  return { stamp, store, appendsLeft: isTruncated ? 0 : seeds.length - 1 - changes.length };
+  return { fingerprint, store, appendsLeft: isTruncated ? 0 : seeds.length - 1 - changes.length };
 }
 
 function cacheFile(path: string, file: CachedFile): CachedFile {
@@ -132,10 +132,10 @@ function cacheFile(path: string, file: CachedFile): CachedFile {
 }
 
 function loadFile(path: string): CachedFile {
-  const stamp = stampOf(path);
-  if (stamp === undefined) return { stamp: '', store: { seeds: [], shapes: [] }, appendsLeft: 0 };
+  const stamp = fingerprintOf(path);
+  if (stamp === undefined) return { fingerprint: '', store: { seeds: [], shapes: [] }, appendsLeft: 0 };
   const cached = fileCache.get(path);
-  return cached?.stamp === stamp ? cached : cacheFile(path, readFile(path, stamp));
+  return cached?.fingerprint === stamp ? cached : cacheFile(path, readFile(path, stamp));
 }
 
 /** Throws KafkaError KAFKA_STORAGE_ERROR for a corrupt file. */
@@ -169,5 +169,5 @@ export function updateSeedStore(target: TestCluster, change: SeedChange): void {
   } finally {
     file.close();
   }
-  cacheFile(path, { stamp: stampOf(path) ?? '', store, appendsLeft: appendsLeft - 1 });
+  cacheFile(path, { fingerprint: fingerprintOf(path) ?? '', store, appendsLeft: appendsLeft - 1 });
 }

@@ -5,7 +5,7 @@ import { nodeFileSystem as disk } from '../../../../common/base/system/files/fil
 import { SEED_COPY_PREFIX } from '../../../../common/base/system/files/safe-removal.ts';
 import { formatInput } from '../../options.ts';
 import type { TestCluster } from '../../test-cluster.ts';
-import { MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../parse/chunks.ts';
+import { MAX_RECORD_FILES_BYTES, SIZE_LIMIT_MESSAGE } from '../parse/chunks.ts';
 import type { DiskFile } from '../source.ts';
 import { createPrivateFile } from './copies.ts';
 import { seedFilePath } from './seed-store.ts';
@@ -46,7 +46,7 @@ export function appendUploadChunk(
     );
   if (sizeBytes + bytes.length > MAX_RECORD_FILES_BYTES) {
     disk.remove(path);
-    throw new KafkaError('INVALID_REQUEST', TOO_MANY_BYTES);
+    throw new KafkaError('INVALID_REQUEST', SIZE_LIMIT_MESSAGE);
   }
   try {
     if (sizeBytes === 0) {

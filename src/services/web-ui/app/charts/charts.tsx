@@ -148,7 +148,7 @@ function nearest(timesMs: readonly number[], timeMs: number): number {
 }
 
 /** The text for one data point, with the markers at its time. */
-function readoutOf(chart: ChartKind, { timesMs, values, markers }: ChartData, index: number): string {
+function tooltipText(chart: ChartKind, { timesMs, values, markers }: ChartData, index: number): string {
   const numbers = chart.lines.map(([name, label]) => `${label} ${valueText(values[name]?.[index], chart)}`);
   const [fromMs = 0, toMs = Number.POSITIVE_INFINITY] = [
     timesMs[index - 1],
@@ -196,14 +196,14 @@ function Chart({ kind, charts }: { readonly kind: ChartKind; readonly charts: Ch
       </figcaption>
       <div class="plot">
         <div ref={container} class="chart" aria-hidden="true" />
-        <Readout kind={kind} charts={charts} plot={plot} />
+        <CursorOverlay kind={kind} charts={charts} plot={plot} />
       </div>
     </figure>
   );
 }
 
 /** An overlay that shows the values at the point selected with the pointer or the arrow keys. */
-function Readout(props: {
+function CursorOverlay(props: {
   readonly kind: ChartKind;
   readonly charts: ChartData;
   readonly plot: RefObject<uPlot | undefined>;
@@ -213,7 +213,7 @@ function Readout(props: {
   const cursorMs = useSignal<number | undefined>(undefined);
   const [first, last] = [firstVisibleIndex(charts), timesMs.length - 1];
   const index = cursorMs.value === undefined ? last : Math.max(first, nearest(timesMs, cursorMs.value));
-  const text = readoutOf(kind, charts, index);
+  const text = tooltipText(kind, charts, index);
   const chart = plot.current;
   const leftPx = chart ? chart.over.offsetLeft + chart.valToPos(timesMs[index] ?? 0, 'x') : 0;
   const moveCursor = ({ clientX }: PointerEvent): void => {

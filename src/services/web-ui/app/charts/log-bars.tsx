@@ -9,7 +9,7 @@ import { pathTo } from '../route.ts';
 import { useFetch } from '../server.ts';
 import './log-bars.css';
 
-type Log = TopicPositions['partitions'][number];
+type PartitionOffsets = TopicPositions['partitions'][number];
 type Group = TopicPositions['groups'][number];
 
 /** Kafka Streams client ids contain a UUID, whose first four digits are enough to tell instances apart. */
@@ -35,17 +35,17 @@ export function LogBars(props: {
     keepPrevious: true,
   }).value;
   const { partitions = [], groups = [] } = props.positions ?? fetched ?? {};
-  const isByLag = useSignal(false);
-  const lagOf = ({ partition }: Log): number =>
+  const sortsByLag = useSignal(false);
+  const lagOf = ({ partition }: PartitionOffsets): number =>
     groups.reduce((sum, { positions }) => sum + (positions[partition]?.lag ?? 0), 0);
-  const ordered = isByLag.value ? [...partitions].sort((a, b) => lagOf(b) - lagOf(a)) : partitions;
+  const ordered = sortsByLag.value ? [...partitions].sort((a, b) => lagOf(b) - lagOf(a)) : partitions;
   const { visibleItems, showAllButton } = useShowAll(
     ordered,
     Math.ceil(INITIAL_PARTITION_COUNT / Math.max(1, groups.length / 2)),
     'partitions',
   );
   const isDense = partitions.length > 6;
-  const longest = partitions.reduce((max, log) => Math.max(max, log.endOffset - log.startOffset), 1);
+  const maxOffsetSpan = partitions.reduce((max, log) => Math.max(max, log.endOffset - log.startOffset), 1);
   return (
     <section class="panel" aria-label={title}>
       <div class="tools">
@@ -61,7 +61,7 @@ export function LogBars(props: {
             <input
               type="checkbox"
               onChange={(event) => {
-                isByLag.value = event.currentTarget.checked;
+                sortsByLag.value = event.currentTarget.checked;
               }}
             />
             Sort by lag
@@ -87,7 +87,7 @@ export function LogBars(props: {
       </div>
       <ul class={isDense ? 'log-bars crowded' : 'log-bars'}>
         {visibleItems.map((log) => (
-          <Bar key={log.partition} log={log} groups={groups} longest={longest} />
+          <Bar key={log.partition} log={log} groups={groups} longest={maxOffsetSpan} />
         ))}
       </ul>
       {showAllButton}
@@ -101,7 +101,7 @@ export function LogBars(props: {
   );
 }
 
-function positionText(position: Group['positions'][number] | undefined, { endOffset }: Log): string {
+function positionText(position: Group['positions'][number] | undefined, { endOffset }: PartitionOffsets): string {
   const { offset = null, lag = null, isLagEstimate } = position ?? {};
   const lagText = `Lag ${approxPrefix(isLagEstimate)}${formatCount(lag ?? 0)}`;
   if (offset === null) return lag ? `${lagText}, no commit` : 'No committed offset';
@@ -125,15 +125,15 @@ function Assignee({ names, isBehind }: { readonly names: string; readonly isBehi
 function Bar({
   log,
   groups,
-  longest,
+  longest: maxOffsetSpan,
 }: {
-  readonly log: Log;
+  readonly log: PartitionOffsets;
   readonly groups: readonly Group[];
   readonly longest: number;
 }): JSX.Element {
   const { partition, hasLeader, startOffset, endOffset } = log;
   const percentOf = (offset: number): string =>
-    `${(100 * Math.max(0, Math.min(offset, endOffset) - startOffset)) / longest}%`;
+    `${(100 * Math.max(0, Math.min(offset, endOffset) - startOffset)) / maxOffsetSpan}%`;
   const offsets =
     endOffset > startOffset ? `offsets ${formatCount(startOffset)} to ${formatCount(endOffset - 1)}` : 'empty';
   return (

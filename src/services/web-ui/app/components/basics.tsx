@@ -193,7 +193,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
         <li key={`${finding.rule} ${finding.sentence}`} class={finding.severity}>
           <p>{finding.sentence}</p>
           {finding.evidence.length > 0 && <p class="faint">{finding.evidence.join(' · ')}</p>}
-          <Subjects about={finding.about} />
+          <ResourceLinks about={finding.about} />
           {finding.command !== null && (
             <>
               <p class="faint">{finding.commandPurpose}:</p>
@@ -207,7 +207,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
 }
 
 /** Links to the topic, the group, the client and the node of a finding, except to the current screen. */
-function Subjects({ about }: { readonly about: Finding['about'] }): JSX.Element {
+function ResourceLinks({ about }: { readonly about: Finding['about'] }): JSX.Element {
   const { topic, group, client, node } = about;
   const links = [
     topic === undefined ? undefined : { href: pathTo('topics', topic), text: `topic ${topic}` },

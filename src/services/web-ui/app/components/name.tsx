@@ -46,7 +46,7 @@ export function TruncatedName({ text }: { readonly text: string }): JSX.Element 
 
 /** A select is as wide as the window or a dialog, minus its label and arrow. */
 const WIDEST_DIALOG_PX = 560;
-const PICKER_MARGIN_PX = 140;
+const SELECT_MARGIN_PX = 140;
 const CHARACTER_PX = 8;
 
 /**
@@ -58,7 +58,7 @@ export function NameOptions({
 }: {
   readonly names: readonly (readonly [value: string, text: string])[];
 }): JSX.Element {
-  const length = Math.floor((Math.min(innerWidth, WIDEST_DIALOG_PX) - PICKER_MARGIN_PX) / CHARACTER_PX);
+  const length = Math.floor((Math.min(innerWidth, WIDEST_DIALOG_PX) - SELECT_MARGIN_PX) / CHARACTER_PX);
   const endLength = Math.floor(length * SUFFIX_FRACTION);
   const labels = names.map(([, text]) => {
     const characters = [...text];

@@ -61,7 +61,7 @@ function backToPrepared(dataDir: string, name: string): void {
   changeLog(dataDir, TRANSACTIONS_TOPIC, coordinatorPartition(name, STATE_PARTITIONS), (log) => {
     const key = transactionKey(name);
     const records: CoordinatorRecord[] = [];
-    forEachRecord(Buffer.concat(log.readAcrossDamage(0, 1 << 20).chunks), (cursor) => {
+    forEachRecord(Buffer.concat(log.readSkippingCorruption(0, 1 << 20).chunks), (cursor) => {
       if (cursor.key()?.equals(key)) records.push({ key, value: cursor.value() });
     });
     log.appendAsLeader(buildCoordinatorBatch(records.slice(-2, -1), -1), log.latestEpoch ?? 0, {
@@ -81,7 +81,7 @@ async function goOn(producer: RawProducer, plan: Plan, note: ResponseRecorder): 
     );
     return [values, await stableOffset(address, name, name)];
   };
-  note(`${name}: state`, await producer.settled());
+  note(`${name}: state`, await producer.untilMarkersWritten());
   if (stage === 'open') {
     expect(await visible('while open'), name).toEqual([[], 'unstable']);
     note(`${name}: end`, await producer.end(isCommit, version));

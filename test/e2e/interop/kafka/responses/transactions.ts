@@ -60,7 +60,7 @@ const everyState: Script = async ({ address }, name, note) => {
       for (const distance of [1, -1, 0]) {
         const what = `${request} when ${state}, epoch off by ${distance}`;
         note(what, await send(producer.copy({ producerEpoch: producer.producerEpoch + distance }), name));
-        note(`after ${what}`, await producer.settled());
+        note(`after ${what}`, await producer.untilMarkersWritten());
       }
     }
   }

@@ -10,7 +10,7 @@ import type { JoinGroupResponse } from '../../../../../src/common/protocol/messa
 import { TestCluster } from '../../../../support/clusters.ts';
 import { freePort, ottla } from '../../../../support/processes.ts';
 import { connectTo, produceBatch } from '../../../../support/raw-client.ts';
-import { untilInSync, untilSettled } from '../../../../support/settled.ts';
+import { untilInSync, untilMetadataPropagated } from '../../../../support/settled.ts';
 import { sendRawRequest } from '../../../../support/side-by-side.ts';
 import { type Scenario, SURVIVOR, VICTIM, valueAt } from './scenario.ts';
 
@@ -42,7 +42,7 @@ export class LedgerCluster {
 
   async #createTopic(name: string, replicas: Scenario['replicas']): Promise<void> {
     unwrapResults(await createTopics(this.#client, [{ name, replicaAssignments: new Map(replicas.entries()) }]));
-    await untilSettled(this.nodes.bootstrap);
+    await untilMetadataPropagated(this.nodes.bootstrap);
   }
 
   /** With fixed replicas, the name of a group, and so the seed, decides whether its coordinator dies. */
@@ -105,7 +105,7 @@ export class LedgerCluster {
     const election = ['--bootstrap-server', bootstrap, '--election-type', 'preferred', '--all-topic-partitions'];
     const { code, stderr } = await ottla('kafka-leader-election', election);
     if (code !== 0) throw new Error(`the leader election failed: ${stderr}`);
-    await untilSettled(bootstrap);
+    await untilMetadataPropagated(bootstrap);
   }
 
   async close(): Promise<void> {

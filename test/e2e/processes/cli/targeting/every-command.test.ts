@@ -13,7 +13,7 @@ import { isolatedInstancesEnv } from '../../../../support/system.ts';
 import { SIDES, type Side, twoBrokers, type Variables } from '../../../../support/two-brokers.ts';
 
 const SEED = seedOf(1, 'OTTLA_TARGET_SEED');
-const { addressOf, machine, file, run } = twoBrokers();
+const { addressOf, envWithBrokers, file, run } = twoBrokers();
 const otherThan = (side: Side): Side => (side === 'left' ? 'right' : 'left');
 
 /** One way's part of a call. */
@@ -74,10 +74,10 @@ beforeAll(async () => {
   for (const side of SIDES) {
     files.set(`${side} java`, file(`bootstrap.servers: ${addressOf(side)}\nrequest.timeout.ms=30000\n`));
     files.set(`${side} kcat`, file(`metadata.broker.list=${addressOf(side)}\n`));
-    machines.set(side, machine(otherThan(side), side));
+    machines.set(side, envWithBrokers(otherThan(side), side));
   }
   for (const chosen of [undefined, ...SIDES]) {
-    const env = machine();
+    const env = envWithBrokers();
     for (const side of SIDES)
       expect((await run(['profile', 'add', side, '-b', addressOf(side)], { env })).code).toBe(0);
     if (chosen !== undefined) expect((await run(['profile', 'use', chosen], { env })).code).toBe(0);

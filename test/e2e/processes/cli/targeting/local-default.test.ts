@@ -17,7 +17,7 @@ import { registerNode } from '../../../../../src/instances/running-nodes.ts';
 import { loadTool } from '../../../../support/commands.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../../support/system.ts';
-import { TestIo, TypingIo } from '../../../../support/tool-io.ts';
+import { InteractiveIo, TestIo } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
 
 let env: Record<string, string>;
@@ -199,7 +199,7 @@ describe('a command line without an address', () => {
 });
 
 test('the address is out before the tool can show a prompt', async () => {
-  const io = Object.assign(new TypingIo(), { env: { ...env, OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:9092' } });
+  const io = Object.assign(new InteractiveIo(), { env: { ...env, OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:9092' } });
   let sent = '';
   io.stderr.drained = async () => {
     sent = io.stderr.text;

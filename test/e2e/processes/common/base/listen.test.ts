@@ -4,7 +4,7 @@ import { connect, createServer, Server } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type BoundPort, bindServer, bindUnused, listenOn } from '../../../../../src/common/base/system/listen.ts';
 import { startBroker, startCluster } from '../../../../../src/index.ts';
-import { claimPorts, isPortFree } from '../../../../../src/local/cluster/spec/ports.ts';
+import { isPortFree, probePorts } from '../../../../../src/local/cluster/spec/ports.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { BackgroundProcess } from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
@@ -28,7 +28,7 @@ function newServer(): Server {
 
 /** A port outside the ephemeral range, so that no other test gets it meanwhile. */
 async function lastingPort(): Promise<number> {
-  return (await claimPorts([0]))[0] ?? 0;
+  return (await probePorts([0]))[0] ?? 0;
 }
 
 /** Starts another program's server, and returns its port. */

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ephemeralPorts } from '../../../../../src/common/base/system/ephemeral-ports.ts';
 import { listenOn } from '../../../../../src/common/base/system/listen.ts';
 import { choosePorts } from '../../../../../src/local/cluster/spec/plan.ts';
-import { claimPorts, nonEphemeralPorts } from '../../../../../src/local/cluster/spec/ports.ts';
+import { nonEphemeralPorts, probePorts } from '../../../../../src/local/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../../../../support/processes.ts';
 
 const ephemeral = ephemeralPorts();
@@ -16,7 +16,7 @@ const isEphemeral = (port: number): boolean => port >= ephemeral.first && port <
 const hasRoom = nonEphemeralPorts(ephemeral) !== undefined;
 
 test.runIf(hasRoom)('free ports differ, and none is ephemeral', async () => {
-  const ports = await claimPorts(Array<number>(6).fill(0));
+  const ports = await probePorts(Array<number>(6).fill(0));
   expect(new Set(ports).size).toBe(6);
   expect(ports.filter(isEphemeral)).toEqual([]);
 });
@@ -47,7 +47,7 @@ test('a client that waits for the cluster does not hold up the check', async () 
   try {
     for (let i = 0; i < 20; i++) {
       // The other ports keep the first one open while the client connects.
-      const claimed = claimPorts([port, ...Array<number>(20).fill(0)]);
+      const claimed = probePorts([port, ...Array<number>(20).fill(0)]);
       sockets.push(connect(port, '127.0.0.1').on('error', () => {}));
       expect((await claimed)[0]).toBe(port);
     }

@@ -10,7 +10,7 @@ import { KafkaClient } from '../../../../../src/client/index.ts';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../../../../src/index.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
-import { untilSettled } from '../../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../../support/settled.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { LONG_TIMEOUT, until } from '../../../../support/wait.ts';
 
@@ -48,10 +48,10 @@ describe('a cluster of two brokers and a controller', () => {
   // A broker that is behind could still show the replicas that were in sync before a fault.
   async function untilInSync(): Promise<void> {
     await until('both are in sync', async () => {
-      await untilSettled(cluster.bootstrapServers);
+      await untilMetadataPropagated(cluster.bootstrapServers);
       return (await partitionOf(cluster, 'orders')).isr?.length === 2;
     });
-    await untilSettled(cluster.bootstrapServers);
+    await untilMetadataPropagated(cluster.bootstrapServers);
   }
 
   test('lists its nodes, and has the requested topics', async () => {

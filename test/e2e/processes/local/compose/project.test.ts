@@ -10,7 +10,7 @@ import {
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';
-import { untilSettled } from '../../../../support/settled.ts';
+import { untilMetadataPropagated } from '../../../../support/settled.ts';
 import { until } from '../../../../support/wait.ts';
 
 let folder: string;
@@ -459,7 +459,7 @@ test('a second file may add brokers to a running cluster, and its down stops onl
   await output('-f', 'second.yml', 'up', '-d');
   expect(await output('-f', 'first.yml', 'ps', '-q')).toBe(pid);
   await partitionsOf('common');
-  await untilSettled(`localhost:${port},localhost:${other}`);
+  await untilMetadataPropagated(`localhost:${port},localhost:${other}`);
   expect(await topicsAt(other)).toEqual(['common']);
   const down = await compose('-f', 'second.yml', 'down');
   expect([down.stdout, down.stderr]).toEqual([

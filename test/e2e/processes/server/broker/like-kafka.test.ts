@@ -120,7 +120,7 @@ describe('likeKafka', () => {
     const topics = [{ topic: 'wide', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }];
     let commits = 0;
     await until('requests overtake the markers', async () => {
-      await producer.settled();
+      await producer.untilMarkersWritten();
       await producer.add('wide', [0]);
       await producer.write('wide', 'value', { version: 9 });
       commits++;
@@ -134,7 +134,7 @@ describe('likeKafka', () => {
       return lastStableOffset < highWatermark && errorNameOf(next.errorCode) === 'CONCURRENT_TRANSACTIONS';
     });
     connection.close();
-    await producer.settled();
+    await producer.untilMarkersWritten();
     expect((await readCommitted(address, 'wide')).values).toHaveLength(commits);
   });
 

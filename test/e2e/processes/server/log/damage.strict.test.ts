@@ -289,7 +289,7 @@ describe('a damaged log', () => {
     const started = start(new Map([...files, [path, damage(before).bytes]]));
     const { log } = started;
     answers(log);
-    const [found] = log.damage;
+    const [found] = log.corruptions;
     if (found === undefined) throw new Error('no damage was found');
     const batches: Buffer[] = [];
     for (let at = 0; at < before.length; at += batch.batchSizeBytes(before, at)) {
@@ -310,8 +310,8 @@ describe('a damaged log', () => {
     if (damage === undefined) return;
     const { log, manager, disk, expected, found, batches } = damaged(damage);
     expect(batches.length).toBeGreaterThan(0);
-    log.replaceDamaged(found, batches);
-    expect(log.damage).toEqual([]);
+    log.replaceCorruptRange(found, batches);
+    expect(log.corruptions).toEqual([]);
     expect(answers(log)).toEqual(expected);
     manager.close(2);
     running = undefined;
@@ -330,16 +330,16 @@ describe('a damaged log', () => {
     const [first, ...rest] = partly.batches;
     if (first === undefined) throw new Error('nothing was lost');
     const endOffset = batch.lastOffset(first, 0) + 1;
-    partly.log.replaceDamaged(partly.found, [first], endOffset);
-    expect(partly.log.damage).toMatchObject([{ firstOffset: endOffset, nextOffset: partly.found.nextOffset }]);
-    const [remaining] = partly.log.damage;
-    if (remaining !== undefined) partly.log.replaceDamaged(remaining, rest);
+    partly.log.replaceCorruptRange(partly.found, [first], endOffset);
+    expect(partly.log.corruptions).toMatchObject([{ firstOffset: endOffset, nextOffset: partly.found.nextOffset }]);
+    const [remaining] = partly.log.corruptions;
+    if (remaining !== undefined) partly.log.replaceCorruptRange(remaining, rest);
     expect(answers(partly.log).records).toEqual(partly.expected.records);
     // The other replica has no such records any more, because of compaction.
     const compacted = damaged(flipped);
     const { firstOffset, nextOffset } = compacted.found;
-    compacted.log.replaceDamaged(compacted.found, []);
-    expect(compacted.log.damage).toEqual([]);
+    compacted.log.replaceCorruptRange(compacted.found, []);
+    expect(compacted.log.corruptions).toEqual([]);
     const { records } = answers(compacted.log);
     for (const [offset, record] of compacted.expected.records.entries()) {
       if (offset < firstOffset || offset >= nextOffset) expect(records[offset]).toBe(record);
@@ -361,11 +361,11 @@ describe('a damaged log', () => {
     const hadCleanShutdown = { hadCleanShutdown: true };
     const damaged = open({}, hadCleanShutdown);
     expect(() => damaged.read(0, 1000, damaged.logEndOffset, true)).toThrowError(/damaged/);
-    for (const found of damaged.damage) damaged.replaceDamaged(found, []);
+    for (const found of damaged.corruptions) damaged.replaceCorruptRange(found, []);
     damaged.close();
     const again = open({}, hadCleanShutdown);
     expect(again.read(0, 1000, again.logEndOffset, true).sizeBytes).toBeGreaterThan(0);
-    expect(again.damage).toEqual([]);
+    expect(again.corruptions).toEqual([]);
     again.close();
   });
 
@@ -377,12 +377,12 @@ describe('a damaged log', () => {
     const cleanable = log.cleanable();
     const isCopied = () => disk.exists(`${found.path}.cleaned`);
     const isValid = () => {
-      if (isCopied()) log.replaceDamaged(found, batches);
+      if (isCopied()) log.replaceCorruptRange(found, batches);
       return cleanable.isValid();
     };
     const steps = compact({ ...cleanable, isValid }, dirtyRange(cleanable, undefined, T0), 1 << 20);
     while (steps.next().done !== true);
-    expect(log.damage).toEqual([]);
+    expect(log.corruptions).toEqual([]);
     expect(isCopied()).toBe(false);
   });
 
@@ -392,9 +392,9 @@ describe('a damaged log', () => {
     const wrong = Buffer.from(batches[0] ?? '');
     wrong[70] = (wrong[70] ?? 0) ^ 1;
     const corrupt = expect.objectContaining({ errorName: 'CORRUPT_MESSAGE' });
-    expect(() => log.replaceDamaged(found, [wrong])).toThrowError(corrupt);
-    expect(() => log.replaceDamaged(found, batches, found.firstOffset)).toThrowError(corrupt);
-    expect(log.damage).toEqual([found]);
+    expect(() => log.replaceCorruptRange(found, [wrong])).toThrowError(corrupt);
+    expect(() => log.replaceCorruptRange(found, batches, found.firstOffset)).toThrowError(corrupt);
+    expect(log.corruptions).toEqual([found]);
   });
 
   // Found by the simulation: a reader in the gap got nothing for ever, or the records after the damage.

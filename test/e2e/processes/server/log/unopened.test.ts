@@ -2,11 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { DamagedBroker } from '../../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../../support/damaged-broker.ts';
 import { ottla } from '../../../../support/ottla.ts';
 
 test('a log without partition.metadata is opened after the suggested command', async () => {
-  const it = await DamagedBroker.start([{ name: 't', records: ['a'] }]);
+  const it = await CorruptibleBroker.start([{ name: 't', records: ['a'] }]);
   await it.restart('stop', () => rmSync(it.path('t-0', 'partition.metadata')));
   const findings = await it.findings();
   expect(findings).toMatchObject([{ severity: 'problem', about: { topic: 't', partition: 0 } }]);

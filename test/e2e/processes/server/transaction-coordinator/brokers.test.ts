@@ -251,7 +251,7 @@ describe('three brokers', () => {
     expect((await producer.describe())?.errorCode).toBe(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     expect((await readCommitted(leader, 't')).values).toEqual([]);
     third.isolateFrom([]);
-    expect(await producer.settled()).toMatchObject({ transactionState: 'CompleteCommit' });
+    expect(await producer.untilMarkersWritten()).toMatchObject({ transactionState: 'CompleteCommit' });
     expect((await readCommitted(leader, 't')).values).toEqual(['x']);
     expect(await producersOf(leader)).toMatchObject([{ coordinatorEpoch: state.leaderEpoch }]);
   });

@@ -70,7 +70,7 @@ test.each(DAMAGE)('a leader restores $what from a follower', async ({ bytesFromS
   const leader = cluster.get(1);
   expect(() => leader.values()).toThrow(/damaged|CORRUPT/i);
   cluster.start(2);
-  await cluster.until('the damage is repaired', () => leader.partition().log.damage.length === 0, 120_000);
+  await cluster.until('the damage is repaired', () => leader.partition().log.corruptions.length === 0, 120_000);
   expect(leader.values()).toEqual(VALUES);
   cluster.kill(1);
   cluster.start(1);
@@ -86,7 +86,7 @@ test.each(DAMAGE)('a follower restores $what from its leader and stays in sync',
   await untilBack(cluster, 2);
   const follower = cluster.get(2);
   expect(() => follower.values()).toThrow(/damaged|CORRUPT/i);
-  await cluster.until('the damage is repaired', () => follower.partition().log.damage.length === 0);
+  await cluster.until('the damage is repaired', () => follower.partition().log.corruptions.length === 0);
   expect(follower.values()).toEqual(VALUES);
   expect(cluster.registration().isr).toEqual([1, 2]);
 });
@@ -98,7 +98,7 @@ test.each([1, 2])('broker %i restores a missing middle segment, and forgets the 
     cluster.disk(id).remove(`/simulated-${id}/t-0/00000000000000000002.${suffix}`);
   cluster.start(id);
   await untilBack(cluster, id);
-  await cluster.until('the damage is repaired', () => cluster.get(id).logManager.damage.all.length === 0);
+  await cluster.until('the damage is repaired', () => cluster.get(id).logManager.corruptionRegistry.all.length === 0);
   expect(cluster.get(id).values()).toEqual(VALUES);
 });
 
@@ -113,7 +113,7 @@ test('a damaged batch is restored even when its first records were deleted', asy
   cluster.start(2);
   await untilBack(cluster, 2);
   const { log } = cluster.get(2).partition();
-  await cluster.until('the damage is repaired', () => log.damage.length === 0);
+  await cluster.until('the damage is repaired', () => log.corruptions.length === 0);
   expect(log.read(3, 1000, 7, true).sizeBytes).toBeGreaterThan(0);
 });
 
@@ -168,7 +168,7 @@ test.each([
   const loader = {
     isActive: true,
     replayBatches: (batches: Buffer) => forEachRecord(batches, (cursor) => values.push(cursor.value())),
-    skipDamage: vi.fn(),
+    skipCorruptRange: vi.fn(),
     finish: vi.fn(),
     fail: vi.fn(),
   };
@@ -176,7 +176,7 @@ test.each([
     clock: leader.clock,
     logger: silentLogger,
     replicaManager: leader.replicaManager,
-    damage: leader.logManager.damage,
+    corruptionRegistry: leader.logManager.corruptionRegistry,
     coordinatorPartitions: { countOf: () => 1 },
   });
   host.add('t', { onElection: () => loader, onResignation: vi.fn(), shutdown: vi.fn(), onTransactionMarker: vi.fn() });

@@ -108,7 +108,7 @@ export class SimulatedBroker {
         config,
         logManager: this.logManager,
         interBrokerListenerName: 'PLAINTEXT',
-        network: { link: (_clientId, destination) => this.#link(destination) as never },
+        network: { brokerChannel: (_clientId, destination) => this.#link(destination) as never },
         channel: {
           alterPartition: (request, reply) => cluster.askController(this, 'alterPartition', [request, 3], reply),
           assignReplicasToDirs: (request, reply) =>
@@ -283,7 +283,7 @@ function contextOf(apiVersion: number, receivedAtMs: number): RequestContext {
       requestCount: 0,
       isPastBootstrap: false,
       lastFetchMs: -1,
-      fetched: [],
+      fetchedPartitions: [],
       connectedMs: 0,
       principal: ANONYMOUS,
     },
@@ -293,7 +293,7 @@ function contextOf(apiVersion: number, receivedAtMs: number): RequestContext {
     isForwarded: false,
     requestSizeBytes: 0,
     receivedAtMs,
-    link: { isConnected: () => true, onClose: () => () => {} },
+    channel: { isConnected: () => true, onClose: () => () => {} },
   };
 }
 
@@ -572,11 +572,12 @@ export class ReplicaCluster {
   }
 
   #awaitReplicas(broker: SimulatedBroker, partition: Partition, offset: number, produced: Produced): void {
-    broker.replicaManager.purgatory.waitOrComplete(
+    broker.replicaManager.purgatory.tryCompleteElseWatch(
       {
-        isReady: () => partition.acknowledgement(offset) !== undefined,
+        isReady: () => partition.checkEnoughReplicasReachOffset(offset) !== undefined,
         complete: () => {
-          if (broker.isAlive) produced.outcome = partition.acknowledgement(offset) ?? 'REQUEST_TIMED_OUT';
+          if (broker.isAlive)
+            produced.outcome = partition.checkEnoughReplicasReachOffset(offset) ?? 'REQUEST_TIMED_OUT';
         },
       },
       [partition],

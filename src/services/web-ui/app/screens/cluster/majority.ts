@@ -29,7 +29,7 @@ export function disabledReason(
 /**
  * The warning for an action that would lose the controller quorum, with how to recover. Undefined for other actions.
  */
-export function majorityWarning(
+export function quorumLossWarning(
   nodes: readonly NodeSummary[],
   id: number,
   action: NodeCommand['action'],

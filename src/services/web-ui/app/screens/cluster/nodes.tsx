@@ -7,7 +7,7 @@ import { FormDialog } from '../../components/form-dialog.tsx';
 import { useAction } from '../../components/hooks.ts';
 import { TableHead } from '../../components/table.tsx';
 import { request } from '../../server.ts';
-import { disabledReason, majorityWarning } from './majority.ts';
+import { disabledReason, quorumLossWarning } from './majority.ts';
 
 /** `cut` isolates a node with a network partition; `process.cutOffFrom` then lists the unreachable peers. */
 type NodeAction = NodeCommand['action'];
@@ -22,7 +22,7 @@ const LABELS: Readonly<Record<NodeAction, string>> = {
   heal: 'Heal',
 };
 
-const EXPLANATIONS: Readonly<Record<NodeAction, string>> = {
+const TOOLTIPS: Readonly<Record<NodeAction, string>> = {
   kill: 'Kill the process, as in a crash',
   stop: 'Controlled shutdown: leadership moves first',
   start: 'Start the node',
@@ -65,7 +65,7 @@ export function Nodes(props: {
   const handleAction = (id: number, action: NodeAction): void => {
     lastAction.value = `${LABELS[action]} node ${id}`;
     const stopsWebUi = id === serverInfo.nodeId && STOPS_WEB_UI.has(action);
-    const warning = majorityWarning(view.nodes, id, action);
+    const warning = quorumLossWarning(view.nodes, id, action);
     if (stopsWebUi || warning !== undefined) pendingAction.value = { id, action, stopsWebUi, warning };
     else void run(() => send(id, action));
   };
@@ -107,7 +107,7 @@ export function Nodes(props: {
                       <Action
                         key={action}
                         label={LABELS[action]}
-                        title={EXPLANATIONS[action]}
+                        title={TOOLTIPS[action]}
                         name={`${LABELS[action]} node ${node.id}`}
                         disabledReason={
                           isBusy ? `In progress: ${lastAction.value}` : disabledReason(view.nodes, node.id, action)

@@ -96,10 +96,10 @@ function Content({
 
 /** One line that names the problem. Its height is fixed, so that the graph does not shift. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
-  const isStopped = ({ status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
+  const stoppedRank = ({ status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
   const stuck = flow.edges
     .filter((edge) => edge.stuck !== null)
-    .sort((a, b) => isStopped(a) - isStopped(b) || a.recordsPerSecond - b.recordsPerSecond);
+    .sort((a, b) => stoppedRank(a) - stoppedRank(b) || a.recordsPerSecond - b.recordsPerSecond);
   const slow = flow.edges.filter(({ status }) => status?.kind === 'falling-behind');
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
@@ -162,10 +162,10 @@ function SubgraphList({ subgraphs }: { readonly subgraphs: readonly Subgraph[] }
     if (container.current !== null) observer.observe(container.current);
     return () => observer.disconnect();
   }, []);
-  const problemsIn = ({ boxes, arrows }: Subgraph): number =>
+  const problemRank = ({ boxes, arrows }: Subgraph): number =>
     Number(boxes.some(hasProblem) || arrows.some(({ edges }) => edges.some(isUnhealthy)));
   const ordered =
-    subgraphs.length > SUBGRAPHS_PER_SCREEN ? [...subgraphs].sort((a, b) => problemsIn(b) - problemsIn(a)) : subgraphs;
+    subgraphs.length > SUBGRAPHS_PER_SCREEN ? [...subgraphs].sort((a, b) => problemRank(b) - problemRank(a)) : subgraphs;
   const { visibleItems, showAllButton } = useShowAll(ordered, INITIAL_SUBGRAPHS, 'flows');
   // Stable keys let a subgraph keep its elements, and so the focus, when boxes are added.
   const keys = useRef(new Map<string, string>());
@@ -209,9 +209,9 @@ function UnusedTopics({
         : recordsPerSecond > 0
           ? `${formatCount(recordsPerSecond)}/s`
           : '';
-  const problemOf = ({ offline, faults }: FlowTopic): number => Number(offline + faults.length > 0);
+  const problemRank = ({ offline, faults }: FlowTopic): number => Number(offline + faults.length > 0);
   const { visibleItems, showAllButton } = useShowAll(
-    [...topics].sort((a, b) => problemOf(b) - problemOf(a)),
+    [...topics].sort((a, b) => problemRank(b) - problemRank(a)),
     INITIAL_UNUSED_TOPICS,
     'topics',
   );
@@ -219,7 +219,7 @@ function UnusedTopics({
     <section class="flow-unused" aria-label={title}>
       <h2 class="faint">{title}</h2>
       {visibleItems.map((topic) => (
-        <a key={topic.name} href={pathTo('topics', topic.name)} class={problemOf(topic) > 0 ? 'problem' : undefined}>
+        <a key={topic.name} href={pathTo('topics', topic.name)} class={problemRank(topic) > 0 ? 'problem' : undefined}>
           {topic.name} <span class="faint">{noteOf(topic)}</span>
         </a>
       ))}

@@ -224,23 +224,23 @@ function Transaction({ transaction }: { readonly transaction: RecordTransaction 
  * @param isCommitted false when only read_uncommitted consumers may get the record; a group's isolation level is
  *   unknown
  */
-function progressText({ committedOffset, hasRead, behind }: RecordGroup, isCertain: boolean): string {
-  if (hasRead) return isCertain ? 'consumed' : 'committed past it';
+function progressText({ committedOffset, hasRead, behind }: RecordGroup, isCommitted: boolean): string {
+  if (hasRead) return isCommitted ? 'consumed' : 'committed past it';
   if (committedOffset === null) return 'no committed offset';
-  if (behind === 0) return isCertain ? 'next to consume' : 'committed up to it';
+  if (behind === 0) return isCommitted ? 'next to consume' : 'committed up to it';
   return `not consumed (${pluralize(behind, 'record')} before it)`;
 }
 
 function Groups({ groups, transaction }: Pick<MetadataProps, 'groups' | 'transaction'>): JSX.Element {
   if (groups === undefined) return <span class="faint">…</span>;
   if (groups.length === 0) return <span class="faint">none</span>;
-  const isCertain = transaction === undefined || transaction.state === 'committed';
+  const isCommitted = transaction === undefined || transaction.state === 'committed';
   return (
     <ul>
       {groups.map((group) => (
         <li key={group.groupId}>
           <a href={pathTo('groups', group.groupId)}>{group.groupId}</a>{' '}
-          <span class={group.hasRead ? 'faint' : ''}>{progressText(group, isCertain)}</span>
+          <span class={group.hasRead ? 'faint' : ''}>{progressText(group, isCommitted)}</span>
         </li>
       ))}
     </ul>

@@ -54,11 +54,11 @@ interface HeaderDraft {
   readonly originalIndex?: number;
 }
 
-const EMPTY: Draft = { text: '', isNull: false, isUnchanged: false, isPlain: false };
-const NONE: Draft = { ...EMPTY, isNull: true };
+const EMPTY_DRAFT: Draft = { text: '', isNull: false, isUnchanged: false, isPlain: false };
+const NULL_DRAFT: Draft = { ...EMPTY_DRAFT, isNull: true };
 
 function draftOf(content: RecordContent | null): Draft {
-  return content === null ? NONE : { ...EMPTY, text: content.text ?? '', isUnchanged: true };
+  return content === null ? NULL_DRAFT : { ...EMPTY_DRAFT, text: content.text ?? '', isUnchanged: true };
 }
 
 /** The schema for edited content: the original record's if it decoded successfully, otherwise the topic's latest. */
@@ -103,8 +103,8 @@ function fieldsOf(topic: string, original: RecordDetail | null) {
   return {
     topic: signal(topic),
     partition: signal(original === null ? '' : String(original.partition)),
-    key: signal(original === null ? NONE : draftOf(original.key)),
-    value: signal(original === null ? EMPTY : draftOf(original.value)),
+    key: signal(original === null ? NULL_DRAFT : draftOf(original.key)),
+    value: signal(original === null ? EMPTY_DRAFT : draftOf(original.value)),
     headers: signal<readonly HeaderDraft[]>(
       (original?.headers ?? []).map(({ name, value }, i) => ({ id: i, name, value: draftOf(value), originalIndex: i })),
     ),
@@ -119,8 +119,8 @@ let unsentDraft: Fields | undefined;
 function useFields({ topic, isTopicExplicit, original }: RecordFormProps): Fields {
   return useMemo(() => {
     if (original !== null) return fieldsOf(topic, original);
-    const isForOther = isTopicExplicit === true && unsentDraft?.topic.value !== topic;
-    if (unsentDraft === undefined || unsentDraft.value.value.text === '' || isForOther)
+    const isForOtherTopic = isTopicExplicit === true && unsentDraft?.topic.value !== topic;
+    if (unsentDraft === undefined || unsentDraft.value.value.text === '' || isForOtherTopic)
       unsentDraft = fieldsOf(topic, null);
     return unsentDraft;
   }, []);
@@ -252,7 +252,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
             aria-label={`${label} is null`}
             checked={isNull}
             onChange={(event) => {
-              draft.value = event.currentTarget.checked ? NONE : original == null ? EMPTY : draftOf(original);
+              draft.value = event.currentTarget.checked ? NULL_DRAFT : original == null ? EMPTY_DRAFT : draftOf(original);
             }}
           />
           null
@@ -267,7 +267,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
             type="button"
             class="quiet"
             onClick={() => {
-              draft.value = { ...EMPTY, text };
+              draft.value = { ...EMPTY_DRAFT, text };
             }}
           >
             Replace with text
@@ -281,7 +281,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
           placeholder={isNull ? 'null' : ''}
           value={text}
           onInput={(event) => {
-            draft.value = { ...EMPTY, text: event.currentTarget.value, isPlain, message };
+            draft.value = { ...EMPTY_DRAFT, text: event.currentTarget.value, isPlain, message };
           }}
         />
       )}
@@ -341,7 +341,7 @@ function Headers({ headers }: { readonly headers: Signal<readonly HeaderDraft[]>
             aria-label="Header value"
             placeholder={value.isNull ? 'null' : 'value'}
             value={value.text}
-            onInput={(event) => change(id, { value: { ...EMPTY, text: event.currentTarget.value } })}
+            onInput={(event) => change(id, { value: { ...EMPTY_DRAFT, text: event.currentTarget.value } })}
           />
           <button
             type="button"
@@ -360,7 +360,7 @@ function Headers({ headers }: { readonly headers: Signal<readonly HeaderDraft[]>
           class="quiet"
           onClick={() => {
             const id = Math.max(-1, ...headers.value.map((header) => header.id)) + 1;
-            headers.value = [...headers.value, { id, name: '', value: EMPTY }];
+            headers.value = [...headers.value, { id, name: '', value: EMPTY_DRAFT }];
           }}
         >
           Add header

@@ -58,7 +58,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
     <>
       <ConnectionLostBanner connection={connection} />
       <div class="tools">
-        <SearchLine text={text} problem={list.problem.value} />
+        <SearchBar text={text} problem={list.problem.value} />
         <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={openProduceForm} />
         <a class="button" href={`/_/records/export?q=${encodeURIComponent(text)}`} download>
           Export
@@ -88,7 +88,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   );
 }
 
-function SearchLine({ text, problem }: { readonly text: string; readonly problem: string | undefined }): JSX.Element {
+function SearchBar({ text, problem }: { readonly text: string; readonly problem: string | undefined }): JSX.Element {
   const typed = useSignal(text);
   const timer = useRef(0);
   const searched = useRef(text);

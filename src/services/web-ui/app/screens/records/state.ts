@@ -14,9 +14,9 @@ import type {
 import { type ConnectionState, prefetchStream, request, useEventStream, useFetch } from '../../server.ts';
 
 /** The live tail holds at most this many records. A search still finds older ones. */
-const MAX_LIVE = 2000;
+const MAX_TAIL_RECORDS = 2000;
 /** The maximum length of a list that grows by scrolling. */
-const MAX_LISTED = 50_000;
+const MAX_LISTED_RECORDS = 50_000;
 /** A search continues automatically until it has found this many records. */
 const MIN_SEARCH_RESULTS = 50;
 const HIGHLIGHT_MS = 1200;
@@ -61,9 +61,9 @@ export class RecordList {
   #pendingHistory: RecordsHistory | undefined;
   #search: EventSource | undefined;
   /** True after {@link listAll}. */
-  #isComplete = false;
+  #isListingAll = false;
   /** The keys of the records that have just arrived. */
-  readonly #arrived = signal<ReadonlySet<string>>(new Set());
+  readonly #highlightedKeys = signal<ReadonlySet<string>>(new Set());
   #highlightTimer = 0;
 
   readonly handlers = {
@@ -72,8 +72,8 @@ export class RecordList {
       else this.#showHistory(event);
     },
     records: ({ records, skipped }: RecordsEvent): void => {
-      if (this.isPaused || this.#isComplete) {
-        this.#pending = [...records, ...this.#pending].slice(0, MAX_LIVE);
+      if (this.isPaused || this.#isListingAll) {
+        this.#pending = [...records, ...this.#pending].slice(0, MAX_TAIL_RECORDS);
         this.pendingCount.value += records.length + skipped;
         return;
       }
@@ -95,7 +95,7 @@ export class RecordList {
 
   /** True for a short time after a record has arrived. */
   isNew(record: RecordSummary): boolean {
-    return this.#arrived.value.has(keyOf(record));
+    return this.#highlightedKeys.value.has(keyOf(record));
   }
 
   showPending(): void {
@@ -108,23 +108,24 @@ export class RecordList {
     this.skipped.value += this.pendingCount.value - newer.length;
     this.pendingCount.value = 0;
     this.#pending = [];
-    this.#isComplete = false;
+    this.#isListingAll = false;
     this.#add(newer);
   }
 
   resume(): void {
-    if (!this.#isComplete && this.pendingCount.value > 0) this.showPending();
+    if (!this.#isListingAll && this.pendingCount.value > 0) this.showPending();
   }
 
   searchOlder(): void {
     const cursor = this.progress.value?.nextCursor ?? null;
-    if (cursor !== null && !this.isSearching.value && this.records.value.length < MAX_LISTED) this.#startSearch(cursor);
+    if (cursor !== null && !this.isSearching.value && this.records.value.length < MAX_LISTED_RECORDS)
+      this.#startSearch(cursor);
   }
 
   /** Lists all records, newest first and without gaps. New records are buffered meanwhile. */
   listAll(): void {
     this.#reset();
-    this.#isComplete = true;
+    this.#isListingAll = true;
     this.records.value = [];
     this.#startSearch(null);
   }
@@ -135,7 +136,7 @@ export class RecordList {
       .flatMap(({ topic, partition, offset, transaction }): TransactionalRecord[] =>
         transaction?.state === 'open' ? [{ topic, partition, offset, producerId: transaction.producerId }] : [],
       )
-      .slice(0, MAX_LIVE);
+      .slice(0, MAX_TAIL_RECORDS);
     if (open.length === 0) return;
     const states = await request<TransactionState[]>('POST', '/_/records/transactions', { records: open });
     if (states.every((state) => state === 'open')) return;
@@ -191,16 +192,17 @@ export class RecordList {
   #add(newer: readonly RecordSummary[]): void {
     this.#highlight(newer.length <= MAX_HIGHLIGHTED ? newer.map(keyOf) : []);
     const all = [...newer, ...this.records.value];
-    this.records.value = all.slice(0, MAX_LIVE);
+    this.records.value = all.slice(0, MAX_TAIL_RECORDS);
     // The list was trimmed, so continuing from the cursor would leave a gap.
     const { progress } = this;
-    if (all.length > MAX_LIVE && progress.value !== undefined) progress.value = { ...progress.value, nextCursor: null };
+    if (all.length > MAX_TAIL_RECORDS && progress.value !== undefined)
+      progress.value = { ...progress.value, nextCursor: null };
   }
 
   #highlight(keys: readonly string[]): void {
     clearTimeout(this.#highlightTimer);
-    if (keys.length === 0 && this.#arrived.value.size === 0) return;
-    this.#arrived.value = new Set(keys);
+    if (keys.length === 0 && this.#highlightedKeys.value.size === 0) return;
+    this.#highlightedKeys.value = new Set(keys);
     this.#highlightTimer = window.setTimeout(() => this.#highlight([]), HIGHLIGHT_MS);
   }
 
@@ -208,7 +210,7 @@ export class RecordList {
     this.stopSearch();
     this.#pending = [];
     this.#pendingHistory = undefined;
-    this.#isComplete = false;
+    this.#isListingAll = false;
     this.pendingCount.value = 0;
     this.skipped.value = 0;
     this.progress.value = undefined;

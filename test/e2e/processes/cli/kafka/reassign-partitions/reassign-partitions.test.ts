@@ -7,7 +7,7 @@ import {
   isMoveDone,
   moveStateText,
 } from '../../../../../../src/cli/kafka/reassign-partitions/directory-moves.ts';
-import { transferOf } from '../../../../../../src/cli/kafka/reassign-partitions/transfer.ts';
+import { transferProgressOf } from '../../../../../../src/cli/kafka/reassign-partitions/transfer.ts';
 import type { LogDirDescription } from '../../../../../../src/client/admin/cluster/log-dirs.ts';
 import { Producer } from '../../../../../../src/client/producer/producer.ts';
 import { KafkaError } from '../../../../../../src/common/base/kafka-error.ts';
@@ -124,7 +124,7 @@ describe('at a terminal', () => {
       [2, [directory('/a', false, 400)]],
       [3, new KafkaError('REQUEST_TIMED_OUT')],
     ]);
-    expect(transferOf([running], [], directories)).toEqual({ replicas: 2, copiedBytes: 400, totalBytes: 2000 });
+    expect(transferProgressOf([running], [], directories)).toEqual({ replicas: 2, copiedBytes: 400, totalBytes: 2000 });
   });
 
   test('a move to another directory counts with the bytes it has copied; a finished move is not counted', () => {
@@ -133,7 +133,7 @@ describe('at a terminal', () => {
       [1, [directory('/a', false, 1000), directory('/b', true, 300)]],
       [2, [directory('/b', false, 1000)]],
     ]);
-    expect(transferOf([], moves, directories)).toEqual({ replicas: 1, copiedBytes: 300, totalBytes: 1000 });
+    expect(transferProgressOf([], moves, directories)).toEqual({ replicas: 1, copiedBytes: 300, totalBytes: 1000 });
   });
 
   test('--verify shows the progress of a running reassignment, but not through a pipe', async () => {

@@ -5,7 +5,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { ottla } from '../../../../../support/ottla.ts';
 import { freePort, serve } from '../../../../../support/processes.ts';
 import { answerPrompts } from '../../../../../support/prompts.ts';
-import { TypingIo } from '../../../../../support/tool-io.ts';
+import { InteractiveIo } from '../../../../../support/tool-io.ts';
 import { User } from './harness.ts';
 
 const user = new User();
@@ -107,7 +107,7 @@ test('a line without a name says which instance it means, and never deletes one 
 test('Enter at the prompt takes the selected instance', async () => {
   for (const name of ['blog', 'shop']) await user.detach('--name', name, '--port', '0');
   await user.run('profile', 'use', 'shop');
-  expect((await ottla('stop', { io: new TypingIo(), env: user.env })).code).toBe(0);
+  expect((await ottla('stop', { io: new InteractiveIo(), env: user.env })).code).toBe(0);
   expect(await states()).toEqual(['blog running', 'shop stopped']);
 });
 
