@@ -1,7 +1,7 @@
 import type { Clock } from '../common/base/clock.ts';
 import type { Random } from '../common/base/random.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
-import { clusterVariablesIn } from '../common/configs/variables.ts';
+import { clusterVariablesIn } from '../common/configs/env-variables.ts';
 import type { ClusterEnvironment } from '../local/cluster/cluster.ts';
 import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';

@@ -14,7 +14,7 @@ import { removeAbandonedScopes } from '../common/base/system/files/runtime-direc
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
-import { brokerVariablesIn, clusterVariablesIn } from '../common/configs/variables.ts';
+import { brokerVariablesIn, clusterVariablesIn } from '../common/configs/env-variables.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
 import { clustersOf, restrictToDirectory } from './instance.ts';

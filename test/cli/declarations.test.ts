@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { COMMANDS } from '../../src/cli/commands.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
 import type { ParsingTool, Tool } from '../../src/cli/framework/tool.ts';
-import { extensionOptionsOf } from '../../src/cli/kafka/parsers/added-options.ts';
+import { extensionOptionsOf } from '../../src/cli/kafka/parsers/extension-options.ts';
 import { runByName } from '../../src/cli/main.ts';
 import type { CommandParser } from '../../src/cli/runner/parser.ts';
 import type { Clock } from '../../src/common/base/clock.ts';

@@ -45,7 +45,10 @@ export const MODULES: Readonly<Record<string, string>> = {
 /** Further imports for the commands that run a node, read its files, or print the records of its internal topics. */
 export const EXCEPTIONS: readonly (readonly [RegExp, string])[] = [
   [/^cli\/ottla\/(?:serve|ui)\//, 'node log metadata raft common'],
-  [/^cli\/kafka\/(?:storage\/|dump-log\/|formatters\/(?:coordinator-|schema-json|wide-reader))/, 'node server common'],
+  [
+    /^cli\/kafka\/(?:storage\/|dump-log\/|formatters\/(?:coordinator-|schema-json|bigint-reader))/,
+    'node server common',
+  ],
 ];
 
 /** A command is a directory of `cli` with a command.ts. These may import another one; all others share code through other directories. */

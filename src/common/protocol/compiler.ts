@@ -3,7 +3,7 @@
  * carries unknown tags. A nullable struct in a tag starts with a varint, and null is written explicitly.
  */
 import { KafkaError } from '../base/kafka-error.ts';
-import { isErrorCodeField } from './outcomes.ts';
+import { isErrorCodeField } from './error-code-visitor.ts';
 import { nullArray, type Reader } from './reader.ts';
 import type { Field, Fields, MessageSchema, UnknownTaggedField } from './schema.ts';
 import { includesVersion } from './versions.ts';

@@ -2,7 +2,11 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
-import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../common/configs/variables.ts';
+import {
+  brokerVariablesIn,
+  clusterVariablesIn,
+  propertiesFromEnvironment,
+} from '../../common/configs/env-variables.ts';
 import type { StartOptionName } from '../../node/options/table.ts';
 import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
 import type { LifecycleContext } from '../context.ts';

@@ -19,7 +19,7 @@ import type { RequestObserver } from './listeners/listeners.ts';
 import type { ProduceStats } from './partitions/producer-history.ts';
 import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
-import type { StorageCorruption } from './partitions/storage-damage.ts';
+import type { StorageCorruption } from './partitions/storage-corruption.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { RecentView } from './recent-view.ts';
 import type { UnwrittenRecords } from './requests/rejections/rejected-writes.ts';

@@ -10,7 +10,7 @@ import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeComponents } from './node-components.ts';
-import { listStorageCorruption } from './partitions/storage-damage.ts';
+import { listStorageCorruption } from './partitions/storage-corruption.ts';
 import { inProcessConnection } from './peers/broker-channel.ts';
 import { recentView } from './recent-view.ts';
 

@@ -17,7 +17,7 @@ import { BrokerMetadataPublisher } from './metadata-publisher.ts';
 import { AutoTopicCreationManager } from './partitions/auto-topics.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
 import { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
-import { InternalTopicExpander } from './partitions/internal-replicas.ts';
+import { InternalTopicExpander } from './partitions/internal-topic-expander.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';

@@ -11,7 +11,7 @@ import { SegmentReader } from './log-reader.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import type { ProducerAppendContext } from './producers/producer-append.ts';
 import type { ProducerStateManager } from './producers/producer-state.ts';
-import { CorruptionRegistry, type CorruptionReport } from './recovery/damage-registry.ts';
+import { CorruptionRegistry, type CorruptionReport } from './recovery/corruption-registry.ts';
 import { areEpochsConsistent, epochsInRecords } from './recovery/epoch-check.ts';
 import type { LoadedLog } from './recovery/log-loader.ts';
 import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';

@@ -20,7 +20,7 @@ import { flushForShutdown } from './maintenance/shutdown-flush.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
-import { CorruptionRegistry } from './recovery/damage-registry.ts';
+import { CorruptionRegistry } from './recovery/corruption-registry.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { Random } from '../../common/base/random.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
-import type { CorruptionRegistry } from './recovery/damage-registry.ts';
+import type { CorruptionRegistry } from './recovery/corruption-registry.ts';
 import type { FilePool } from './segments/file-pool.ts';
 
 /**

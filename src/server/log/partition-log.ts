@@ -25,8 +25,8 @@ import type {
   TimestampAndOffset,
   VerificationGuard,
 } from './partition-log-types.ts';
-import type { CorruptionReport } from './recovery/damage-registry.ts';
-import type { InDoubtRange, LogCorruption } from './recovery/log-damage.ts';
+import type { CorruptionReport } from './recovery/corruption-registry.ts';
+import type { InDoubtRange, LogCorruption } from './recovery/log-corruption.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { detectMissingRanges, findRemovedFiles } from './recovery/missing-ranges.ts';
 import { openLogCore } from './recovery/open-log.ts';

@@ -3,7 +3,7 @@ import type { Logger } from '../../common/base/logger.ts';
 import type { Random } from '../../common/base/random.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
-import type { CorruptionReport } from '../log/recovery/damage-registry.ts';
+import type { CorruptionReport } from '../log/recovery/corruption-registry.ts';
 import type { RaftConfig } from './raft-config.ts';
 import type { RaftEndpoint, RaftTransport } from './raft-types.ts';
 

@@ -1,7 +1,7 @@
 /** Goal: each damage gives one finding with its offsets and effect, for as long as it lasts, and the suggested command helps. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CorruptibleBroker } from '../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../support/corruptible-broker.ts';
 import { ottla } from '../../support/ottla.ts';
 
 /** Topic t has the values 0 to 5, two in each segment. */

@@ -2,7 +2,7 @@
 import { renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
-import { CorruptionRegistry } from '../../../src/server/log/recovery/damage-registry.ts';
+import { CorruptionRegistry } from '../../../src/server/log/recovery/corruption-registry.ts';
 import { offsetFileName } from '../../../src/server/log/segments/log-files.ts';
 import { keyedBatchOf, T0 } from '../../support/batches.ts';
 import { setUp } from './harness.ts';

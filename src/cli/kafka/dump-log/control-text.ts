@@ -11,8 +11,8 @@ import {
   markerCoordinatorEpoch,
 } from '../../../common/records/control-record.ts';
 import type { RecordCursor } from '../../../common/records/record-cursor.ts';
+import { BigIntReader } from '../formatters/bigint-reader.ts';
 import { type ReadableSchema, schemaJson } from '../formatters/schema-json.ts';
-import { BigIntReader } from '../formatters/wide-reader.ts';
 
 const KRAFT_RECORDS: ReadonlyMap<number, readonly [title: string, schema: ReadableSchema]> = new Map<
   number,

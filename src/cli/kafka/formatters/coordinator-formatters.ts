@@ -4,10 +4,10 @@ import type { MessageSchema } from '../../../common/protocol/schema.ts';
 import { includesVersion } from '../../../common/protocol/versions.ts';
 import { TRANSACTION_STATES } from '../../../server/transaction-coordinator/record-schemas.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
+import { BigIntReader } from './bigint-reader.ts';
 import { recordTypes } from './coordinator-parser.ts';
 import type { MessageFormatter, RecordOrigin, RecordView } from './formatter.ts';
 import { schemaJson } from './schema-json.ts';
-import { BigIntReader } from './wide-reader.ts';
 
 /** The key and value schemas of a topic's record types, by their number. */
 type RecordTypes = ReadonlyMap<number, { readonly key: MessageSchema; readonly value: MessageSchema }>;

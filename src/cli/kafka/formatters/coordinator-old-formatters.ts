@@ -14,8 +14,8 @@ import {
   transactionLogKey,
   transactionLogValue,
 } from '../../../server/transaction-coordinator/record-schemas.ts';
+import { BigIntReader } from './bigint-reader.ts';
 import type { MessageFormatter } from './formatter.ts';
-import { BigIntReader } from './wide-reader.ts';
 
 function scalaObject(name: string, fields: Readonly<Record<string, string | number>>, end = ''): string {
   return `${name}(${Object.entries(fields)

@@ -22,8 +22,8 @@ import {
   transactionLogValue,
 } from '../../../server/transaction-coordinator/record-schemas.ts';
 import { JavaException } from '../../java/errors.ts';
+import { BigIntReader } from './bigint-reader.ts';
 import { type ReadableSchema, schemaJson } from './schema-json.ts';
-import { BigIntReader } from './wide-reader.ts';
 
 interface RecordType {
   readonly key: MessageSchema;

@@ -1,6 +1,6 @@
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import type { ExtensionOptions, ScannedCommandLine } from '../../framework/tool-options/tokens.ts';
-import { ArgReader } from './added-options.ts';
+import { ArgReader } from './extension-options.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
 
 /** A command line that was split by the rules of jopt-simple. */

@@ -9,7 +9,7 @@ import { NEEDS_NO_TARGET, TargetError } from '../../targeting/target-options.ts'
 import { warnOfLegacyUsages } from '../legacy-options/translate.ts';
 import { printFailure, uncaughtException } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
-import { extensionOptionsOf } from '../parsers/added-options.ts';
+import { extensionOptionsOf } from '../parsers/extension-options.ts';
 import { resolveTarget } from './tool-target.ts';
 
 function muteAfterReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {

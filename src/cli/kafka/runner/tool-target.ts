@@ -17,7 +17,7 @@ import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { settingsOf } from '../../targeting/target.ts';
 import { mergedOptions, TargetError } from '../../targeting/target-options.ts';
 import { translateOptions, zooKeeperOption } from '../legacy-options/translate.ts';
-import { mergeTargetOptions } from '../parsers/added-options.ts';
+import { mergeTargetOptions } from '../parsers/extension-options.ts';
 import { ParsedOptions } from '../parsers/options.ts';
 
 /** The connection settings in the tool's own options. An address option without a value gives an empty address. */

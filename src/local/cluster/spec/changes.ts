@@ -1,7 +1,7 @@
 import type { Random } from '../../../common/base/random.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { isSecretProperty } from '../../../common/base/text/secret-names.ts';
-import { variablesOfProperties } from '../../../common/configs/variables.ts';
+import { variablesOfProperties } from '../../../common/configs/env-variables.ts';
 import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';

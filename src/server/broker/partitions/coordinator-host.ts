@@ -10,7 +10,7 @@ import type {
   CoordinatorState,
   VerifiedProducer,
 } from '../../coordinator-common/types.ts';
-import type { CorruptionRegistry } from '../../log/recovery/damage-registry.ts';
+import type { CorruptionRegistry } from '../../log/recovery/corruption-registry.ts';
 import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaManager } from './replica-manager.ts';

@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import type { InDoubtRange } from '../recovery/log-damage.ts';
+import type { InDoubtRange } from '../recovery/log-corruption.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 
 /**

@@ -4,7 +4,7 @@ import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { LogCore } from '../log-core.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { LastRecord } from '../producers/producer-state.ts';
-import type { InDoubtRange } from '../recovery/log-damage.ts';
+import type { InDoubtRange } from '../recovery/log-corruption.ts';
 import type { LogRepairer } from '../recovery/log-repairer.ts';
 import { markTailMissing } from '../recovery/segment-tail.ts';
 import type { LogSegment } from '../segments/log-segment.ts';

@@ -24,7 +24,7 @@ import { LogSegment } from '../segments/log-segment.ts';
 import { createSegment, emptySegment, randomJitterMs } from '../segments/new-segment.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
-import type { CorruptionReport } from './damage-registry.ts';
+import type { CorruptionReport } from './corruption-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
 import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
 import { appearsCompacted } from './missing-ranges.ts';

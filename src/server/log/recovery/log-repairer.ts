@@ -8,7 +8,7 @@ import type { ProducerStateManager } from '../producers/producer-state.ts';
 import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { CorruptRange } from '../segments/segment-health.ts';
-import type { InDoubtRange, LogCorruption } from './log-damage.ts';
+import type { InDoubtRange, LogCorruption } from './log-corruption.ts';
 import { markTailMissing } from './segment-tail.ts';
 import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
 

@@ -4,7 +4,7 @@ import * as batch from '../../../common/records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
 import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
-import type { CorruptionReport } from './damage-registry.ts';
+import type { CorruptionReport } from './corruption-registry.ts';
 import { markTailMissing } from './segment-tail.ts';
 
 /** How much of each segment is scanned for signs of compaction. */

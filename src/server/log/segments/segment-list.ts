@@ -2,9 +2,9 @@ import { isDiskFull } from '../../../common/base/system/files/disk-error.ts';
 import type { LogConfig } from '../../../common/configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/directory-removal.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
-import type { CorruptionReport } from '../recovery/damage-registry.ts';
+import type { CorruptionReport } from '../recovery/corruption-registry.ts';
 import { isTruncated } from '../recovery/index-check.ts';
-import type { LogCorruption } from '../recovery/log-damage.ts';
+import type { LogCorruption } from '../recovery/log-corruption.ts';
 import {
   CLEANED_SUFFIX,
   LOG_SUFFIX,

@@ -7,7 +7,7 @@ import { PartitionMetadataFile } from '../../log/directories/partition-metadata.
 import { LeaderEpochCache } from '../../log/leader-epoch-cache.ts';
 import { PartitionLog } from '../../log/partition-log.ts';
 import type { LogEnvironment, ReadResult } from '../../log/partition-log-types.ts';
-import { CorruptionRegistry, type CorruptionReport } from '../../log/recovery/damage-registry.ts';
+import { CorruptionRegistry, type CorruptionReport } from '../../log/recovery/corruption-registry.ts';
 import { LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, offsetFileName, offsetOfFileName } from '../../log/segments/log-files.ts';
 import type { RaftConfig } from '../raft-config.ts';
 import type { OffsetAndEpoch, SnapshotContent } from '../raft-types.ts';

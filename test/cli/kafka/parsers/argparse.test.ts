@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest';
 import type { ArgumentParser } from '../../../../src/cli/framework/tool-options/argparse.ts';
 import { METADATA_QUORUM_PARSER } from '../../../../src/cli/kafka/metadata-quorum/options.ts';
-import { ArgReader } from '../../../../src/cli/kafka/parsers/added-options.ts';
 import { argparseHelp, argparseUsage, wrapJustified } from '../../../../src/cli/kafka/parsers/argparse/help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText } from '../../../../src/cli/kafka/parsers/argparse/parser.ts';
+import { ArgReader } from '../../../../src/cli/kafka/parsers/extension-options.ts';
 import { STORAGE_PARSER } from '../../../../src/cli/kafka/storage/options.ts';
 
 const parseArguments = (parser: ArgumentParser, argv: readonly string[]) =>

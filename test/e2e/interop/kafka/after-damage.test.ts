@@ -1,7 +1,7 @@
 /** Goal: Apache Kafka starts on a directory that ottla has opened after damage, and accepts the markers and indexes that ottla restored. */
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CorruptibleBroker } from '../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { apacheKafka, BackgroundProcess, freePort, isMissing } from '../../../support/processes.ts';
 import { readCommitted } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';

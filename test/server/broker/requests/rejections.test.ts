@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { describeRejection } from '../../../../src/admin/inspect/rejections/messages.ts';
 import { unexpectedRejections } from '../../../../src/admin/inspect/rejections/unexpected.ts';
+import { visitErrorCodes } from '../../../../src/common/protocol/error-code-visitor.ts';
 import { ErrorCode, type ErrorName, errorInfo } from '../../../../src/common/protocol/error-codes.ts';
-import { visitErrorCodes } from '../../../../src/common/protocol/outcomes.ts';
 import type { Fields } from '../../../../src/common/protocol/schema.ts';
 import { includesVersion } from '../../../../src/common/protocol/versions.ts';
 import { Writer } from '../../../../src/common/protocol/writer.ts';

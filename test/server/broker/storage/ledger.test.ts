@@ -9,7 +9,7 @@ import type { Finding } from '../../../../src/admin/doctor/types.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
-import { batchPositions, CorruptibleBroker } from '../../../support/damaged-broker.ts';
+import { batchPositions, CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { seedsOf } from '../../../support/seeds.ts';

@@ -2,7 +2,7 @@
 import { rmSync, truncateSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
-import { CorruptibleBroker } from '../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
 

@@ -10,7 +10,7 @@ import {
   VISIBLE_OUTPUT_ARGUMENT,
 } from '../../../framework/tool-options/argparse.ts';
 import type { OptionToken } from '../../../framework/tool-options/tokens.ts';
-import { ArgReader } from '../added-options.ts';
+import { ArgReader } from '../extension-options.ts';
 import { exitCodeOf, type ToolAction } from '../jopt-tool.ts';
 import { argparseHelp } from './help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText, MISSING_SUBCOMMAND, type ParsedArguments } from './parser.ts';

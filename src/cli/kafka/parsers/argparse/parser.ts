@@ -11,7 +11,7 @@ import {
   textualName,
 } from '../../../framework/tool-options/argparse.ts';
 import type { OptionToken } from '../../../framework/tool-options/tokens.ts';
-import type { ArgReader } from '../added-options.ts';
+import type { ArgReader } from '../extension-options.ts';
 import { argparseUsage, wrapJustified } from './help.ts';
 
 /** An error for a command line that argparse4j would reject. */

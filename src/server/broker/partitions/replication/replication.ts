@@ -7,7 +7,7 @@ import { brokerAddress } from '../../peers/broker-channel.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 import type { Partition } from '../partition.ts';
 import { AlterPartitionSender } from './alter-partition-sender.ts';
-import { CorruptionRepair } from './damage-repair.ts';
+import { CorruptionRepair } from './corruption-repair.ts';
 import { DataLossTracker } from './data-loss.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';
 import { DirectoryMoves } from './directory-moves.ts';

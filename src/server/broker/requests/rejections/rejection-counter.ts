@@ -1,5 +1,6 @@
 import type { Clock } from '../../../../common/base/clock.ts';
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
+import type { ErrorResource } from '../../../../common/protocol/error-code-visitor.ts';
 import {
   FAILOVER_TOLERANCE,
   MAX_STREAK_GAP_MS,
@@ -9,7 +10,6 @@ import {
   toleranceOf,
   UNLIMITED_TOLERANCE,
 } from '../../../../common/protocol/expected-errors.ts';
-import type { ErrorResource } from '../../../../common/protocol/outcomes.ts';
 import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 
 /** One error code for one resource in one response. */

@@ -7,6 +7,7 @@ import { similarName } from '../../../../common/base/text/closest.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
+import { type ErrorResource, visitErrorCodes } from '../../../../common/protocol/error-code-visitor.ts';
 import { ErrorCode, type ErrorName, errorCodeOf, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import {
   LOST_MEMBERSHIP_ERRORS,
@@ -18,7 +19,6 @@ import {
   UNKNOWN_TOPIC_ERRORS,
 } from '../../../../common/protocol/expected-errors.ts';
 import type { ProduceRequest, ProduceResponseInput } from '../../../../common/protocol/messages/00-produce.ts';
-import { type ErrorResource, visitErrorCodes } from '../../../../common/protocol/outcomes.ts';
 import { isInterNodeRequest } from '../../../../common/protocol/request-resources.ts';
 import type { MessageSchema } from '../../../../common/protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';

@@ -49,7 +49,9 @@ export function Payload({
   return (
     <>
       <FormatBadge format={format} />
-      {text !== null && <code>{format === 'text' || format === 'binary' ? text : <HighlightedJson text={text} />}</code>}
+      {text !== null && (
+        <code>{format === 'text' || format === 'binary' ? text : <HighlightedJson text={text} />}</code>
+      )}
     </>
   );
 }

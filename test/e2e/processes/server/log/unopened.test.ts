@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CorruptibleBroker } from '../../../../support/damaged-broker.ts';
+import { CorruptibleBroker } from '../../../../support/corruptible-broker.ts';
 import { ottla } from '../../../../support/ottla.ts';
 
 test('a log without partition.metadata is opened after the suggested command', async () => {

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { ClusterEvent, ClusterHistory, NodeSummary, ClusterOverview, ServerInfo } from '../../../api.ts';
+import type { ClusterEvent, ClusterHistory, ClusterOverview, NodeSummary, ServerInfo } from '../../../api.ts';
 import { CopyableCommand } from '../../components/basics.tsx';
 import { Stat, Stats } from '../../components/stats.tsx';
 import { REPLICA_COLUMNS, ReplicaCells, TablePanel } from '../../components/table.tsx';
@@ -60,7 +60,13 @@ function isIsolatedFromMajority(process: NodeSummary['process'], nodeCount: numb
   return process !== null && process.cutOffFrom.length >= nodeCount / 2;
 }
 
-function Summary({ view, serverInfo }: { readonly view: ClusterOverview; readonly serverInfo: ServerInfo }): JSX.Element {
+function Summary({
+  view,
+  serverInfo,
+}: {
+  readonly view: ClusterOverview;
+  readonly serverInfo: ServerInfo;
+}): JSX.Element {
   const { nodes, topicCount, partitionCount, underReplicated, offline, activeController } = view;
   const isIsolated = nodes.some(
     ({ id, process }) => id === serverInfo.nodeId && isIsolatedFromMajority(process, nodes.length),

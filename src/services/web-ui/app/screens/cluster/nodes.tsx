@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
-import type { NodeSummary, ClusterOverview, NodeCommand, ServerInfo } from '../../../api.ts';
+import type { ClusterOverview, NodeCommand, NodeSummary, ServerInfo } from '../../../api.ts';
 import { Action } from '../../components/action.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { useAction } from '../../components/hooks.ts';

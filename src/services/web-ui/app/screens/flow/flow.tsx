@@ -165,7 +165,9 @@ function SubgraphList({ subgraphs }: { readonly subgraphs: readonly Subgraph[] }
   const problemRank = ({ boxes, arrows }: Subgraph): number =>
     Number(boxes.some(hasProblem) || arrows.some(({ edges }) => edges.some(isUnhealthy)));
   const ordered =
-    subgraphs.length > SUBGRAPHS_PER_SCREEN ? [...subgraphs].sort((a, b) => problemRank(b) - problemRank(a)) : subgraphs;
+    subgraphs.length > SUBGRAPHS_PER_SCREEN
+      ? [...subgraphs].sort((a, b) => problemRank(b) - problemRank(a))
+      : subgraphs;
   const { visibleItems, showAllButton } = useShowAll(ordered, INITIAL_SUBGRAPHS, 'flows');
   // Stable keys let a subgraph keep its elements, and so the focus, when boxes are added.
   const keys = useRef(new Map<string, string>());

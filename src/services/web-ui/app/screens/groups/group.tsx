@@ -6,10 +6,10 @@ import { approxPrefix, formatCount, pluralize } from '../../../../../common/base
 import { durationText } from '../../../../../common/base/text/durations.ts';
 import type {
   GroupDetail,
-  GroupTimelineEntry,
   GroupMemberSummary,
   GroupPartition,
   GroupSummary,
+  GroupTimelineEntry,
   Permission,
   ServerInfo,
   TimelineEvent,

@@ -2,7 +2,7 @@ import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { RecordContent, NewContent, NewRecord, RecordDetail, RecordLocation } from '../../../api.ts';
+import type { NewContent, NewRecord, RecordContent, RecordDetail, RecordLocation } from '../../../api.ts';
 import { Dialog } from '../../components/basics.tsx';
 import { bindInput, useAction } from '../../components/hooks.ts';
 import { navigate, pathTo } from '../../route.ts';
@@ -252,7 +252,11 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
             aria-label={`${label} is null`}
             checked={isNull}
             onChange={(event) => {
-              draft.value = event.currentTarget.checked ? NULL_DRAFT : original == null ? EMPTY_DRAFT : draftOf(original);
+              draft.value = event.currentTarget.checked
+                ? NULL_DRAFT
+                : original == null
+                  ? EMPTY_DRAFT
+                  : draftOf(original);
             }}
           />
           null

@@ -2,7 +2,7 @@ import { attempt } from '../../../common/base/errors.ts';
 import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
-import type { CorruptionEntry } from '../../log/recovery/damage-registry.ts';
+import type { CorruptionEntry } from '../../log/recovery/corruption-registry.ts';
 import { PARTITION_METADATA } from '../../log/segments/log-files.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
 

@@ -4,7 +4,7 @@ import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
-import type { LogCorruption } from '../../../log/recovery/log-damage.ts';
+import type { LogCorruption } from '../../../log/recovery/log-corruption.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 
