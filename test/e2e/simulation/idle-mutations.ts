@@ -14,7 +14,7 @@ export const IDLE_MUTATIONS: readonly Mutation[] = [
     name: 'idle: a partition is checked for lagging followers only once after a change',
     file: `${REPLICATION}/replication.ts`,
     from: 'else leadership.maybeShrinkIsr();',
-    to: 'else if (this.#mayLag.delete(partition)) leadership.maybeShrinkIsr();',
+    to: 'else if (this.#isrShrinkCandidates.delete(partition)) leadership.maybeShrinkIsr();',
   },
   {
     name: 'idle: new records do not wake the fetches of followers',
@@ -31,8 +31,8 @@ export const IDLE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'idle: a new leader does not wake the fetches at the former one',
     file: `${REPLICATION}/leadership.ts`,
-    from: '    this.#pending = undefined;\n    this.wakeFollowers();\n',
-    to: '    this.#pending = undefined;\n',
+    from: '    this.#pendingIsr = undefined;\n    this.wakeFollowers();\n',
+    to: '    this.#pendingIsr = undefined;\n',
   },
   {
     name: 'idle: a follower outside the ISR counts as idle',

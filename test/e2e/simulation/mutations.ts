@@ -35,8 +35,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the high watermark waits for one follower, not for all of the ISR',
     file: 'src/server/broker/partitions/replication/leadership.ts',
-    from: 'if (counts) lowest = follower.logEndOffset;',
-    to: 'if (counts && follower.brokerId === Math.min(...maximalIsr.filter((id) => id !== this.#environment.nodeId))) lowest = follower.logEndOffset;',
+    from: 'if (limitsHighWatermark) lowest = follower.logEndOffset;',
+    to: 'if (limitsHighWatermark && follower.brokerId === Math.min(...maximalIsr.filter((id) => id !== this.#environment.nodeId))) lowest = follower.logEndOffset;',
   },
   {
     name: 'requests with an old leader epoch are served',
@@ -65,8 +65,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the controller elects any live replica, in sync or not',
     file: 'src/server/metadata/controller/partitions/partition-change.ts',
-    from: '(plan.isr.includes(id) || (plan.isr.length === 0 && plan.elr.includes(id))) && isAcceptable(id);',
-    to: '(plan.isr.includes(id) || plan.replicas.includes(id)) && isAcceptable(id);',
+    from: '(next.isr.includes(id) || (next.isr.length === 0 && next.elr.includes(id))) && isAcceptable(id);',
+    to: '(next.isr.includes(id) || next.replicas.includes(id)) && isAcceptable(id);',
   },
   {
     name: 'a fenced broker stays the leader',
@@ -77,7 +77,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a reassignment ends before its new replicas are in sync',
     file: 'src/server/metadata/controller/partitions/partition-change.ts',
-    from: 'if (!plan.adding.every((id) => isr.includes(id))) return;',
+    from: 'if (!next.adding.every((id) => isr.includes(id))) return;',
     to: '',
   },
   {
@@ -149,8 +149,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the log of a deleted topic is left to the next topic of the same name',
     file: 'src/server/broker/partitions/replica-manager.ts',
-    from: '(partition) => this.#stop(partition, true)',
-    to: '(partition) => this.#stop(partition, false)',
+    from: '(partition) => this.#stopReplica(partition, true)',
+    to: '(partition) => this.#stopReplica(partition, false)',
   },
   {
     name: 'a metadata snapshot says that all replicas are in sync',
@@ -269,7 +269,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'compaction goes on above the high watermark',
     file: 'src/server/log/cleaning/compaction.ts',
-    from: 'firstUncleanableOffset: Math.min(settledOffset(core), core.segments.active.baseOffset),',
+    from: 'firstUncleanableOffset: Math.min(safeLastStableOffset(core), core.segments.active.baseOffset),',
     to: 'firstUncleanableOffset: core.segments.active.baseOffset,',
   },
   {

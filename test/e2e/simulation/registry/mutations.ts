@@ -11,13 +11,13 @@ export const REGISTRY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the registry does not keep the highest id of a deleted schema',
     file: 'src/schema-registry/store/state.ts',
-    from: 'return highestId > savedId && ',
-    to: 'return highestId < savedId && ',
+    from: 'return highestId > persistedHighestId && ',
+    to: 'return highestId < persistedHighestId && ',
   },
   {
     name: 'the registry does not read the record of the highest ids',
     file: 'src/schema-registry/store/state.ts',
-    from: 'context.highestId = Math.max(context.highestId, context.savedId);',
+    from: 'context.highestId = Math.max(context.highestId, context.persistedHighestId);',
     to: '',
   },
   {

@@ -77,13 +77,13 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'compaction removes markers before their records',
     file: 'src/server/log/cleaning/cleaned-transactions.ts',
-    from: 'if (this.#withBatches.delete(producerId)) return false;',
+    from: 'if (this.#producersWithBatches.delete(producerId)) return false;',
     to: '',
   },
   {
     name: 'a repaired marker does not end its transaction',
     file: 'src/server/log/recovery/log-repairer.ts',
-    from: 'this.#replayFrom(damaged.baseOffset);',
+    from: 'this.#replayFrom(segment.baseOffset);',
     to: ';',
   },
   {
