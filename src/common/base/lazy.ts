@@ -17,7 +17,7 @@ export class Lazy<T extends object> {
   }
 
   /** The value, without building it. */
-  get ifBuilt(): T | undefined {
+  get ifInitialized(): T | undefined {
     return this.#value;
   }
 

@@ -69,7 +69,7 @@ export function brokerView(context: NodeContext, components: NodeComponents): Br
     quotas: () => listeners.clientQuotas.all(),
     hasQuota: (quota) => listeners.clientQuotas.tables[quota.key].has(quota),
     acceptThrottles: () => listeners.acceptThrottles,
-    shareDeliveries: (groupId) => shareDelivery.ifBuilt?.describe(groupId) ?? [],
+    shareDeliveries: (groupId) => shareDelivery.ifInitialized?.describe(groupId) ?? [],
     ...groupsView(components),
   };
 }

@@ -37,7 +37,7 @@ export class BrokerMetadataPublisher {
       this.#options.coordinatorPartitions.update();
       this.#options.replicaManager.applyChanges(changes);
       this.#options.groups.metadataChanged(changes);
-      this.#options.shareState.ifBuilt?.metadataChanged(changes);
+      this.#options.shareState.ifInitialized?.metadataChanged(changes);
       if (changes.createdTopics.size > 0) this.#options.replicaManager.purgatory.checkAndComplete(image);
     }
   };

@@ -88,7 +88,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
   const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
   // This listener comes first, so that a coordinator loads the restored markers.
   replicaManager.onLeadershipChange((partition, isLeader) => {
-    if (isLeader) lostMarkers.ifBuilt?.restore(partition);
+    if (isLeader) lostMarkers.ifInitialized?.restore(partition);
   });
   const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
@@ -102,7 +102,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
     shareState,
   });
   loader.addPublisher(publisher.publish);
-  loader.addPublisher((_, changes) => shareDelivery.ifBuilt?.metadataChanged(changes));
+  loader.addPublisher((_, changes) => shareDelivery.ifInitialized?.metadataChanged(changes));
 
   addressesOfNode.bind((id) => addressesOf(id, raft, image));
   startPartitions.bind(() => {
@@ -219,11 +219,11 @@ function buildFeatures(
     if (isLeader && partition.topic === TRANSACTIONS_TOPIC) transactions.get();
     if (isLeader && partition.topic === SHARE_STATE_TOPIC) shareState.get();
     coordinators.leadershipChanged(partition, isLeader);
-    shareDelivery.ifBuilt?.leadershipChanged(partition);
+    shareDelivery.ifInitialized?.leadershipChanged(partition);
   });
   const stopCoordinators = (): void => {
     shareState.whenBuilt((state) => state.persister.close());
-    shareDelivery.ifBuilt?.clear();
+    shareDelivery.ifInitialized?.clear();
     coordinators.shutdown();
     internalReplicas.close();
     brokers.close();

@@ -47,10 +47,10 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
    */
   markMembersStale(input: StaleMembersInput): void;
   /**
-   * Returns those of the given members that may be leaked consumers. A heartbeat from one within `armMs` starts a poll
-   * probe.
+   * Returns those of the given members that may be leaked consumers. A heartbeat from one within `probeWindowMs`
+   * makes it rejoin, which shows whether its application still polls.
    */
-  findSuspectMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
+  findSuspectMembers(input: GroupMemberIds & { readonly probeWindowMs: number }): SuspectMembers | undefined;
   /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
   markMembersPolled(input: GroupMemberIds): void;
   /** The client problems since {@link resetTestState}, newest last; `sentence` is the message. */
@@ -92,14 +92,14 @@ export function brokerOperations(
       for (const rule of rules) faults.registry.write(rule);
       faults.blockedClients.clear();
       components.groups.coordinator.events.histories.clearHistory();
-      components.shareDelivery.ifBuilt?.consumedRanges.clearDrops();
+      components.shareDelivery.ifInitialized?.consumedRanges.clearArchivedRecords();
       listeners.closedConsumers.all = [];
       components.leniencyTracker.resolvePending();
       listeners.problems.clear();
       components.rejections.clear();
       components.replicaManager.replication.dataLoss.clear();
       for (const { deliveries, log } of components.replicaManager.partitions())
-        deliveries.floorOffset = log.logStartOffset;
+        deliveries.testStartOffset = log.logStartOffset;
     },
     clientProblems: () => listeners.problems.all().map(({ kind, message }) => ({ kind, sentence: message })),
   };

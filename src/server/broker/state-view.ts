@@ -131,7 +131,7 @@ export function viewState(
 ): StateView {
   const { nodeId, image, loader, loggers } = context;
   const { runtime } = components.groups.coordinator;
-  const transactions = components.transactions.ifBuilt?.coordinator;
+  const transactions = components.transactions.ifInitialized?.coordinator;
   const { logs, folders: replicaDirs, isServed } = viewLogs(context, components);
   const clients = [...components.listeners.connections()].flatMap(({ info }) =>
     classifyClient(info.clientId) === 'internal' ? [] : info,

@@ -28,6 +28,7 @@ const WIRE_NAMES: WireNames = {
     output: {
       groups: { sessions: ['lives', MEMBER_SESSION], commits: { commitHistory: 'moves', isHistoryTruncated: 'isCut' } },
       fetchHistories: 'readings',
+      deliveries: { testStartOffset: 'floorOffset' },
       endOffsetHistories: ['ends', { samples: 'marks' }],
       shareRanges: ['shareRuns', { isAutoReset: 'isChosen' }],
       recentlyAssigned: ['newcomers', MEMBER_SESSION],
@@ -38,7 +39,7 @@ const WIRE_NAMES: WireNames = {
   health: { name: 'condition', output: { fullDataDir: 'fullFolder', isOnlyBroker: 'isAlone' } },
   resetTestState: { name: 'forget' },
   markMembersStale: { name: 'letMembersYield', input: { areEvicted: 'areExpelled' } },
-  findSuspectMembers: { name: 'doubtMembers', output: { pollStatus: 'sign' } },
+  findSuspectMembers: { name: 'doubtMembers', input: { probeWindowMs: 'armMs' }, output: { pollStatus: 'sign' } },
   markMembersPolled: { name: 'trustMembers' },
   expireMember: { input: { selector: 'choice' } },
   requests: { output: { truncatedApis: 'cutApis' } },

@@ -55,7 +55,7 @@ export const GROUP_STATUS_RULES: readonly Rule[] = [
     *find({ groups }) {
       const all = groups.flatMap(({ groupId, partitions }) =>
         partitions.flatMap(({ topic, consumption }) =>
-          consumption?.possibleSkip ? { groupId, topic, ...consumption.possibleSkip } : [],
+          consumption?.ambiguousSkip ? { groupId, topic, ...consumption.ambiguousSkip } : [],
         ),
       );
       for (const skips of groupBy(all, ({ topic, clientId }) => `${topic} ${clientId}`).values()) {

@@ -45,16 +45,16 @@ export class OffsetClassification {
   possibleLag: OffsetRanges = [];
   readonly skipped = new Map<SkipCause, OffsetRanges>();
   /** The offsets that a consumer with the group's client id has skipped by starting at the end, while another one has read them. */
-  possibleSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
-  lossMs: number | null = null;
+  ambiguousSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
+  lastDataLossAtMs: number | null = null;
   unknownCause: UnknownCause = 'history-lost';
   /** All offsets to classify. */
   #all: OffsetRanges;
   readonly #excludedOffsets: OffsetRanges;
 
-  /** @param floorOffset the first offset after the last test cleanup; earlier offsets are ignored */
-  constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
-    this.#excludedOffsets = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
+  /** @param testStartOffset the first offset after the last test cleanup; earlier offsets are ignored */
+  constructor({ startOffset, endOffset }: LogOffsets, testStartOffset: number) {
+    this.#excludedOffsets = [...offsetRange(0, testStartOffset), [endOffset, Number.POSITIVE_INFINITY]];
     this.#all = subtract(offsetRange(startOffset, endOffset), this.#excludedOffsets);
   }
 
@@ -128,7 +128,7 @@ function classifyGaps(
     const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, matching, history));
     const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
     if (classification.mark('deleted', offsetRange(from, Math.min(endOffset, logStartOffset))).length > 0)
-      classification.lossMs = after?.firstMs ?? firstMs;
+      classification.lastDataLossAtMs = after?.firstMs ?? firstMs;
     const withoutFetch = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
     const cause = matching.length === 0 ? withoutFetch : isFromEnd ? 'latest' : 'seek';
     classification.mark(cause, offsetRange(Math.max(from, logStartOffset), endOffset));
@@ -155,7 +155,7 @@ function ambiguousOffsets(
       intersect(skippedOffsetsOf(chain, from, matching), offsetRange(0, chain.first.firstOffset)),
     ),
   );
-  if (offsets.length > 0) classification.possibleSkip = { clientId, offsets };
+  if (offsets.length > 0) classification.ambiguousSkip = { clientId, offsets };
   return union(...matching.map((chain) => skippedOffsetsOf(chain, from, matching)));
 }
 
@@ -189,7 +189,7 @@ function classifyReset(
   const received = intersect(passed, sentToGroup(history, series));
   const gaps = subtract(passed, received, withoutHistory);
   const deleted = classification.mark('deleted', intersect(gaps, offsetRange(0, logStartAt(firstMs, history, log))));
-  if (deleted.length > 0) classification.lossMs = firstMs;
+  if (deleted.length > 0) classification.lastDataLossAtMs = firstMs;
   classification.mark(clientId === TEST_API_CLIENT_ID ? 'seed' : 'reset', subtract(gaps, deleted));
   classification.markUnknown(withoutHistory, 'history-lost');
   classification.markUnknown(received, 'uncommitted');
@@ -335,10 +335,10 @@ function classifyUncommitted(
 export function classifyOffsets(
   committed: number | null,
   log: LogOffsets,
-  floorOffset: number,
+  testStartOffset: number,
   history: PartitionHistory | undefined,
 ): OffsetClassification {
-  const classification = new OffsetClassification(log, floorOffset);
+  const classification = new OffsetClassification(log, testStartOffset);
   if (history === undefined) {
     classification.unknownCause = 'no-history';
     if (committed === null) classification.possibleLag = classification.unknown;
@@ -372,13 +372,13 @@ export function classifyOffsets(
 export function classifyShareOffsets(
   startOffset: number | null,
   log: LogOffsets,
-  floorOffset: number,
+  testStartOffset: number,
   consumedRange: BrokerDiagnostics['shareRanges'][number] | undefined,
   hasHistory: boolean,
 ): OffsetClassification {
   // A group without a session and without a start offset begins anew.
   const position = startOffset ?? (consumedRange?.endOffset === null ? consumedRange.offset : null);
-  const classification = classifyOffsets(position, log, floorOffset, undefined);
+  const classification = classifyOffsets(position, log, testStartOffset, undefined);
   // The stored start offset lags behind the deliveries.
   classification.mark('unknown', classification.deleted);
   if (hasHistory) classification.unknownCause = 'history-lost';

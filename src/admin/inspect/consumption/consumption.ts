@@ -119,6 +119,7 @@ interface ClassifiedPartition {
   readonly entry: GroupPartitionInfo;
   readonly log: LogOffsets | undefined;
   readonly classification: OffsetClassification | undefined;
+  /** The records that a share group archived at its delivery count limit. */
   readonly dropped?: DroppedRecords | undefined;
   readonly recreated?: TopicRecreation | undefined;
 }
@@ -199,19 +200,19 @@ function withCounts(
   const hasPosition = isKnown && (classification.waiting.length > 0 || possibleLag === 0);
   const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
   // A single offset that was sent and never committed is most likely the marker of a transaction.
-  const unclearLoss = sizeOf(intersect(classification.unknown, deletedAfterCommit));
-  const possibleCount = countOf(intersect(classification.unknown, classification.possibleSkip?.offsets ?? []));
+  const possiblyLostCount = sizeOf(intersect(classification.unknown, deletedAfterCommit));
+  const possibleCount = countOf(intersect(classification.unknown, classification.ambiguousSkip?.offsets ?? []));
   const consumption: PartitionConsumption = {
     counts,
     missed,
     possibleLag,
-    lossMs: classification.lossMs,
-    pendingLoss: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (unclearLoss > 1 ? unclearLoss : 0),
+    lastDataLossAtMs: classification.lastDataLossAtMs,
+    deletedUnreadCount: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (possiblyLostCount > 1 ? possiblyLostCount : 0),
     unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
     next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),
-    ...(classification.possibleSkip &&
-      possibleCount > 0 && { possibleSkip: { clientId: classification.possibleSkip.clientId, count: possibleCount } }),
+    ...(classification.ambiguousSkip &&
+      possibleCount > 0 && { ambiguousSkip: { clientId: classification.ambiguousSkip.clientId, count: possibleCount } }),
     ...(recreated &&
       missed.some(({ offset, cause }) => offset === 0 && (cause === 'seek' || cause === 'latest')) && { recreated }),
     ...(dropped && { dropped }),
@@ -249,9 +250,9 @@ export async function computeConsumption<G extends GroupInfo>(
   let logs = await withLogs(client, partitionsOf().flat(), topics, options);
   const queriedTopics = namesOf();
   let diagnostics = await (groups.length === 0 ? readDiagnostics(async () => [], {}) : queryDiagnostics(queriedTopics));
-  const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+  const diagnosticsByGroup = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
   for (const [index, group] of groups.entries())
-    for (const name of inferredTopics(group, coordinated.get(group.groupId), diagnostics))
+    for (const name of inferredTopics(group, diagnosticsByGroup.get(group.groupId), diagnostics))
       topicsByGroup[index]?.add(name);
   if (namesOf().length > queriedTopics.length) {
     topics = await withTopics(client, namesOf(), { ...options, topics });
@@ -268,19 +269,20 @@ export async function computeConsumption<G extends GroupInfo>(
     return (partitions[index] ?? []).map((entry): ClassifiedPartition => {
       const log = logs.get(nameOfPartition(entry));
       if (log === undefined) return { entry, log, classification: undefined };
-      const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];
+      // Records before `testStartOffset` belong to earlier tests, and do not count as missed.
+      const [testStartOffset, history] = [histories.testStartOffsetOf(entry), historyOf(entry)];
       if (group.groupType !== 'share')
         return {
           entry,
           log,
-          classification: classifyOffsets(entry.committed, log, floorOffset, history),
+          classification: classifyOffsets(entry.committed, log, testStartOffset, history),
           recreated: history?.recreated,
         };
       const share = shares.get(`${nameOfPartition(entry)} ${group.groupId}`) ?? [];
       const classification = classifyShareOffsets(
         entry.committed,
         log,
-        floorOffset,
+        testStartOffset,
         share.at(-1),
         history !== undefined,
       );
@@ -289,7 +291,7 @@ export async function computeConsumption<G extends GroupInfo>(
   });
   const count = (rangesOf: typeof unreadRanges) =>
     counter.refresh(client, logsToCount(classified.flat(), topics, options, rangesOf));
-  // Count the lag first, so that a long history does not exhaust the limits. Test waits need nothing else.
+  // Count the lag first, so that a long history does not exhaust the limits. `waitForGroup` needs nothing else.
   const counting = count(unreadRanges).then(() => (options.isForStatus ? count(pastRanges) : undefined));
   await (options.timeoutMs === undefined
     ? counting

@@ -73,10 +73,10 @@ export class PartitionHistories {
   }
 
   /** The first offset after the last test cleanup. Earlier records do not count. */
-  floorOffsetOf(topicPartition: TopicPartition): number {
+  testStartOffsetOf(topicPartition: TopicPartition): number {
     return Math.max(
       0,
-      ...(this.#replicas.get(nameOfPartition(topicPartition)) ?? []).map(({ floorOffset }) => floorOffset),
+      ...(this.#replicas.get(nameOfPartition(topicPartition)) ?? []).map(({ testStartOffset }) => testStartOffset),
     );
   }
 

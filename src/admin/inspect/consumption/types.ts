@@ -54,15 +54,15 @@ export interface PartitionConsumption {
   readonly counts: ConsumptionCounts;
   readonly missed: readonly MissedRecords[];
   /** The time at which the group has last gone past deleted records; null when it has not, or has yet to. */
-  readonly lossMs: number | null;
+  readonly lastDataLossAtMs: number | null;
   /** The deleted records after the committed offset that the group did not receive, or may not have. */
-  readonly pendingLoss: number;
+  readonly deletedUnreadCount: number;
   /** The part of `counts.unknown` that may be lag, because nothing is committed in the partition. */
   readonly possibleLag: number;
   /** Null when no record is unknown. */
   readonly unknownCause: UnknownCause | null;
   /** The unknown records that either this group or another consumer with the same client id has skipped. */
-  readonly possibleSkip?: { readonly clientId: string; readonly count: number };
+  readonly ambiguousSkip?: { readonly clientId: string; readonly count: number };
   /** Set when the group has skipped the first records of a recreated topic. */
   readonly recreated?: TopicRecreation;
   /** The next offset that the group will consume; null when unknown. */

@@ -38,7 +38,7 @@ interface DiagnosticsSources {
   readonly missedSubscriptions: MissedSubscriptions;
   readonly replicaManager: ReplicaManager;
   readonly groups: { readonly coordinator: GroupCoordinator };
-  readonly shareDelivery: { readonly ifBuilt: ShareDelivery | undefined };
+  readonly shareDelivery: { readonly ifInitialized: ShareDelivery | undefined };
 }
 
 export interface DiagnosticsRequest {
@@ -140,7 +140,7 @@ export function collectDiagnostics(
     owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
     endOffsetHistories: endOffsetHistoryOf(context, components, endOffsetTopics),
     shares: sharePartitionsOf(context, components, groupIds),
-    shareRanges: (components.shareDelivery.ifBuilt?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
+    shareRanges: (components.shareDelivery.ifInitialized?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
       const topic = context.image.topicById(range.topicId)?.name;
       return topic === undefined ? [] : { ...range, topic };
     }),
@@ -268,7 +268,7 @@ function sharePartitionsOf({ clock, image }: NodeContext, components: Diagnostic
   const step = stepOf(clock.nowMs());
   return groupIds.flatMap((groupId) => {
     const loaded =
-      components.shareDelivery.ifBuilt
+      components.shareDelivery.ifInitialized
         ?.leadersOf(groupId)
         .filter(({ sharePartition }) => sharePartition !== undefined) ?? [];
     if (loaded.length === 0) return [];

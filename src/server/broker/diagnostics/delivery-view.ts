@@ -18,7 +18,7 @@ export interface DeliveryView extends Omit<Delivery, 'recipient' | 'nextOffset'>
 }
 
 export interface ReplicaDeliveriesView
-  extends Pick<Deliveries, 'completeSinceMs' | 'completeFromOffset' | 'floorOffset' | 'deletions'> {
+  extends Pick<Deliveries, 'completeSinceMs' | 'completeFromOffset' | 'testStartOffset' | 'deletions'> {
   readonly topic: string;
   readonly partition: number;
   readonly nodeId: number;
@@ -50,8 +50,8 @@ export function deliveriesOf(
           rewinds: [],
         };
       });
-      const { completeSinceMs, completeFromOffset, floorOffset, deletions } = deliveries;
-      return { topic, partition, nodeId, completeSinceMs, completeFromOffset, floorOffset, deletions, all };
+      const { completeSinceMs, completeFromOffset, testStartOffset, deletions } = deliveries;
+      return { topic, partition, nodeId, completeSinceMs, completeFromOffset, testStartOffset, deletions, all };
     }),
   );
 }

@@ -96,7 +96,7 @@ export function coordinatorOperations(
       return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, partition })));
     },
     async expireLocks(groupId) {
-      const expired = (shareDelivery.ifBuilt?.leadersOf(groupId) ?? []).flatMap((leader) => {
+      const expired = (shareDelivery.ifInitialized?.leadersOf(groupId) ?? []).flatMap((leader) => {
         const ranges = leader.sharePartition?.expireAll() ?? [];
         const records = ranges.reduce((sum, range) => sum + sizeOf(range), 0);
         return records === 0 ? [] : { leader, ranges, records };

@@ -40,10 +40,10 @@ export class PollProbes {
 
   /**
    * Returns whether the members are being polled.
-   * @param armMs the window in which a heartbeat starts a probe. The member sees the rebalance in that heartbeat's
+   * @param probeWindowMs the window in which a heartbeat starts a probe. The member sees the rebalance in that heartbeat's
    *   response, so the probe completes while the caller waits.
    */
-  status(groupId: string, memberIds: readonly string[], armMs: number): PollStatus {
+  status(groupId: string, memberIds: readonly string[], probeWindowMs: number): PollStatus {
     const { type, state, members } = findGroup(this.#coordinator.runtime.stateFor(groupId), groupId);
     const probe = this.#probes.get(groupId);
     if (probe !== undefined && probe.stage !== 'armed' && memberIds.some((id) => probe.memberIds.includes(id))) {
@@ -55,7 +55,7 @@ export class PollProbes {
     // Other members must not be disturbed. With the consumer protocol, only a single member is sure to get partitions again.
     const canProbe = type === 'classic' || (type === 'consumer' && members.size === 1);
     if (!canProbe || members.size !== memberIds.length) return 'unaskable';
-    const armedUntilMs = Math.max(probe?.armedUntilMs ?? 0, this.#clock.monotonicMs() + armMs);
+    const armedUntilMs = Math.max(probe?.armedUntilMs ?? 0, this.#clock.monotonicMs() + probeWindowMs);
     this.#probes.set(groupId, { memberIds, armedUntilMs, stage: 'armed' });
     this.#coordinator.beforeHeartbeat = (heartbeat) => this.#beforeHeartbeat(heartbeat);
     return 'unasked';

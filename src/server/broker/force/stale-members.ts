@@ -113,14 +113,14 @@ export class StaleMembers {
   }
 
   /**
-   * `armMs` is the window in which a heartbeat starts a poll probe. Throws KafkaError when this broker no longer
+   * `probeWindowMs` is the window in which a heartbeat starts a poll probe. Throws KafkaError when this broker no longer
    * coordinates the group.
    */
   findSuspects({
     groupId,
     memberIds: requestedIds,
-    armMs,
-  }: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined {
+    probeWindowMs,
+  }: GroupMemberIds & { readonly probeWindowMs: number }): SuspectMembers | undefined {
     const staleIds = this.staleIdsOf(groupId);
     const { polledIds = [], startingIds = [] } = this.#groups.get(groupId) ?? {};
     const memberIds = requestedIds.filter((id) => staleIds.includes(id) && !polledIds.includes(id));
@@ -128,7 +128,7 @@ export class StaleMembers {
     const currentIds = this.#memberIds(groupId);
     // The caller may have seen the group just before another member has replaced them.
     const pollStatus = memberIds.every((id) => currentIds.includes(id))
-      ? this.#probes.status(groupId, memberIds, armMs)
+      ? this.#probes.status(groupId, memberIds, probeWindowMs)
       : 'unpolled';
     return { memberIds, pollStatus, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
   }

@@ -57,7 +57,7 @@ export class Deliveries {
   /**
    * The log start offset at the test API's last `restore` or `clear`. The records before it belong to earlier tests.
    */
-  floorOffset = 0;
+  testStartOffset = 0;
   /** The latest advances of the log start offset, each with the previous value. */
   deletions: readonly OffsetSample[] = NONE;
   readonly #log: LogBounds;

@@ -52,7 +52,7 @@ export class ShareConsumedRanges {
     return range;
   }
 
-  clearDrops(): void {
+  clearArchivedRecords(): void {
     for (const range of this.#ranges.values()) range.drops = undefined;
   }
 

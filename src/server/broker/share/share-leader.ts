@@ -148,7 +148,7 @@ export class ShareLeader {
 
   #recordDrop(records: InclusiveOffsetRange): void {
     // Ignores records from before the test API's last restore or clear: their locks can expire later.
-    if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
+    if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.testStartOffset) return;
     const { offset = records.firstOffset, count = 0 } = this.#consumedRange.drops ?? {};
     this.#consumedRange.drops = {
       offset: Math.min(offset, records.firstOffset),

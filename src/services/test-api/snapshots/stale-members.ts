@@ -62,8 +62,8 @@ export class StaleMemberGuard {
         clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_WAIT_MS &&
         !this.#isFinalPoll()
       );
-    const query = (armMs: number) =>
-      this.#queryCoordinator(group, (it) => it.findSuspectMembers({ groupId, memberIds, armMs }));
+    const query = (probeWindowMs: number) =>
+      this.#queryCoordinator(group, (it) => it.findSuspectMembers({ groupId, memberIds, probeWindowMs }));
     const suspects = await query(0);
     if (suspects === undefined || suspects.memberIds.length < (needsExactCount ? 1 : memberIds.length)) return false;
     const nowMs = clock.monotonicMs();

@@ -104,8 +104,8 @@ const fromEnd = (startMs: number): Run => {
 test.each(['billing', 'mailer'])(
   '%s may have skipped records when both groups had the partition before either fetched',
   (group) => {
-    const { skipped, unknown, possibleSkip } = ledgerFor(group, 36, [fromStart(1000), fromEnd(1001)]);
-    expect([skipped.size, unknown, possibleSkip]).toEqual([0, [[0, 30]], { clientId: 'app', offsets: [[0, 30]] }]);
+    const { skipped, unknown, ambiguousSkip } = ledgerFor(group, 36, [fromStart(1000), fromEnd(1001)]);
+    expect([skipped.size, unknown, ambiguousSkip]).toEqual([0, [[0, 30]], { clientId: 'app', offsets: [[0, 30]] }]);
   },
 );
 
@@ -114,7 +114,7 @@ test.each([
   [1011, 1000],
 ])('the skip is certain when one group fetched before the other had the partition (%i, %i)', (billingMs, mailerMs) => {
   const runs = [fromStart(billingMs), fromEnd(mailerMs)];
-  expect(ledgerFor('billing', 36, runs)).toMatchObject({ read: [[0, 36]], possibleSkip: undefined });
+  expect(ledgerFor('billing', 36, runs)).toMatchObject({ read: [[0, 36]], ambiguousSkip: undefined });
   expect([...ledgerFor('mailer', 36, runs).skipped]).toEqual([['latest', [[0, 30]]]]);
 });
 
@@ -126,7 +126,7 @@ test.each([
     { groupId: 'mailer', startMs: 1000, fetched: [24, 36], commit: [24, 36] },
     { groupId: 'billing', startMs: 1001, fetched: [before ?? 0, 36], commit: [before, 36] },
   ]);
-  expect(ledger).toMatchObject({ read: [[before ?? 0, 36]], possibleSkip: undefined });
+  expect(ledger).toMatchObject({ read: [[before ?? 0, 36]], ambiguousSkip: undefined });
 });
 
 test('a start at the end stays a skip after a follower has restarted', () => {
