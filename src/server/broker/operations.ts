@@ -94,6 +94,7 @@ export function brokerOperations(
       components.groups.coordinator.events.histories.clearHistory();
       components.shareDelivery.ifInitialized?.consumedRanges.clearArchivedRecords();
       listeners.closedConsumers.all = [];
+      // Turns pending warnings about behavior that Apache Kafka would reject into problems, so that they are cleared too.
       components.leniencyTracker.resolvePending();
       listeners.problems.clear();
       components.rejections.clear();

@@ -78,13 +78,13 @@ function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undef
     verdict ? falsehoodsOf(verdict, trouble).map((falsehood) => `${front}: ${falsehood}: ${described(verdict)}`) : [],
   );
   if (trouble !== undefined) return untrue;
-  const isAlarmed = Boolean(edge?.stuck) || (edge?.status?.severity ?? 'note') !== 'note';
+  const isAlarmed = Boolean(edge?.stuck) || (edge?.verdict?.severity ?? 'note') !== 'note';
   return [
     ...untrue,
     ...Object.entries(alarms).flatMap(([front, found]) =>
       found.filter(({ rule }) => rule !== finds).map(({ sentence }) => `${front}: a false alarm: ${sentence}`),
     ),
-    ...(isAlarmed ? [`the screen Flow: a false alarm: ${edge?.stuck ?? edge?.status?.sentence}`] : []),
+    ...(isAlarmed ? [`the screen Flow: a false alarm: ${edge?.stuck ?? edge?.verdict?.sentence}`] : []),
   ];
 }
 
@@ -114,8 +114,8 @@ function disagreementsAt(
     if (said !== `${model.rule} ${model.severity} ${words}`) found.push(`${front} finds: ${said}`);
   }
   if (!wordsOf(waitMessage).includes(words)) found.push(`the wait says: ${waitMessage}`);
-  if (edge?.status?.kind !== model.kind || wordsOf(edge.status.sentence) !== words) {
-    found.push(`the screen Flow says: ${edge?.status?.sentence}`);
+  if (edge?.verdict?.kind !== model.kind || wordsOf(edge.verdict.sentence) !== words) {
+    found.push(`the screen Flow says: ${edge?.verdict?.sentence}`);
   }
   // A group that falls behind still reads.
   if (model.kind !== 'falling-behind' && wordsOf(edge?.stuck ?? '') !== wordsOf(model.label)) {

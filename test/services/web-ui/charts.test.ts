@@ -36,9 +36,9 @@ test('a topic and a group that nobody watched', async () => {
   await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '20' }] });
   await Promise.all([admin.disconnect(), producer.disconnect()]);
 
-  const { values, markers } = await get<ChartData>('curves/groups/billing');
+  const { values, marks } = await get<ChartData>('curves/groups/billing');
   expect([values.lag?.[0], values.lag?.at(-1)]).toEqual([null, 30]);
-  expect(markers.map(({ kind }) => kind)).toContain('rebalance');
+  expect(marks.map(({ kind }) => kind)).toContain('rebalance');
   const { groups } = await get<TopicPositions>('topics/orders/positions?group=billing');
   expect(groups[0]?.positions).toMatchObject([{ offset: 20, lag: 30 }]);
   const written = async (): Promise<number> => {
@@ -97,7 +97,7 @@ test('ottla ui draws what it has seen of offsets, for 15 minutes and 20 names', 
 test('ottla ui marks a change of the members', async () => {
   const kafka = await start({});
   const url = `${await servePage(kafka.bootstrapServers)}/_/curves/groups/billing`;
-  const marks = async (): Promise<unknown> => ((await (await fetch(url)).json()) as ChartData).markers;
+  const marks = async (): Promise<unknown> => ((await (await fetch(url)).json()) as ChartData).marks;
   const connection = await connectTo(kafka.bootstrapServers);
   const joining = { groupId: 'billing', protocolType: 'consumer' };
   await joinAlone(connection, joining);
@@ -110,13 +110,13 @@ test('ottla ui marks a change of the members', async () => {
 }, 120_000);
 
 test('an open screen keeps the values and marks of a broker that has died, until they leave the chart', () => {
-  const markers = [1, 2].map((timeMs) => ({ timeMs, kind: 'rebalance' as const, text: 'joined' }));
-  const earlier = { timesMs: [1, 2, 3], values: { bytesIn: [10, 20, 30] }, markers, notes: [] };
-  const later = { timesMs: [2, 3, 4], values: { bytesIn: [null, 31, null] }, markers: [], notes: [] };
+  const marks = [1, 2].map((timeMs) => ({ timeMs, kind: 'rebalance' as const, text: 'joined' }));
+  const earlier = { timesMs: [1, 2, 3], values: { bytesIn: [10, 20, 30] }, marks, notes: [] };
+  const later = { timesMs: [2, 3, 4], values: { bytesIn: [null, 31, null] }, marks: [], notes: [] };
   expect(fillChartGaps(later, earlier)).toEqual({
     ...later,
     values: { bytesIn: [20, 31, null] },
-    markers: markers.slice(1),
+    marks: marks.slice(1),
   });
   expect(fillChartGaps(earlier, earlier)).toEqual(earlier);
 });

@@ -54,7 +54,9 @@ function missedRangesText(missed: readonly MissedRecords[]): string {
  * records.
  */
 function isBeforeStart({ committed, log, consumption }: GroupPartitionInfo): boolean {
-  return committed !== null && log !== undefined && committed < log.startOffset && (consumption?.deletedUnreadCount ?? 0) > 0;
+  return (
+    committed !== null && log !== undefined && committed < log.startOffset && (consumption?.deletedUnreadCount ?? 0) > 0
+  );
 }
 
 /** Committed offsets below the log start offset or beyond the log end offset. */
@@ -119,7 +121,8 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
         const lost = missedRecordsOf(partitions).filter(({ cause }) => isLoss(cause));
         const isRecent = partitions.some(
-          ({ consumption }) => consumption?.counts.deleted && nowMs - (consumption.lastDataLossAtMs ?? nowMs) < RECENT_LOSS_MS,
+          ({ consumption }) =>
+            consumption?.counts.deleted && nowMs - (consumption.lastDataLossAtMs ?? nowMs) < RECENT_LOSS_MS,
         );
         for (const message of missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
           yield {

@@ -207,12 +207,15 @@ function withCounts(
     missed,
     possibleLag,
     lastDataLossAtMs: classification.lastDataLossAtMs,
-    deletedUnreadCount: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (possiblyLostCount > 1 ? possiblyLostCount : 0),
+    deletedUnreadCount:
+      sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (possiblyLostCount > 1 ? possiblyLostCount : 0),
     unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
     next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),
     ...(classification.ambiguousSkip &&
-      possibleCount > 0 && { ambiguousSkip: { clientId: classification.ambiguousSkip.clientId, count: possibleCount } }),
+      possibleCount > 0 && {
+        ambiguousSkip: { clientId: classification.ambiguousSkip.clientId, count: possibleCount },
+      }),
     ...(recreated &&
       missed.some(({ offset, cause }) => offset === 0 && (cause === 'seek' || cause === 'latest')) && { recreated }),
     ...(dropped && { dropped }),

@@ -140,10 +140,12 @@ export function collectDiagnostics(
     owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
     endOffsetHistories: endOffsetHistoryOf(context, components, endOffsetTopics),
     shares: sharePartitionsOf(context, components, groupIds),
-    shareRanges: (components.shareDelivery.ifInitialized?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
-      const topic = context.image.topicById(range.topicId)?.name;
-      return topic === undefined ? [] : { ...range, topic };
-    }),
+    shareRanges: (components.shareDelivery.ifInitialized?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap(
+      (range) => {
+        const topic = context.image.topicById(range.topicId)?.name;
+        return topic === undefined ? [] : { ...range, topic };
+      },
+    ),
     recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
     blockedClients: [...faults.blockedClients.values()],
     missedSubscriptions: components.missedSubscriptions.all.filter(({ existing }) =>

@@ -4,7 +4,7 @@ export interface ChartData {
   readonly timesMs: readonly number[];
   /** A value for each time; null = unknown. Records and bytes are per second. */
   readonly values: Readonly<Partial<Record<SeriesName, readonly (number | null)[]>>>;
-  readonly markers: readonly ChartMarker[];
+  readonly marks: readonly ChartMarker[];
   /** Messages about missing data. */
   readonly notes: readonly string[];
 }

@@ -17,7 +17,7 @@ import { ESTIMATE_NOTE, SampledCharts } from './sampled.ts';
 /** The limit of topics and of groups in one query. */
 const MAX_NAMES = 100;
 
-const emptyChart = (note: string): ChartData => ({ timesMs: [], values: {}, markers: [], notes: [note] });
+const emptyChart = (note: string): ChartData => ({ timesMs: [], values: {}, marks: [], notes: [note] });
 const valueAt = ({ past, present: current }: TimeSeries, index: number): number => past[index] ?? current;
 
 /** The charts of the last 15 minutes, for a topic and for a group. */
@@ -144,7 +144,7 @@ async function topicCharts(
   return {
     timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
     values: { recordsIn, bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
-    markers: markersOf(histories, query),
+    marks: markersOf(histories, query),
     notes: [
       ...[...missing].map(
         (id) =>
@@ -257,5 +257,5 @@ async function lagChart(context: WebUiContext, broker: BrokerView, groupId: stri
   });
   const timesMs = lag.map((_, index) => Math.min((steps[0] + index) * STEP_MS, context.clock.nowMs()));
   const notes = [...missingRebalanceNotes(broker, histories, steps), ...(isEstimate ? [ESTIMATE_NOTE] : [])];
-  return { timesMs, values: { lag }, markers: markersOf(histories, query), notes };
+  return { timesMs, values: { lag }, marks: markersOf(histories, query), notes };
 }

@@ -6,7 +6,7 @@ import type { ChartData, SeriesName } from './api.ts';
  */
 export function fillChartGaps(charts: ChartData, previous: ChartData | undefined): ChartData {
   if (previous === undefined) return charts;
-  const { timesMs, markers } = charts;
+  const { timesMs, marks: markers } = charts;
   const previousIndexes = timesMs.map((timeMs) => previous.timesMs.indexOf(timeMs));
   const values = Object.entries(charts.values).map(([name, line]) => [
     name,
@@ -14,12 +14,12 @@ export function fillChartGaps(charts: ChartData, previous: ChartData | undefined
   ]);
   const markerTimes = new Set(markers.map(({ timeMs }) => timeMs));
   const [firstMs = Number.POSITIVE_INFINITY] = timesMs;
-  const lost = previous.markers.filter(
+  const lost = previous.marks.filter(
     ({ kind, timeMs }) => kind === 'rebalance' && timeMs >= firstMs && !markerTimes.has(timeMs),
   );
   return {
     ...charts,
     values: Object.fromEntries(values),
-    markers: [...lost, ...markers].sort((a, b) => a.timeMs - b.timeMs),
+    marks: [...lost, ...markers].sort((a, b) => a.timeMs - b.timeMs),
   };
 }

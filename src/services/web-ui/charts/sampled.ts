@@ -112,7 +112,7 @@ class Sampler {
     return {
       timesMs: points.map(({ timeMs }) => timeMs),
       values: this.#kind === 'topic' ? { recordsIn: values } : { lag: values },
-      markers: points.flatMap(({ marker }) => marker ?? []),
+      marks: points.flatMap(({ marker }) => marker ?? []),
       notes: [
         NOTES[this.#kind],
         ...(points.some(({ isEstimate }) => isEstimate) ? [ESTIMATE_NOTE] : []),

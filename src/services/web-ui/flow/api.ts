@@ -46,10 +46,10 @@ export interface FlowEdge {
   readonly isLagEstimate?: true | undefined;
   /** The status label that explains why the consumer makes no progress; null when it is not stuck. */
   readonly stuck: string | null;
-  /** The status of its group, unless that concerns only the group's other topics. `sentence` is the status message. */
-  readonly status?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
+  /** The status of its group, unless that concerns only the group's other topics. */
+  readonly verdict?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
   /** Set for a producer whose open transaction blocks a read_committed group. */
-  readonly blocksConsumers?: true | undefined;
+  readonly holdsReaders?: true | undefined;
   /** The ids of the faults that can hit its requests. */
   readonly faults: readonly number[];
 }
@@ -62,7 +62,7 @@ export interface FlowEvent {
   /** The active fault injection rules, except those that only count matching requests. */
   readonly faults: readonly { readonly id: number; readonly description: string }[];
   /** The brokers that did not respond with their clients. */
-  readonly unresponsiveBrokers: readonly number[];
+  readonly silentBrokers: readonly number[];
   /** True when topics and groups could not be refreshed, and so are stale. */
   readonly isOutdated: boolean;
 }

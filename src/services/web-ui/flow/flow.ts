@@ -57,12 +57,12 @@ function fetchStatsOf({ clients }: Application): Map<string, FetchStats> {
   return new Map([...byTopic].map(([topic, reads]) => [topic, sumUp(reads)]));
 }
 
-function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'stuck' | 'status'> {
+function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'stuck' | 'verdict'> {
   if (status === undefined || (status.topics.length > 0 && !status.topics.includes(topic))) return { stuck: null };
   // `sentence` is the status message.
   const { kind, severity, label, sentence, lagMs } = status;
   const isStuck = severity !== 'note' && kind !== 'falling-behind' && kind !== 'working';
-  return { stuck: isStuck ? label : null, status: { kind, severity, label, sentence, lagMs } };
+  return { stuck: isStuck ? label : null, verdict: { kind, severity, label, sentence, lagMs } };
 }
 
 function blocksConsumers({ clients }: Application, { kind, topic }: Edge, { groups }: LagSnapshot): true | undefined {
@@ -152,7 +152,7 @@ function graphOf(
   observed: readonly Application[],
   lagSnapshot: LagSnapshot,
   allFaults: readonly FaultState[],
-): Omit<FlowEvent, 'unresponsiveBrokers' | 'isOutdated'> {
+): Omit<FlowEvent, 'silentBrokers' | 'isOutdated'> {
   const faults = allFaults.filter(isDisruptive);
   const groups = new Map(lagSnapshot.groups.map((group) => [group.groupId, group]));
   const claimedGroups = new Set(observed.flatMap((application) => application.groups));
@@ -172,7 +172,7 @@ function graphOf(
         ...edge,
         application: application.id,
         recordsPerSecond: roundRate(edge.recordsPerSecond),
-        blocksConsumers: blocksConsumers(application, edge, lagSnapshot),
+        holdsReaders: blocksConsumers(application, edge, lagSnapshot),
         faults: faultIds,
       });
     }
@@ -209,5 +209,5 @@ async function readFlow(context: WebUiContext): Promise<FlowEvent | null> {
   if (error !== undefined && (context.broker === undefined || lagSnapshot === undefined)) throw error;
   if (lagSnapshot === undefined) return null;
   const graph = graphOf(applications, lagSnapshot, context.localBroker?.operations.faults() ?? []);
-  return { ...graph, unresponsiveBrokers, isOutdated: error !== undefined };
+  return { ...graph, silentBrokers: unresponsiveBrokers, isOutdated: error !== undefined };
 }

@@ -85,7 +85,7 @@ class RecordRoutes {
   #tail(request: RouteRequest): Promise<HttpResult> {
     return this.#withQuery(request, (query, text) => ({
       events: (stream) => {
-        if (query.notes.length > 0) stream.send('notes', query.notes);
+        if (query.notes.length > 0) stream.send('remarks', query.notes);
         return this.#live.open(text, query, stream);
       },
     }));

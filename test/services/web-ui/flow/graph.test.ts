@@ -16,7 +16,7 @@ function boxesOf(readers: readonly (readonly [instanceCount: number, stuck: stri
       return { ...common, kind: 'read', application: `group:${at}`, topic: 'orders', group: String(at), lag: 9, stuck };
     }),
     faults: [],
-    unresponsiveBrokers: [],
+    silentBrokers: [],
     isOutdated: false,
   };
   const [part] = buildFlowGraph(flow, { text: '', withInternal: false, expandedIds: [] }).subgraphs;
@@ -47,7 +47,7 @@ test('disconnected producers with one name share a box, but not with a running o
     applications: runs.map(([name, instanceCount], at) => ({ ...application, id: `a${at}`, name, instanceCount })),
     edges: runs.map(([, , kind], at) => ({ ...EDGE, kind, application: `a${at}`, topic: `t${at}` })),
     faults: [],
-    unresponsiveBrokers: [],
+    silentBrokers: [],
     isOutdated: false,
   };
   const { subgraphs } = buildFlowGraph(flow, { text: '', withInternal: false, expandedIds: [] });
@@ -61,8 +61,8 @@ test('disconnected producers with one name share a box, but not with a running o
 
 test('stuck groups are counted once each, by severity', () => {
   const edge = (group: string, topic: string, severity: 'problem' | 'warning'): FlowEdge => {
-    const status = { kind: 'stopped', severity, label: '', sentence: '', lagMs: null } as const;
-    return { ...EDGE, kind: 'read', application: group, group, topic, status };
+    const verdict = { kind: 'stopped', severity, label: '', sentence: '', lagMs: null } as const;
+    return { ...EDGE, kind: 'read', application: group, group, topic, verdict };
   };
   const stuck = [edge('a', 'x', 'warning'), edge('a', 'y', 'warning'), edge('b', 'x', 'warning')];
   expect(severityCounts(stuck)).toBe('2 warnings');

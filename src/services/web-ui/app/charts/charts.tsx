@@ -77,7 +77,7 @@ export function ChartsPanel(props: {
     value && lag?.at(-1) != null && currentLag !== null
       ? { ...value, values: { lag: [...lag.slice(0, -1), currentLag] } }
       : value;
-  const markers = charts?.markers ?? [];
+  const markers = charts?.marks ?? [];
   const title = charts?.timesMs.length ? `Last ${minutesOf(charts)} minutes` : 'History';
   const markerCounts = (['rebalance', 'failover'] as const).flatMap((kind) => {
     const { length } = markers.filter((marker) => marker.kind === kind);
@@ -128,7 +128,7 @@ function summaryOf(values: readonly (number | null)[], kind: ChartKind): string 
 }
 
 /** The index of the first point that is drawn: there are no values or markers before it. */
-function firstVisibleIndex({ timesMs, values, markers }: ChartData): number {
+function firstVisibleIndex({ timesMs, values, marks: markers }: ChartData): number {
   const lines = Object.values(values);
   const firstMarkerMs = markers[0]?.timeMs ?? Number.POSITIVE_INFINITY;
   const first = timesMs.findIndex(
@@ -148,7 +148,7 @@ function nearest(timesMs: readonly number[], timeMs: number): number {
 }
 
 /** The text for one data point, with the markers at its time. */
-function tooltipText(chart: ChartKind, { timesMs, values, markers }: ChartData, index: number): string {
+function tooltipText(chart: ChartKind, { timesMs, values, marks: markers }: ChartData, index: number): string {
   const numbers = chart.lines.map(([name, label]) => `${label} ${valueText(values[name]?.[index], chart)}`);
   const [fromMs = 0, toMs = Number.POSITIVE_INFINITY] = [
     timesMs[index - 1],
@@ -326,7 +326,7 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
   const draw = (chart: uPlot): void => {
     chart.ctx.save();
     chart.ctx.fillStyle = colour('color')();
-    drawMarkers(chart, latest().markers);
+    drawMarkers(chart, latest().marks);
     drawSpikes(chart, format);
     chart.ctx.restore();
   };

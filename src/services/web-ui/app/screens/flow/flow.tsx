@@ -61,7 +61,7 @@ function Content({
   const text = filterText().trim();
   const view = { text, withInternal: query.value.has('internal'), expandedIds: query.value.getAll('open') };
   const { subgraphs, unused } = buildFlowGraph(flow, view);
-  const { unresponsiveBrokers } = flow;
+  const { silentBrokers: unresponsiveBrokers } = flow;
   const edges = subgraphs.flatMap(({ arrows }) => arrows.flatMap((arrow) => arrow.edges));
   return (
     <>
@@ -96,11 +96,11 @@ function Content({
 
 /** One line that names the problem. Its height is fixed, so that the graph does not shift. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
-  const stoppedRank = ({ status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
+  const stoppedRank = ({ verdict: status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
   const stuck = flow.edges
     .filter((edge) => edge.stuck !== null)
     .sort((a, b) => stoppedRank(a) - stoppedRank(b) || a.recordsPerSecond - b.recordsPerSecond);
-  const slow = flow.edges.filter(({ status }) => status?.kind === 'falling-behind');
+  const slow = flow.edges.filter(({ verdict: status }) => status?.kind === 'falling-behind');
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
   const stuckCount = new Set(stuck.map(({ group, application }) => group ?? application)).size;
@@ -129,7 +129,7 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
       )}
       {slow[0]?.group != null && (
         <a class="problem" href={slow.length > 1 ? '/flow?table=1' : pathTo('groups', slow[0].group)}>
-          {slow[0].group}: {slow[0].status?.label}
+          {slow[0].group}: {slow[0].verdict?.label}
           {slow.length > 1 && `, and ${formatCount(slow.length - 1)} more`}
         </a>
       )}

@@ -49,7 +49,7 @@ export const isUnhealthy = ({ stuck, faults }: FlowEdge): boolean => stuck !== n
 export function severityCounts(stuck: readonly FlowEdge[]): string {
   return (['problem', 'warning'] as const)
     .flatMap((severity) => {
-      const found = stuck.filter(({ status }) => (status?.severity ?? 'warning') === severity);
+      const found = stuck.filter(({ verdict: status }) => (status?.severity ?? 'warning') === severity);
       const { size } = new Set(found.map(({ group, application }) => group ?? application));
       return size === 0 ? [] : pluralize(size, severity);
     })
@@ -125,7 +125,9 @@ function collapse(
 ): Subgraph {
   const signatures = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
-    const reasons = [...new Set(edges.map(({ stuck, status }) => stuck ?? status?.kind === 'falling-behind'))].sort();
+    const reasons = [
+      ...new Set(edges.map(({ stuck, verdict: status }) => stuck ?? status?.kind === 'falling-behind')),
+    ].sort();
     const state = JSON.stringify([reasons, edges.some(({ faults }) => faults.length > 0)]);
     getOrInsert(signatures, from, () => new Set()).add(`to ${to} ${state}`);
     getOrInsert(signatures, to, () => new Set()).add(`from ${from} ${state}`);

@@ -85,7 +85,7 @@ function rateLines(edges: readonly FlowEdge[]): string[] {
 }
 
 /** The problem of an edge in a few words; undefined when it has none. */
-export function problemOf({ stuck, status, blocksConsumers }: FlowEdge): string | undefined {
+export function problemOf({ stuck, verdict: status, holdsReaders: blocksConsumers }: FlowEdge): string | undefined {
   if (blocksConsumers) return 'open transaction blocks consumers';
   return stuck ?? (status?.kind === 'falling-behind' ? status.label : undefined);
 }
@@ -95,10 +95,10 @@ export function labelOf(edges: readonly FlowEdge[]): string[] {
   const lags = edges.flatMap((edge) => edge.lag ?? []);
   const total = `${edges.some(({ isLagEstimate }) => isLagEstimate) ? '~' : ''}${compactNumber(sum(lags, Number))}`;
   const lag = lags.length === 0 ? [] : [`${lags.length > 1 ? 'Σ ' : ''}lag ${total}`];
-  if (edges.some(({ blocksConsumers }) => blocksConsumers)) return ['open', 'transaction'];
-  const isBehind = edges.some(({ status }) => status?.kind === 'falling-behind');
+  if (edges.some(({ holdsReaders: blocksConsumers }) => blocksConsumers)) return ['open', 'transaction'];
+  const isBehind = edges.some(({ verdict: status }) => status?.kind === 'falling-behind');
   // A consumer without a group has no status, and can only be stalled.
-  const kinds = edges.flatMap(({ stuck, status }) => (stuck === null ? [] : (status?.kind ?? 'standing')));
+  const kinds = edges.flatMap(({ stuck, verdict: status }) => (stuck === null ? [] : (status?.kind ?? 'standing')));
   const states = new Set(kinds.map((kind) => STATUS_LABELS[kind] ?? kind));
   const problem = states.size > 1 ? 'problems' : [...states][0];
   const first = problem !== undefined ? [problem] : isBehind ? ['falling behind'] : rateLines(edges);

@@ -23,7 +23,7 @@ const INITIAL_BOXES = 40;
 const ARROW_STYLES = ['idle', 'busy', 'fault', 'stuck'] as const;
 
 function styleOf({ edges }: FlowArrow): (typeof ARROW_STYLES)[number] {
-  if (edges.some(({ stuck, blocksConsumers }) => stuck !== null || blocksConsumers)) return 'stuck';
+  if (edges.some(({ stuck, holdsReaders: blocksConsumers }) => stuck !== null || blocksConsumers)) return 'stuck';
   if (edges.some(({ faults }) => faults.length > 0)) return 'fault';
   return rateOf(edges) > 0 ? 'busy' : 'idle';
 }
@@ -139,7 +139,7 @@ function Label(props: {
       class={`flow-label ${styleOf(arrow)}`}
       style={{ left: `${x}px`, top: `${y}px` }}
       href={edgesHref(arrow.edges)}
-      title={arrow.edges.length === 1 ? (arrow.edges[0]?.status?.sentence ?? description) : description}
+      title={arrow.edges.length === 1 ? (arrow.edges[0]?.verdict?.sentence ?? description) : description}
       aria-label={description}
     >
       {lines.map((line) => (

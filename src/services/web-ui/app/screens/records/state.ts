@@ -29,7 +29,7 @@ interface LiveEvents {
   readonly records: RecordsEvent;
   readonly status: LiveStatus;
   readonly problem: QueryProblem;
-  readonly notes: readonly string[];
+  readonly remarks: readonly string[];
 }
 
 export function keyOf({ topic, partition, offset }: RecordLocation): string {
@@ -83,7 +83,7 @@ export class RecordList {
     status: (event: LiveStatus): void => {
       this.status.value = event;
     },
-    notes: (notes: readonly string[]): void => {
+    remarks: (notes: readonly string[]): void => {
       this.notes.value = notes;
     },
     problem: ({ text, at }: QueryProblem): void => {
@@ -236,7 +236,7 @@ export function useRecords(
   const connection = useEventStream<LiveEvents>(livePath(query), list.handlers);
   useFetch('/_/records/transactions', { load: () => list.refreshTransactions(), refreshMs: TRANSACTION_POLL_MS });
   useEffect(() => () => list.stopSearch(), [query]);
-  useEffect(() => () => list.handlers.notes([]), [query]);
+  useEffect(() => () => list.handlers.remarks([]), [query]);
   useEffect(() => {
     if (!isPaused) list.resume();
   }, [isPaused]);
