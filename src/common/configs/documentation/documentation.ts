@@ -14,8 +14,8 @@ type Texts = ReadonlyMap<string, string>;
 /** The configs of groups that have no default in a broker config. */
 const GROUP_TEXTS = `
 errors.deadletterqueue.topic.name The dead-letter topic of a share group. Empty: there is none.
-errors.deadletterqueue.copy.record.enable true: a dead letter has the record's key and value, not only its place.
-share.auto.offset.reset The start in a partition that is new to the group: earliest, latest or by_duration:PT1H.
+errors.deadletterqueue.copy.record.enable true: a dead letter has the record's key and value, not only its partition and offset.
+share.auto.offset.reset The start offset in a partition that is new to the group: earliest, latest or by_duration:PT1H.
 share.isolation.level read_committed: the group gets no records of open or aborted transactions.
 share.renew.acknowledge.enable true: a consumer may extend its lock on a record.
 streams.assignor.name The assignor that gives the group's tasks to its members.

@@ -24,14 +24,14 @@ export const TOPIC_TEXTS: Readonly<Record<string, string>> = {
   'unclean.leader.election.enable':
     'true: an out-of-sync replica may become leader when no other is left. The partition is available again, but records are lost.',
   'flush.messages':
-    'The number of records after which the disk is synced. Usually replicas protect records, not syncs.',
-  'flush.ms': 'The time after which the disk is synced. Usually replicas protect records, not syncs.',
+    'The number of records after which the log is fsynced. Durability usually comes from replicas instead.',
+  'flush.ms': 'The time after which the log is fsynced. Durability usually comes from replicas instead.',
   'file.delete.delay.ms':
-    'The time for which the files of a deleted topic, or those that retention or compaction drops, stay on a disk with room.',
+    'How long files of a deleted topic, or those that retention or compaction drops, stay on a disk with free space.',
   'index.interval.bytes': 'The bytes between two entries of the offset index.',
   'segment.index.bytes': 'The largest size of an index.',
   'segment.jitter.ms':
-    'The maximum random time by which segments roll earlier, so that not all partitions roll at once.',
+    'The maximum jitter by which segments roll earlier, so that not all partitions roll at once.',
   preallocate: 'true: a new segment file is preallocated to its full size.',
   'compression.gzip.level': 'A higher level makes gzip smaller and slower.',
   'compression.lz4.level': 'A higher level makes lz4 smaller and slower.',
@@ -41,12 +41,12 @@ export const TOPIC_TEXTS: Readonly<Record<string, string>> = {
   'follower.replication.throttled.replicas':
     'The replicas that are throttled on the follower side during a reassignment.',
   'remote.storage.enable': 'true: old segments move to remote storage (tiered storage).',
-  'local.retention.ms': 'With remote storage: the age up to which records also stay on this disk.',
-  'local.retention.bytes': 'With remote storage: the size up to which a partition also stays on this disk.',
+  'local.retention.ms': 'With remote storage: the age up to which records are also retained locally.',
+  'local.retention.bytes': 'With remote storage: the size up to which a partition is also retained locally.',
   'remote.copy.lag.ms': 'With remote storage: the age that a segment must have before it is copied there.',
   'remote.copy.lag.bytes':
     'With remote storage: the size of newer records that a segment waits for before it is copied there.',
-  'remote.log.copy.disable': 'true: no more segments go to remote storage. Those that are there stay readable.',
+  'remote.log.copy.disable': 'true: no more segments are copied to remote storage. Those there stay readable.',
   'remote.log.delete.on.disable': 'true: the remote segments are deleted when remote storage is turned off.',
   'errors.deadletterqueue.group.enable': 'true: share groups may use this topic as their dead-letter queue.',
   'internal.segment.bytes': 'Replaces segment.bytes and has no lower limit. It is meant for tests.',
