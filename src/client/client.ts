@@ -99,6 +99,7 @@ export class KafkaClient {
 
   constructor(config: ClientConfig, bootstrap: readonly Node[], environment: ClientEnvironment) {
     this.config = config;
+    // Verifies the cluster id of each connection, and lists as `misrouted` the brokers whose address reaches another one.
     const guard = environment.guard ?? new ClusterGuard();
     this.environment = { ...environment, guard };
     this.network = new Network(config, this.environment, guard, { bootstrap, metadata: this.metadata });

@@ -6,7 +6,7 @@ import { createTempDir, ottla, removeTempDir, repository, run } from '../../supp
 export const COLUMNS = 124;
 const FIRST_PORT = 9092;
 
-const LINES: readonly string[] = codeBlocks('../../README.md', 'sh', '## First steps').flatMap((block) =>
+const LINES: readonly string[] = codeBlocks('../README.md', 'sh', '## First steps').flatMap((block) =>
   block
     .replaceAll(/ *\\\n */g, ' ')
     .split('\n')

@@ -30,8 +30,7 @@ export const TOPIC_TEXTS: Readonly<Record<string, string>> = {
     'How long files of a deleted topic, or those that retention or compaction drops, stay on a disk with free space.',
   'index.interval.bytes': 'The bytes between two entries of the offset index.',
   'segment.index.bytes': 'The largest size of an index.',
-  'segment.jitter.ms':
-    'The maximum jitter by which segments roll earlier, so that not all partitions roll at once.',
+  'segment.jitter.ms': 'The maximum jitter by which segments roll earlier, so that not all partitions roll at once.',
   preallocate: 'true: a new segment file is preallocated to its full size.',
   'compression.gzip.level': 'A higher level makes gzip smaller and slower.',
   'compression.lz4.level': 'A higher level makes lz4 smaller and slower.',
