@@ -55,8 +55,7 @@ export const consumerGroupMemberMetadataValue = data('ConsumerGroupMemberMetadat
         metadata: bytes('0+'),
       }),
     },
-    // As in Kafka, the default is an empty struct, so null is always written.
-    { nullable: '0+', tag: 0 },
+    { nullable: '0+', tag: 0, default: null },
   ),
 }));
 export type ConsumerGroupMemberMetadataValue = Decoded<typeof consumerGroupMemberMetadataValue>;
