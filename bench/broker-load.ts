@@ -2,19 +2,22 @@
  * Measures the processor time of a broker per gigabyte, and its throughput. The clients are not ottla's: kcat and Apache
  * Kafka's tools.
  */
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { apacheKafka, isInstalled, run } from '../test/support/processes.ts';
 import { type Server, startFloor } from './floor/start.ts';
 import {
+  type AnySystem,
   type Broker,
   compare,
   hasApacheKafka,
   median,
+  mediansOf,
   type Row,
   type System,
   startBroker,
   systems,
+  systemsWithKfake,
 } from './support.ts';
 
 const SIZES = [
@@ -22,7 +25,7 @@ const SIZES = [
   { recordBytes: 1024, records: 500_000, roundBytes: 400e6 },
 ];
 
-/** Both brokers have just-in-time compilers, which need some rounds of many requests. */
+/** ottla and Apache Kafka have just-in-time compilers, which need some rounds of many requests. */
 export const WARM_UP_ROUNDS = 3;
 /** A GB has only a thousand requests. So the warm-up sends 15,000 small ones of each kind, which takes less time. */
 const WARM_UP = { sizeBytes: 15e6, requestBytes: 3000 };
@@ -54,25 +57,32 @@ export function exactCpuSeconds(pid: number): number {
 
 /** A server, and the options that lead kcat to it. */
 export interface Contestant {
-  readonly name: System | 'floor';
+  readonly name: AnySystem | 'floor';
   readonly server: Server;
   readonly target: readonly string[];
 }
 
-async function kcat({ target }: Contestant, topic: string, args: string[], input: Buffer | string = ''): Promise<void> {
-  const { code, stderr } = await run('kcat', [...target, '-t', topic, '-p', '0', ...args], {
+async function kcat(
+  { target }: Contestant,
+  topic: string,
+  args: string[],
+  input: Buffer | string = '',
+): Promise<string> {
+  const { code, stdout, stderr } = await run('kcat', [...target, '-t', topic, '-p', '0', ...args], {
     input,
     timeoutMs: 300_000,
   });
   if (code !== 0) throw new Error(`kcat ${args.join(' ')} ended with ${code}: ${stderr}`);
+  return stdout;
 }
 
-function consuming(count: number): string[] {
-  return ['-C', '-o', '0', '-c', String(count), '-q', '-f', ''];
+/** kcat succeeds only when it has read `count` records. */
+function consuming(count: number, format = ''): string[] {
+  return ['-C', '-o', '0', '-c', String(count), '-q', '-f', format];
 }
 
 /** The server's processor time in seconds for a GB of payload, and the throughput in MB/s. */
-async function perGigabyte({ server }: Contestant, sizeBytes: number, work: () => Promise<void>) {
+async function perGigabyte({ server }: Contestant, sizeBytes: number, work: () => Promise<unknown>) {
   const [cpuBefore, started] = [exactCpuSeconds(server.pid), performance.now()];
   await work();
   const cpu = ((exactCpuSeconds(server.pid) - cpuBefore) * 1e9) / sizeBytes;
@@ -85,23 +95,33 @@ async function warmUp(contestant: Contestant, recordBytes: number): Promise<void
   for (let i = 0; i < WARM_UP_ROUNDS; i++) {
     const topic = `warm-up-${recordBytes}-${i}`;
     await kcat(contestant, topic, ['-P', '-X', `batch.size=${WARM_UP.requestBytes}`], input);
-    await kcat(contestant, topic, [...consuming(input.length / recordBytes), ...smallFetches]);
+    const output = await kcat(contestant, topic, [...consuming(input.length / recordBytes, '%s\n'), ...smallFetches]);
+    if (output !== input.toString()) throw new Error(`${contestant.name} has returned other records than it got`);
   }
 }
 
-/** Runs kcat as producer, then as consumer. */
-async function load(contestant: Contestant, topic: string, input: Buffer, recordBytes: number) {
+/** Counts allocated blocks, because index files may be sparse. */
+function bytesInFiles(directory: string): number {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0)
+    .reduce((sum, blocks) => sum + blocks * 512, 0);
+}
+
+/** Runs kcat as producer, then as consumer. Throws unless the server has written the records to files, and serves them all. */
+export async function storeAndServe(contestant: Contestant, topic: string, input: Buffer, recordBytes: number) {
   // This creates the topic.
   await kcat(contestant, topic, ['-P'], 'first');
   warmPageCache(contestant.server.folder, input.length);
   const all = consuming(input.length / recordBytes + 1);
-  return {
-    take: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, ['-P'], input)),
-    serve: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, all)),
-  };
+  const bytesBefore = bytesInFiles(contestant.server.folder);
+  const store = await perGigabyte(contestant, input.length, () => kcat(contestant, topic, ['-P'], input));
+  const written = bytesInFiles(contestant.server.folder) - bytesBefore;
+  if (written < input.length)
+    throw new Error(`${contestant.name} has written only ${written} of ${input.length} bytes to files`);
+  return { store, serve: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, all)) };
 }
 
-type Load = Awaited<ReturnType<typeof load>>;
+type Load = Awaited<ReturnType<typeof storeAndServe>>;
 
 export interface LoadOptions {
   readonly recordBytes: number;
@@ -114,32 +134,28 @@ function floorNote(ottla: number, floor: number): string {
   return `a program that only copies needs ${floor.toFixed(2)} s; ottla needs ${(ottla / floor).toFixed(2)} times that`;
 }
 
-/** Measures taking and serving. The servers take turns, so that other work on the machine affects all. */
+/** Measures storing and serving. The servers take turns, so that other work on the machine affects all. */
 export async function loadRows(runs: number, contestants: readonly Contestant[], options: LoadOptions): Promise<Row[]> {
   const { recordBytes, roundBytes, how } = options;
   const input = lines(recordBytes, roundBytes);
-  const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], floor: [] };
+  const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], kfake: [], floor: [] };
   for (const contestant of contestants) await warmUp(contestant, recordBytes);
   // Round 0 does not count: it compiles the code for large requests.
   for (let round = 0; round <= runs; round++) {
     for (const contestant of contestants) {
-      const measured = await load(contestant, `load-${recordBytes}-${round}`, input, recordBytes);
+      const measured = await storeAndServe(contestant, `load-${recordBytes}-${round}`, input, recordBytes);
       if (round > 0) found[contestant.name].push(measured);
     }
   }
-  return (['take', 'serve'] as const).flatMap((step) => {
-    const middle = (name: Contestant['name'], figure: 'cpu' | 'speed'): number =>
-      median(found[name].map((measured) => measured[step][figure]));
-    const both = (figure: 'cpu' | 'speed') => ({
-      ottla: middle('ottla', figure),
-      kafka: hasApacheKafka ? middle('kafka', figure) : undefined,
-    });
-    const cpu = both('cpu');
-    const note = floorNote(cpu.ottla, middle('floor', 'cpu'));
-    const verb = step === 'take' ? 'produced' : 'consumed';
+  return (['store', 'serve'] as const).flatMap((step) => {
+    const cpuOf = (measured: Load): number => measured[step].cpu;
+    const cpu = mediansOf(found, cpuOf);
+    const speed = mediansOf(found, (measured) => measured[step].speed);
+    const note = floorNote(cpu.ottla, median(found.floor.map(cpuOf)));
+    const verb = step === 'store' ? 'produced' : 'consumed';
     return [
       { name: `broker CPU to ${step} a GB, ${how}`, unit: 's', ...cpu, note },
-      { name: `${verb}, ${how}`, unit: 'MB/s', ...both('speed'), note: 'kcat shares the cores' },
+      { name: `${verb}, ${how}`, unit: 'MB/s', ...speed, note: 'kcat shares the cores' },
     ];
   });
 }
@@ -149,7 +165,7 @@ export async function cpuPerGigabyte(runs: number): Promise<Row[]> {
   const rows: Row[] = [];
   const contestants: Contestant[] = [];
   try {
-    for (const name of [...systems, 'floor'] as const) {
+    for (const name of [...systemsWithKfake(), 'floor'] as const) {
       const server = await (name === 'floor' ? startFloor() : startBroker(name));
       contestants.push({ name, server, target: ['-b', server.bootstrap] });
     }

@@ -1,12 +1,12 @@
 /**
- * Measures the tools that send and read lines: ottla's, its last release's, Apache Kafka's and kcat, all against one ottla broker. The
+ * Measures the tools that send and read lines: ottla's, Apache Kafka's and kcat, all against one ottla broker. The
  * input is two million lines of about 100 bytes of JSON, and a topic has three partitions. GNU time reports the CPU time and the peak
  * memory of each tool, with its start.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
 import { apacheKafka, isInstalled, repository, run } from '../test/support/processes.ts';
+import { OTHER_CLONE } from './other-clone.ts';
 import { type Broker, hasApacheKafka, median, type Row, startBroker } from './support.ts';
 
 const LINES = 2_000_000;
@@ -18,8 +18,7 @@ const FORMAT = `-f '%p %o %k %s\\n'`;
 /** One line in a hundred has this text. */
 const RARE = 'refunded';
 
-const LAST_RELEASE = RELEASES.at(-1) ?? '';
-const TOOLS = ['ottla', 'release', 'kcat', 'kafka'] as const;
+const TOOLS = ['ottla', 'other', 'kcat', 'kafka'] as const;
 type Tool = (typeof TOOLS)[number];
 type InputName = 'plain' | 'keyed' | 'json';
 
@@ -135,7 +134,7 @@ class Bench {
     const topic = `lines-${this.#topicCount++}`;
     const file = `'${this.#file(tool === 'kcat' && job.input === 'json' ? 'keyed' : job.input)}' `;
     await this.#bash('kafka-topics --bootstrap-server $B --create --topic $T --partitions 3', topic);
-    const cost = await this.#timed([`cat ${file.repeat(copies)} |`, await commandOf(job, tool), ''], topic, 0);
+    const cost = await this.#timed([`cat ${file.repeat(copies)} |`, commandOf(job, tool), ''], topic, 0);
     const ends = await this.#bash('kafka-get-offsets --bootstrap-server $B --topic $T', topic);
     const count = [...ends.matchAll(/:(\d+)$/gm)].reduce((sum, [, end]) => sum + Number(end), 0);
     if (count !== LINES * copies) throw new Error(`${tool} has stored ${count} records in "${job.name}"`);
@@ -145,7 +144,7 @@ class Bench {
   /** Reads a topic into a pipe, and checks the number of lines. A slow reader of the pipe begins after five seconds. */
   async read(job: Job, tool: Tool, topic: string, copies: number, isSlow = false): Promise<Cost> {
     const reader = isSlow ? '| (sleep 5; wc -l)' : '| wc -l';
-    const cost = await this.#timed(['', await commandOf(job, tool), reader], topic, LINES * copies);
+    const cost = await this.#timed(['', commandOf(job, tool), reader], topic, LINES * copies);
     if (Number(cost.stdout) !== LINES * copies * (job.share ?? 1))
       throw new Error(`${tool} has printed ${cost.stdout.trim()} lines in "${job.name}"`);
     return cost;
@@ -165,8 +164,8 @@ class Bench {
   }
 }
 
-async function commandOf(job: Job, tool: Tool): Promise<string> {
-  if (tool === 'release') return `'${(await buildRelease(LAST_RELEASE, { hasTypes: false })).root}'/bin/${job.ottla}`;
+function commandOf(job: Job, tool: Tool): string {
+  if (tool === 'other') return `'${OTHER_CLONE}'/bin/${job.ottla}`;
   return tool === 'kafka' ? `'${apacheKafka}' ${job.kafka}` : job[tool];
 }
 
@@ -189,20 +188,20 @@ async function timeRows(
   const rows: Row[] = [];
   for (const job of jobs) {
     const hasKafka = hasApacheKafka && job.kafka !== undefined;
-    const found: Record<Tool, Cost[]> = { ottla: [], release: [], kcat: [], kafka: [] };
-    for (let round = 0; round < runs; round++)
-      for (const tool of TOOLS) if (tool !== 'kafka' || hasKafka) found[tool].push(await measure(job, tool));
+    const isMeasured = { ottla: true, other: OTHER_CLONE !== undefined, kcat: true, kafka: hasKafka };
+    const tools = TOOLS.filter((tool) => isMeasured[tool]);
+    const found: Record<Tool, Cost[]> = { ottla: [], other: [], kcat: [], kafka: [] };
+    for (let round = 0; round < runs; round++) for (const tool of tools) found[tool].push(await measure(job, tool));
     const seconds = (tool: Tool): number => median(found[tool].map((cost) => cost.seconds));
-    const peaks = TOOLS.filter((tool) => found[tool].length > 0).map(
-      (tool) => `${tool} ${median(found[tool].map((cost) => cost.peakMiB)).toFixed(0)}`,
-    );
+    const peaks = tools.map((tool) => `${tool} ${median(found[tool].map((cost) => cost.peakMiB)).toFixed(0)}`);
     const ratio = (tool: Tool): string => (seconds('ottla') / seconds(tool)).toFixed(2);
+    const toOther = isMeasured.other ? `${ratio('other')} of the other clone; ` : '';
     rows.push({
       name: job.name,
       unit: 'CPU s',
       ottla: seconds('ottla'),
       kafka: hasKafka ? seconds('kafka') : undefined,
-      note: `${ratio('release')} of ${LAST_RELEASE}; ${ratio('kcat')} of kcat's ${seconds('kcat').toFixed(2)} s; peak MiB: ${peaks.join(', ')}`,
+      note: `${toOther}${ratio('kcat')} of kcat's ${seconds('kcat').toFixed(2)} s; peak MiB: ${peaks.join(', ')}`,
     });
   }
   return rows;

@@ -1,4 +1,4 @@
-/** The daily commands against a cluster at a round trip of 80 ms, beside kcat and the last release. */
+/** The daily commands against a cluster at a round trip of 80 ms, beside kcat. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { alterConsumerGroupOffsets } from '../src/client/admin/groups/group-offsets.ts';
@@ -6,18 +6,17 @@ import { createTopics } from '../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../src/client/index.ts';
 import { Producer } from '../src/client/producer/producer.ts';
 import { unwrapResults } from '../src/client/results.ts';
-import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
 import { TestCluster } from '../test/support/clusters.ts';
 import { DelayingProxy } from '../test/support/delaying-proxy.ts';
 import { createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';
 import { isolatedInstancesEnv } from '../test/support/system.ts';
+import { OTHER_CLONE } from './other-clone.ts';
 import { median, type Row } from './support.ts';
 
 const ROUND_TRIP_MS = 80;
 const TOPIC_COUNT = 500;
 const GROUP_COUNT = 200;
 const RECORDS_PER_PARTITION = 10;
-const LAST_RELEASE = RELEASES.at(-1) ?? '';
 
 interface Job {
   readonly name: string;
@@ -67,10 +66,9 @@ async function addGroups(admin: KafkaClient, from: number, to: number): Promise<
 }
 
 async function measure(job: Job, proxy: DelayingProxy, directory: string, runs: number): Promise<Row> {
-  const { root } = await buildRelease(LAST_RELEASE, { hasTypes: false });
   const commands = new Map([
     ['ottla', `'${repository}'/bin/ottla ${job.ottla}`],
-    [LAST_RELEASE, `'${root}'/bin/ottla ${job.ottla}`],
+    ...(OTHER_CLONE === undefined ? [] : [['other clone', `'${OTHER_CLONE}'/bin/ottla ${job.ottla}`] as const]),
     ...(job.kcat === undefined ? [] : [['kcat', `kcat ${job.kcat}`] as const]),
   ]);
   // With other directories the commands find no local instance, and treat the cluster as they treat Apache Kafka.

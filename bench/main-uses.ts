@@ -25,7 +25,8 @@ const USES: Readonly<Record<string, readonly string[]>> = {
 function timeOfLast(lines: readonly string[], clone: string): number {
   const home = mkdtempSync(join(tmpdir(), 'ottla-bench-'));
   const PATH = join(clone, 'bin') + delimiter + process.env['PATH'];
-  const env = { PATH, HOME: process.env['HOME'], TMPDIR: home, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home };
+  const { HOME, XDG_CACHE_HOME } = process.env;
+  const env = { PATH, HOME, XDG_CACHE_HOME, TMPDIR: home, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home };
   const time = (line: string): number => {
     const startMs = performance.now();
     execFileSync('sh', ['-c', line], { env, stdio: 'pipe' });

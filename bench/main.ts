@@ -1,6 +1,6 @@
 /**
  * `npm run bench` measures ottla. If Java and the released jars are installed, it measures Apache Kafka 4.4 in the same
- * run.
+ * run, and with Go also franz-go's kfake.
  *
  *     npm run bench                        everything, three runs each
  *     npm run bench -- --only start,tools  some groups (an unknown name prints the list)
@@ -9,13 +9,16 @@
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
+import { repository } from '../test/support/processes.ts';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
+import { warmCodeCache } from './code-cache.ts';
 import { readingMemory, readingTimes, sendingMemory, sendingTimes } from './console-tools.ts';
 import { largeRebalances, rebalances } from './coordinators/rebalances.ts';
 import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { distantCluster } from './distant.ts';
+import { isolateEnvironment } from './environment.ts';
 import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
 import { idleCluster } from './idle/cluster.ts';
@@ -25,6 +28,7 @@ import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { mainUses } from './main-uses.ts';
+import { OTHER_CLONE } from './other-clone.ts';
 import { pytestTimes } from './pytest.ts';
 import { costOfRequests } from './requests/cost.ts';
 import { restartTimes } from './restart.ts';
@@ -39,10 +43,6 @@ import { largeReads } from './test-api/reads.ts';
 import { costOfSeeds } from './test-api/seeds.ts';
 import { testCalls } from './test-calls.ts';
 import { firstScreenAlone, flow, pageAndFriends } from './web-ui.ts';
-
-// With this variable, Node reads all root certificates at every start. That takes about 70 ms and would distort the
-// results.
-delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   start: startTime,
@@ -97,6 +97,10 @@ const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.k
   npm run bench                                everything; takes hours if Java is installed
   npm run bench -- --only start,tools --runs 5 some groups, medians of five runs (default 3)
   npm run bench -- --only produce --no-java    without Apache Kafka
+
+If Go is installed, the groups start, memory and cpu also measure franz-go's kfake.
+With BENCH_AGAINST=DIR, these groups compare with another built clone of ottla:
+main-uses, tools, requests, produce, consume, distant, restart, first-screen and flow.
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */
@@ -120,6 +124,9 @@ function parseChoice(args: string[]): { only: string[]; runs: number; help: bool
 }
 
 async function measureAll(only: readonly string[], runs: number): Promise<void> {
+  isolateEnvironment();
+  await warmCodeCache(repository);
+  if (OTHER_CLONE !== undefined) await warmCodeCache(OTHER_CLONE);
   const rows: Row[] = [];
   for (const name of only) {
     process.stderr.write(`measuring ${name} ...\n`);

@@ -1,8 +1,10 @@
+import { resolve } from 'node:path';
 import { repository } from '../test/support/processes.ts';
 import { median, type Row } from './support.ts';
 
-/** Another built clone of ottla. With it, `main-uses`, `first-screen`, `flow` and `restart` compare this clone with that one. */
-export const OTHER_CLONE = process.env['BENCH_AGAINST'];
+const against = process.env['BENCH_AGAINST'];
+/** Another built clone of ottla, such as the last release. The usage text in main.ts lists the groups that compare with it. */
+export const OTHER_CLONE = against ? resolve(against) : undefined;
 
 /** Measures this clone and the other one in pairs, in changing order. The first pair only fills the caches of compiled code. */
 export async function againstOtherClone(

@@ -1,34 +1,63 @@
 /** Measures the start time of a broker, its memory, and the run time of a tool. */
-import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { apacheKafka, createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';
-import { compare, hasApacheKafka, median, type Row, type System, startBroker, systems } from './support.ts';
+import { lines, storeAndServe } from './broker-load.ts';
+import { runCommand } from './code-cache.ts';
+import { emptyNodeMiB, emptyNodeMs } from './empty-node.ts';
+import { OTHER_CLONE } from './other-clone.ts';
+import {
+  type AnySystem,
+  compare,
+  median,
+  medianRatio,
+  mediansOf,
+  type Row,
+  startBroker,
+  systemsWithKfake,
+} from './support.ts';
 
-/**
- * Measures the time from spawning a broker to its first Metadata response, and to the end of a `kcat -L` that starts then. An
- * earlier kcat would add its pauses between connections. The data folder was used before, and the last stop was clean.
- */
+/** Times of a fraction of a second vary much, and more rounds cost little. */
+const MIN_SHORT_ROUNDS = 21;
+const IDLE_MS = 1000;
+
+function emptyNodeNote(own: readonly number[], empty: readonly number[]): string {
+  return `${medianRatio(own, empty).toFixed(2)} times an empty Node program (${median(empty).toFixed(1)})`;
+}
+
+interface Starts {
+  readonly newMs: number;
+  readonly kcatMs: number;
+  readonly againMs: number;
+}
+
+/** kcat starts after the first Metadata response. An earlier kcat would add its pauses between connections. */
+async function startTwice(system: AnySystem): Promise<Starts> {
+  const first = await startBroker(system);
+  const kcatMs = first.startMs + (await wallMs('kcat', ['-L', '-b', first.bootstrap]));
+  await first.stop({ keepFolder: true });
+  const second = await startBroker(system, { folder: first.folder });
+  await second.stop();
+  return { newMs: first.startMs, kcatMs, againMs: second.startMs };
+}
+
+/** Measures the start on an empty data directory, and again after a clean stop. Apache Kafka takes part in `runs` rounds only. */
 export async function startTime(runs: number): Promise<Row[]> {
-  const folders = new Map<System, string>();
-  for (const system of systems) {
-    const folder = createTempDir();
-    folders.set(system, folder);
-    await (await startBroker(system, { folder })).stop({ keepFolder: true });
+  const systems = systemsWithKfake();
+  const found: Record<AnySystem, Starts[]> = { ottla: [], kafka: [], kfake: [] };
+  const empty: number[] = [];
+  for (let round = 0; round < Math.max(runs, MIN_SHORT_ROUNDS); round++) {
+    empty.push(await emptyNodeMs());
+    for (const system of systems) if (system !== 'kafka' || round < runs) found[system].push(await startTwice(system));
   }
-  const withKcat: Record<System, number[]> = { ottla: [], kafka: [] };
-  const found = await compare(Math.max(runs, 5), async (system) => {
-    const broker = await startBroker(system, { folder: folders.get(system) ?? '' });
-    withKcat[system].push(broker.startMs + (await wallMs('kcat', ['-L', '-b', broker.bootstrap])));
-    await broker.stop({ keepFolder: true });
-    return broker.startMs;
-  });
-  for (const folder of folders.values()) removeTempDir(folder);
-  const kcat = { ottla: median(withKcat.ottla), kafka: hasApacheKafka ? median(withKcat.kafka) : undefined };
+  const row = (name: string, figure: keyof Starts): Row => {
+    const pick = (starts: Starts): number => starts[figure];
+    return { name, unit: 'ms', ...mediansOf(found, pick), note: emptyNodeNote(found.ottla.map(pick), empty) };
+  };
   return [
-    { name: 'spawn to first answered Metadata', unit: 'ms', ...found },
-    { name: 'spawn until kcat has its metadata', unit: 'ms', ...kcat },
+    row('a new broker, from spawn to the first Metadata response', 'newMs'),
+    row('a new broker, from spawn until kcat has its metadata', 'kcatMs'),
+    row('its second start, to the first Metadata response', 'againMs'),
   ];
 }
 
@@ -53,14 +82,14 @@ export async function execTime(runs: number): Promise<Row[]> {
   await wallMs(node, exec);
   for (let i = 0; i < Math.max(runs, 7); i++) {
     const cache = createTempDir();
-    alone.push(await wallMs(node, ['-e', '0']));
+    alone.push(await emptyNodeMs());
     warm.push(await wallMs(node, exec));
     first.push(await wallMs(node, exec, { XDG_CACHE_HOME: cache }));
     removeTempDir(cache);
   }
   return [
     { name: 'ottla exec -- true', unit: 'ms', ottla: median(warm) },
-    { name: 'the same as a multiple of node -e 0', unit: 'times', ottla: median(warm) / median(alone) },
+    { name: 'the same as a multiple of an empty Node program', unit: 'times', ottla: median(warm) / median(alone) },
     { name: 'the same without compiled code', unit: 'times', ottla: median(first) / median(alone) },
   ];
 }
@@ -90,22 +119,30 @@ export async function libraryTime(runs: number): Promise<Row[]> {
 }
 
 export async function memory(runs: number): Promise<Row[]> {
-  const loaded = { ottla: [] as number[], kafka: [] as number[] };
-  const idle = await compare(Math.min(runs, 3), async (system) => {
-    const broker = await startBroker(system);
-    await new Promise((resolve) => setTimeout(resolve, 1000));
-    const before = broker.residentMiB();
-    const input = Buffer.from(`${'m'.repeat(1023)}\n`.repeat(300_000));
-    await run('kcat', ['-P', '-b', broker.bootstrap, '-t', 'memory'], { input, timeoutMs: 120_000 });
-    await run('kcat', ['-C', '-b', broker.bootstrap, '-t', 'memory', '-e', '-q', '-f', ''], { timeoutMs: 120_000 });
-    loaded[system].push(broker.residentMiB());
-    await broker.stop();
-    return before;
-  });
-  const after = { ottla: Math.max(...loaded.ottla), ...(hasApacheKafka ? { kafka: Math.max(...loaded.kafka) } : {}) };
+  const systems = systemsWithKfake();
+  const found: Record<AnySystem, { idle: number; loaded: number }[]> = { ottla: [], kafka: [], kfake: [] };
+  const empty: number[] = [];
+  const recordBytes = 1024;
+  const input = lines(recordBytes, 300e6);
+  for (let round = 0; round < runs; round++) {
+    empty.push(await emptyNodeMiB(IDLE_MS));
+    for (const name of systems) {
+      const server = await startBroker(name);
+      try {
+        await sleep(IDLE_MS);
+        const idle = server.residentMiB();
+        await storeAndServe({ name, server, target: ['-b', server.bootstrap] }, 'memory', input, recordBytes);
+        found[name].push({ idle, loaded: server.residentMiB() });
+      } finally {
+        await server.stop({ signal: 'SIGKILL' });
+      }
+    }
+  }
+  const ownIdle = found.ottla.map(({ idle }) => idle);
+  const note = emptyNodeNote(ownIdle, empty);
   return [
-    { name: 'resident memory, idle', unit: 'MiB', ...idle },
-    { name: 'resident memory after 300 MB in and out', unit: 'MiB', ...after },
+    { name: 'resident memory, idle', unit: 'MiB', ...mediansOf(found, ({ idle }) => idle), note },
+    { name: 'resident memory after 300 MB in and out', unit: 'MiB', ...mediansOf(found, ({ loaded }) => loaded) },
   ];
 }
 
@@ -119,32 +156,34 @@ export async function toolTime(runs: number): Promise<Row[]> {
     else await run(apacheKafka, ['kafka-topics', ...list]);
     return performance.now() - started;
   });
-  const startUps = await commandStartUps(broker.bootstrap, Math.max(runs, 21)).finally(() => broker.stop());
+  const startUps = await commandStartUps(broker.bootstrap, Math.max(runs, MIN_SHORT_ROUNDS)).finally(() =>
+    broker.stop(),
+  );
   return [{ name: 'kafka-topics --list', unit: 'ms', ...found }, ...startUps];
 }
 
-/** Measures short commands in turn with the last release's and an empty Node program, so that all see the same load. */
+/** Measures short commands in turn with an empty Node program and the other clone, so that all see the same load. */
 async function commandStartUps(bootstrap: string, runs: number): Promise<Row[]> {
-  const release = RELEASES.at(-1) ?? '';
-  const { root } = await buildRelease(release, { hasTypes: false });
-  const timeOf = (args: readonly string[]): number => {
-    const started = performance.now();
-    execFileSync(process.execPath, args, { input: 'one line\n', stdio: 'pipe' });
-    return performance.now() - started;
-  };
-  const directory = createTempDir();
-  const emptyProgram = join(directory, 'empty.cjs');
-  writeFileSync(emptyProgram, '');
-  const rows = ['ottla produce lines', 'ottla topics', 'kafka-topics --list'].map((name): Row => {
-    const [file = '', ...words] = [...name.split(' '), '--bootstrap-server', bootstrap];
-    const programs = [[join(repository, 'bin', file), ...words], [join(root, 'bin', file), ...words], [emptyProgram]];
-    // The first round fills the cache of compiled code.
-    const rounds = Array.from({ length: runs + 1 }, () => programs.map(timeOf)).slice(1);
-    const ratioTo = (other: number): string =>
-      median(rounds.map((round) => (round[0] ?? 0) / (round[other] ?? 1))).toFixed(2);
-    const note = `${ratioTo(1)} of ${release}; ${ratioTo(2)} of an empty Node program`;
-    return { name: `${name}, start to exit`, unit: 'ms', ottla: median(rounds.map(([own = 0]) => own)), note };
-  });
-  removeTempDir(directory);
+  const rows: Row[] = [];
+  for (const line of ['ottla produce lines', 'ottla topics', 'kafka-topics --list']) {
+    const timeOf = (clone: string): number => {
+      const started = performance.now();
+      runCommand(clone, `${line} --bootstrap-server ${bootstrap}`);
+      return performance.now() - started;
+    };
+    const [own, empty, other]: [number[], number[], number[]] = [[], [], []];
+    for (let round = 0; round < runs; round++) {
+      own.push(timeOf(repository));
+      empty.push(await emptyNodeMs());
+      if (OTHER_CLONE !== undefined) other.push(timeOf(OTHER_CLONE));
+    }
+    const toOther = OTHER_CLONE === undefined ? '' : `; ${medianRatio(own, other).toFixed(2)} of the other clone`;
+    rows.push({
+      name: `${line}, start to exit`,
+      unit: 'ms',
+      ottla: median(own),
+      note: emptyNodeNote(own, empty) + toOther,
+    });
+  }
   return rows;
 }

@@ -12,20 +12,24 @@ import {
   repository,
 } from '../test/support/processes.ts';
 import { connectTo } from '../test/support/raw-client.ts';
+import { buildKfake } from './kfake/build.ts';
 
 export type System = 'ottla' | 'kafka';
+/** Only the groups `start`, `memory` and `cpu` also measure kfake. */
+export type AnySystem = System | 'kfake';
 
-/** One row of the table. `ottla` and `kafka` are medians in `unit`. */
+/** One row of the table. `ottla`, `kafka` and `kfake` are medians in `unit`. */
 export interface Row {
   readonly name: string;
   readonly unit: string;
   readonly ottla: number;
   readonly kafka?: number | undefined;
+  readonly kfake?: number | undefined;
   readonly note?: string;
 }
 
 export interface Broker {
-  readonly system: System;
+  readonly system: AnySystem;
   readonly bootstrap: string;
   readonly pid: number;
   /** The wall time from spawning the process to its first Metadata response, in ms. */
@@ -44,6 +48,13 @@ export const hasApacheKafka = isInstalled(apacheKafka) && !process.argv.includes
 
 /** The systems to measure, ottla first. */
 export const systems: readonly System[] = hasApacheKafka ? ['ottla', 'kafka'] : ['ottla'];
+
+/** Adds kfake to {@link systems}, or says why it is left out. */
+export function systemsWithKfake(): readonly AnySystem[] {
+  if (isInstalled('go')) return [...systems, 'kfake'];
+  process.stderr.write('kfake is left out, because go is not on the PATH\n');
+  return systems;
+}
 
 const TICKS_PER_SECOND = 100;
 
@@ -75,9 +86,14 @@ async function answersMetadata(bootstrap: string): Promise<boolean> {
   }
 }
 
+/** Each attempt takes CPU time from the starting broker. This interval adds about 1 % to the result, or half a millisecond. */
+function pollIntervalMs(elapsedMs: number): number {
+  return Math.min(20, Math.ceil(elapsedMs / 50));
+}
+
 /** Starts a broker on a folder (by default a new one), and waits until its Metadata response contains a broker. */
 export async function startBroker(
-  system: System,
+  system: AnySystem,
   options: {
     folder?: string;
     overrides?: string[];
@@ -98,25 +114,23 @@ export async function startBroker(
     ...(moreListeners === undefined ? [] : [`listeners=${listeners}`, `advertised.listeners=${listeners}`]),
     ...(options.overrides ?? []),
   ];
+  const dataDir = ['--data-dir', join(folder, 'data')];
+  const args = {
+    ottla: [
+      ...[join(options.clone ?? repository, 'bin/ottla'), 'serve', ...address, ...(options.options ?? [])],
+      ...[...dataDir, ...overrides.flatMap((override) => ['--override', override])],
+    ],
+    kafka: ['broker', folder, String(port), 'group.initial.rebalance.delay.ms=0', ...overrides],
+    kfake: ['--port', String(port), ...dataDir],
+  };
+  const program = system === 'kfake' ? await buildKfake() : { ottla: process.execPath, kafka: apacheKafka }[system];
   const started = performance.now();
-  const child =
-    system === 'ottla'
-      ? new BackgroundProcess(process.execPath, [
-          ...[join(options.clone ?? repository, 'bin/ottla'), 'serve', ...address, ...(options.options ?? [])],
-          ...['--data-dir', join(folder, 'data'), ...overrides.flatMap((override) => ['--override', override])],
-        ])
-      : new BackgroundProcess(apacheKafka, [
-          'broker',
-          folder,
-          String(port),
-          'group.initial.rebalance.delay.ms=0',
-          ...overrides,
-        ]);
-  while (!(await answersMetadata(bootstrap))) {
+  const child = new BackgroundProcess(program, args[system]);
+  while (!(await answersMetadata(`127.0.0.1:${port}`))) {
     if (child.exit !== undefined)
       throw new Error(`${system} ended: ${child.stdout.slice(-2000)}${child.stderr.slice(-2000)}`);
     if (performance.now() - started > 900_000) throw new Error(`${system} does not answer`);
-    await new Promise((resolve) => setTimeout(resolve, 1));
+    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs(performance.now() - started)));
   }
   const startMs = performance.now() - started;
   const pid = child.child.pid ?? 0;
@@ -146,6 +160,20 @@ export function median(values: readonly number[]): number {
 export function percentile(values: readonly number[], fraction: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
+}
+
+/** The median of one figure for each system that has samples. */
+export function mediansOf<T>(
+  samples: Readonly<Record<AnySystem, readonly T[]>>,
+  pick: (sample: T) => number,
+): Pick<Row, AnySystem> {
+  const ifMeasured = (all: readonly T[]) => (all.length === 0 ? undefined : median(all.map(pick)));
+  return { ottla: median(samples.ottla.map(pick)), kafka: ifMeasured(samples.kafka), kfake: ifMeasured(samples.kfake) };
+}
+
+/** The median of the ratios within each round. The machine's speed changes less in a round than in a run. */
+export function medianRatio(own: readonly number[], other: readonly number[]): number {
+  return median(own.map((value, i) => value / (other[i] ?? Number.NaN)));
 }
 
 /** Returns the medians of one figure of all runs. */
@@ -183,11 +211,16 @@ function formatNumber(value: number | undefined): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-/** The rows as a Markdown table. */
+/** The rows as a Markdown table, with two columns for each other system that was measured. */
 export function table(rows: readonly Row[]): string {
-  const lines = rows.map((row) => {
-    const ratio = row.kafka === undefined ? '-' : (row.ottla / row.kafka).toFixed(3);
-    return `| ${row.name} | ${row.unit} | ${formatNumber(row.ottla)} | ${formatNumber(row.kafka)} | ${ratio} | ${row.note ?? ''} |`;
+  const titles = { kafka: 'Apache Kafka', kfake: 'kfake' };
+  const others = (['kafka', 'kfake'] as const).filter((system) => rows.some((row) => row[system] !== undefined));
+  const header = ['what', 'unit', 'ottla', ...others.flatMap((system) => [titles[system], 'ratio']), 'note'];
+  const body = rows.map((row) => {
+    const comparisons = others
+      .map((system) => row[system])
+      .flatMap((other) => [formatNumber(other), other === undefined ? '-' : (row.ottla / other).toFixed(3)]);
+    return [row.name, row.unit, formatNumber(row.ottla), ...comparisons, row.note ?? ''];
   });
-  return ['| what | unit | ottla | Apache Kafka | ratio | note |', '|---|---|---|---|---|---|', ...lines].join('\n');
+  return [header, header.map(() => '---'), ...body].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }

@@ -1,5 +1,5 @@
 /**
- * Measures the broker's CPU time for small requests, as a ratio to 0.4.0, the last release without the doctor's bookkeeping. The two take
+ * Measures the broker's CPU time for small requests, beside the clone in BENCH_AGAINST, or else this clone again. The two take
  * turns in short blocks, so that the load of the machine hits both alike. Two processes of one build differ by several per cent, so each
  * run starts a new pair, and the result is the mean of the runs with its standard error.
  */
@@ -11,14 +11,13 @@ import {
   findCoordinatorResponse,
 } from '../../src/common/protocol/messages/10-find-coordinator.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
-import { buildRelease } from '../../test/e2e/releases/builds.ts';
 import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { cpuSecondsDuring } from '../idle/idle-cpu.ts';
+import { OTHER_CLONE } from '../other-clone.ts';
 import { median, type Row, startBroker } from '../support.ts';
 
-const RELEASE = '0.4.0';
 const WARM_UP_BLOCKS = 10;
 const BLOCKS = 20;
 const BLOCK_REQUESTS = 1000;
@@ -90,7 +89,7 @@ async function costOfBlock({ broker, connection }: Side, { send, inFlight }: Loa
 interface Figures {
   readonly today: number;
   readonly before: number;
-  /** Today's cost divided by that of the release. */
+  /** Today's cost divided by that of the other clone. */
   readonly ratio: number;
 }
 
@@ -121,12 +120,11 @@ function requestRow(name: string, runs: readonly Figures[]): Row {
     name: `broker CPU for a small request: ${name}`,
     unit: 'µs',
     ottla: median(runs.map(({ today }) => today)),
-    note: `${RELEASE}: ${median(runs.map(({ before }) => before)).toFixed(2)}; difference: ${share}`,
+    note: `${OTHER_CLONE === undefined ? 'this clone again' : 'other clone'}: ${median(runs.map(({ before }) => before)).toFixed(2)}; difference: ${share}`,
   };
 }
 
 export async function costOfRequests(runs: number): Promise<Row[]> {
-  const { root } = await buildRelease(RELEASE, { hasTypes: false });
   const cases = Object.entries(CASES).flatMap(([name, send]) =>
     [IN_FLIGHT, 1].map((inFlight) => ({
       name: `${name}, ${inFlight} in flight`,
@@ -136,8 +134,8 @@ export async function costOfRequests(runs: number): Promise<Row[]> {
     })),
   );
   for (let run = 0; run < runs; run++) {
-    const early = run % 2 === 0 ? undefined : await open(root);
-    const [today, before] = [await open(undefined), early ?? (await open(root))];
+    const early = run % 2 === 0 ? undefined : await open(OTHER_CLONE);
+    const [today, before] = [await open(undefined), early ?? (await open(OTHER_CLONE))];
     for (const load of cases) load.figures.push(await compare(today, before, load));
     for (const { broker, connection } of [today, before]) {
       connection.close();

@@ -84,7 +84,7 @@ async function javaRow(runs: number, brokers: readonly Started[]): Promise<Row> 
       if (round > 0) found[started.name].push(seconds);
     }
   }
-  const name = `broker CPU to take a GB, TLS, ${RECORD_BYTES} B records, Java`;
+  const name = `broker CPU to store a GB, TLS, ${RECORD_BYTES} B records, Java`;
   return { name, unit: 's', ottla: median(found.ottla), kafka: median(found.kafka) };
 }
 
