@@ -1,5 +1,5 @@
 // Builds dist/ and the launchers in bin/. --types adds the library's type declarations; --readable keeps names for debugging.
-// There is one bundle for all commands, a smaller one for the daily client commands, and one for the library. They are CommonJS,
+// There is one bundle for all commands, two for the daily client commands, and one for the library. They are CommonJS,
 // because Node can then keep their compiled code (src/cli/load-bundle.ts), and every test runner can load the library.
 // They have no `import()`, which jest supports only with a flag. The library's entries are small files, because Node scans the whole
 // text of an imported CommonJS file for its exports.
@@ -42,21 +42,26 @@ const latePackages = {
 };
 
 /**
- * The commands of the client bundle, and the Kafka tools to which they pass a command line. A start reads its whole bundle, and
- * these commands need only a third of the code.
+ * A start reads its whole bundle, so the daily client commands have smaller ones. Each also needs the commands to which its own
+ * pass a command line. One for the broker would save 5 % of its start, but take the package past its limit of 10 MB.
  */
-const CLIENT_COMMANDS = [
-  ...['topics', 'groups', 'produce', 'consume'].map((name) => `ottla-${name}`),
-  ...['topics', 'groups', 'consumer-groups', 'console-producer'].map((name) => `kafka-${name}`),
-];
-const onlyClientCommands = {
-  name: 'only-client-commands',
+const PARTIAL_BUNDLES = {
+  admin: ['ottla-topics', 'ottla-groups', 'kafka-topics', 'kafka-groups', 'kafka-consumer-groups'],
+  records: ['ottla-produce', 'ottla-consume', 'kafka-console-producer', 'kafka-console-consumer'],
+};
+
+/**
+ * @param {string[]} commands
+ * @returns {import('esbuild').Plugin}
+ */
+const onlyCommands = (commands) => ({
+  name: 'only-commands',
   setup({ onResolve }) {
     onResolve({ filter: /^\.\/(?:ottla|kafka)\/[\w-]+\/command\.ts$/ }, ({ path }) =>
-      CLIENT_COMMANDS.includes(path.split('/').slice(1, 3).join('-')) ? undefined : { path, external: true },
+      commands.includes(path.split('/').slice(1, 3).join('-')) ? undefined : { path, external: true },
     );
   },
-};
+});
 
 /**
  * @param {Record<string, string>} entryPoints
@@ -79,7 +84,9 @@ rmSync(dist, { recursive: true, force: true });
 cpSync(join(root, 'scripts/build/entries'), dist, { recursive: true });
 const built = await Promise.all([
   bundle({ 'commands-bundle': 'src/cli/main.ts', 'library-bundle': 'src/library.ts' }),
-  bundle({ 'client-bundle': 'src/cli/main.ts' }, [onlyClientCommands]),
+  ...Object.entries(PARTIAL_BUNDLES).map(([name, commands]) =>
+    bundle({ [`${name}-bundle`]: 'src/cli/main.ts' }, [onlyCommands(commands)]),
+  ),
   build({
     ...common,
     entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [`packages/${name}`, name])),
@@ -90,14 +97,15 @@ const built = await Promise.all([
 writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));
 
 const digest = createHash('sha256');
-for (const name of ['commands', 'client', 'library']) digest.update(readFileSync(join(dist, `${name}-bundle.js`)));
+for (const name of ['commands', 'library', ...Object.keys(PARTIAL_BUNDLES)])
+  digest.update(readFileSync(join(dist, `${name}-bundle.js`)));
 const refusal = `'ottla needs Node ${oldestNode} or newer, but this is Node ' + process.versions.node + '.'`;
 // This file comes last, because bin/ottla takes it as the sign of a finished build.
 await build({
   ...common,
   entryPoints: { launch: 'src/cli/main-launch.ts' },
   outExtension: { '.js': '.cjs' },
-  define: { BUILD_DIGEST: JSON.stringify(digest.digest('hex')), CLIENT_COMMANDS: JSON.stringify(CLIENT_COMMANDS) },
+  define: { BUILD_DIGEST: JSON.stringify(digest.digest('hex')), PARTIAL_BUNDLES: JSON.stringify(PARTIAL_BUNDLES) },
   // Node 12 can still read this file, and so reaches the check of its version.
   target: 'node12.20',
   banner: {

@@ -4,8 +4,8 @@ import { loadBundle } from './load-bundle.ts';
 
 /** The digest of all bundles; the build fills it in. */
 declare const BUILD_DIGEST: string;
-/** The commands of the smaller client bundle, such as `ottla-topics`; the build fills them in. */
-declare const CLIENT_COMMANDS: readonly string[];
+/** The commands of each smaller bundle, such as `ottla-topics`; the build fills them in. */
+declare const PARTIAL_BUNDLES: Readonly<Record<string, readonly string[]>>;
 
 /** Runs `ottla` or one of Kafka's tools with the arguments of this process. */
 export async function launch(name: string): Promise<void> {
@@ -15,7 +15,8 @@ export async function launch(name: string): Promise<void> {
   // starts.
   const isLauncher = /serve/.test(command) && argv.some((arg) => ['--detach', '-d', '-daemon'].includes(arg));
   const cacheName = isLauncher ? `${command}-detach` : command;
-  const bundle = CLIENT_COMMANDS.includes(command) ? 'client-bundle.js' : 'commands-bundle.js';
+  const partial = Object.keys(PARTIAL_BUNDLES).find((key) => PARTIAL_BUNDLES[key]?.includes(command));
+  const bundle = `${partial ?? 'commands'}-bundle.js`;
   const { exports, flushCompileCache } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, cacheName, require);
   process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, flushCompileCache);
 }

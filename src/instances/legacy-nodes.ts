@@ -3,7 +3,7 @@
  * registry entry that this process can see. The lock file of a data directory names the process that uses it.
  */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
@@ -19,10 +19,11 @@ export interface LegacyNode extends ProcessIdentity {
 
 type LockFile = ProcessIdentity & Partial<Record<'version' | 'boot' | 'pidNamespace', string>>;
 
-const readJson = <T>(path: string): T | undefined => attempt((): T => JSON.parse(readFileSync(path, 'utf8')));
+const readJson = <T>(path: string): T | undefined =>
+  existsSync(path) ? attempt((): T => JSON.parse(readFileSync(path, 'utf8'))) : undefined;
 
 function childrenOf(directory: string | undefined): string[] {
-  if (directory === undefined) return [];
+  if (directory === undefined || !existsSync(directory)) return [];
   return (attempt(() => readdirSync(directory)) ?? []).map((name) => join(directory, name));
 }
 

@@ -2,7 +2,6 @@
 import { normalizeConfigs, parseTopicSpec } from '../../common/configs/topic-spec.ts';
 import type { User } from '../../common/security/setup/security-options.ts';
 import type { StartFlags, StartOptions } from '../../node/options/table.ts';
-import { parseFaultRules } from '../../services/test-api/faults/rule.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { usageError } from '../framework/error.ts';
 import { warnIfAmbiguous } from '../framework/options/duration.ts';
@@ -23,7 +22,8 @@ export async function resolveStartOptions(
   const specs = topics
     .map(topicOf)
     .map((spec) => ({ ...spec, configs: normalizeConfigs(spec.configs, (warning) => warnIfAmbiguous(io, warning)) }));
-  const parsed = { ...others, topics: specs, faults: parseFaultRules(faults) };
+  const rules = faults.length === 0 ? undefined : await import('../../services/test-api/faults/rule.ts');
+  const parsed = { ...others, topics: specs, faults: rules?.parseFaultRules(faults) ?? [] };
   const users = await usersOf(flags, io);
   const seeds = seed === undefined ? undefined : await import('../../services/test-api/seeds/parse/startup-seed.ts');
   const source = await seeds?.loadStartupSeed(seed, {

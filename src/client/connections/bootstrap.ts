@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises';
-import { isIP } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import type { Node } from '../../common/network/connection.ts';
 import { configError } from '../../common/network/errors.ts';
@@ -39,7 +39,8 @@ export function normalizeAddresses(list: string): string {
 
 /** The addresses of a host (KIP-302). IPv4 comes first, as in Java. */
 export async function resolveHost(host: string): Promise<string[]> {
-  if (isIP(host) !== 0) return [host];
+  // `lookup` returns an IPv6 address as it is. `isIP` would take milliseconds to compile its pattern.
+  if (isIPv4(host)) return [host];
   const found = await lookup(host, { all: true, verbatim: true });
   return found.toSorted((a, b) => a.family - b.family).map(({ address }) => address);
 }

@@ -3,7 +3,21 @@ import { loadNative } from '../base/system/native-packages.ts';
 
 type Checksum = (bytes: Buffer) => number;
 
+/** The Castagnoli polynomial, with its bits reversed. */
+const POLYNOMIAL = 0x82f63b78;
+
 let loaded: Checksum | undefined;
+/** Loading a library takes milliseconds, which a tool that produces one short record need not spend. */
+let bytesUntilLoad = 512;
+
+function bitByBit(bytes: Buffer): number {
+  let crc = -1;
+  for (const byte of bytes) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
+  }
+  return ~crc >>> 0;
+}
 
 function load(): Checksum {
   const native = loadNative<typeof import('@node-rs/crc32')>('@node-rs/crc32');
@@ -12,8 +26,12 @@ function load(): Checksum {
   return (bytes) => portable.buf(bytes) >>> 0;
 }
 
-/** Computes CRC-32C as an unsigned number. The library is loaded at the first call, because many tools never need it. */
+/** Computes CRC-32C as an unsigned number. */
 export function crc32c(bytes: Buffer): number {
-  loaded ??= load();
+  if (loaded === undefined) {
+    bytesUntilLoad -= bytes.length;
+    if (bytesUntilLoad >= 0) return bitByBit(bytes);
+    loaded = load();
+  }
   return loaded(bytes);
 }

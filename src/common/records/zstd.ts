@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import zlib from 'node:zlib';
 import { KafkaError } from '../base/kafka-error.ts';
-import { dependencyPath, missingDependencyError } from '../base/system/dependencies.ts';
+import { dependencyPath, missingDependencyError, packageRequire } from '../base/system/dependencies.ts';
 
 /**
  * zstd from node:zlib if Node has it (22.15 and newer) and it works, else from @bokuweb/zstd-wasm. That package starts asynchronously,
@@ -80,7 +79,7 @@ function loadWasm(): ZstdModule {
 
 function instantiateWasm(directory: string): ZstdModule {
   const binary = readFileSync(join(directory, 'zstd.wasm'));
-  const module: ZstdModule = createRequire(import.meta.url)(join(directory, 'module.js')).Module;
+  const module: ZstdModule = packageRequire()(join(directory, 'module.js')).Module;
   module.instantiateWasm = (imports, receive) => {
     const compiled = new WebAssembly.Module(binary);
     return receive(new WebAssembly.Instance(compiled, imports), compiled);

@@ -88,7 +88,7 @@ function resourceText({ topics, group, transactionalId, category }: UnexpectedRe
 
 function asSentence(text: string): string {
   const trimmed = safeLine(text).trim();
-  return `${trimmed.charAt(0).toUpperCase()}${trimmed.slice(1)}${/[.…]$/.test(trimmed) ? '' : '.'}`;
+  return `${trimmed.charAt(0).toUpperCase()}${trimmed.slice(1)}${/[.\u2026]$/.test(trimmed) ? '' : '.'}`;
 }
 
 function lossText({ category, circumstance }: UnexpectedRejection): string {

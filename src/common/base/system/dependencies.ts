@@ -12,6 +12,13 @@ import { KafkaError } from '../kafka-error.ts';
 const LAZY_DEPENDENCIES = ['@bokuweb/zstd-wasm', '@node-rs/xxhash', 'crc-32', 'lz4-napi', 're2js', 'snappy'];
 
 const locations = new Map<string, string>();
+let cachedRequire: NodeJS.Require | undefined;
+
+/** The `require` that finds this package's dependencies. */
+export function packageRequire(): NodeJS.Require {
+  cachedRequire ??= createRequire(import.meta.url);
+  return cachedRequire;
+}
 
 /** Resolves the packages while they are installed. Node caches a missing package.json, and would never find that package again. */
 export function locateDependencies(): void {
@@ -20,7 +27,7 @@ export function locateDependencies(): void {
 
 /** The main file of a package. */
 export function dependencyPath(name: string): string {
-  return locations.get(name) ?? createRequire(import.meta.url).resolve(name);
+  return locations.get(name) ?? packageRequire().resolve(name);
 }
 
 /** True while a package that was installed at {@link locateDependencies} is absent. */
@@ -38,7 +45,7 @@ export function missingDependencyError(name: string, cause: unknown, errorName =
 /** Returns the exports of a package. Throws a {@link missingDependencyError}. */
 export function loadDependency<Exports>(name: string, errorName?: string): Exports {
   try {
-    return createRequire(import.meta.url)(locations.get(name) ?? name);
+    return packageRequire()(locations.get(name) ?? name);
   } catch (error) {
     throw missingDependencyError(name, error, errorName);
   }

@@ -5,7 +5,7 @@ import { ottlaCommand } from './ottla-command.ts';
 
 function isSameFile(path: string, other: string): boolean {
   try {
-    return realpathSync(path) === realpathSync(other);
+    return existsSync(path) && realpathSync(path) === realpathSync(other);
   } catch {
     return false;
   }

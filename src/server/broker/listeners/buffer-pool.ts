@@ -1,4 +1,4 @@
-import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import type { MessagePort } from 'node:worker_threads';
 
 const MIN_POOLED_BYTES = 16 * 1024;
 const MAX_POOLED_BYTES = 4 * 1024 * 1024;

@@ -2,11 +2,13 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { api, jest, vitest } from '../../../../src/library.ts';
 import { ottlaCommandParsers } from '../../../support/commands.ts';
 import { linesOf } from '../../../support/java.ts';
 import { createTempDir, ottla, removeTempDir, repository, run, serve } from '../../../support/processes.ts';
+
+const BUNDLES = ['admin-bundle.js', 'commands-bundle.js', 'library-bundle.js', 'records-bundle.js'];
 
 let folder: string;
 beforeEach(() => {
@@ -36,17 +38,22 @@ describe('schemas', () => {
   });
 });
 
-test('a plain broker loads neither TLS nor HTTP', async () => {
+test('a plain broker loads neither TLS, HTTP nor worker threads', async () => {
   const [hook, report] = [join(folder, 'hook.cjs'), join(folder, 'modules.txt')];
   const write = `require('node:fs').writeFileSync(${JSON.stringify(report)}, process.moduleLoadList.join('\\n'))`;
   writeFileSync(hook, `process.on('exit', () => ${write});`);
   const env = { NODE_OPTIONS: `--require=${hook}`, KAFKA_OPTS: undefined };
   await (await serve([], { env, dataDir: join(folder, 'data') })).stop();
   expect(readFileSync(report, 'utf8')).toMatch(/^NativeModule net$/m);
-  expect(readFileSync(report, 'utf8')).not.toMatch(/^NativeModule (?:tls|http)$/m);
+  expect(readFileSync(report, 'utf8')).not.toMatch(/^NativeModule (?:tls|http|worker_threads)$/m);
 });
 
-test('a command in the client bundle finds each Kafka tool to which it passes a line', async () => {
+// esbuild escapes other characters in strings, but not in regular expressions. A single one doubles the memory of the whole source.
+test.each(BUNDLES)('%s is ASCII', (name) => {
+  expect(readFileSync(join(repository, 'dist', name), 'utf8').match(/\P{ASCII}.{0,40}/gu)).toBeNull();
+});
+
+test('a command in a partial bundle finds each Kafka tool to which it passes a line', async () => {
   const passing = (await ottlaCommandParsers()).flatMap(({ path, declaration }) =>
     Object.entries(declaration?.kafkaTools ?? {}).map(([tool, [action]]) => ({ path, tool, action })),
   );
@@ -80,7 +87,7 @@ describe('a process has one KafkaError', () => {
     const definitions = scripts.flatMap((path) =>
       Array.from(readFileSync(join(dist, path), 'utf8').matchAll(/\.name\s*=\s*"KafkaError"/g), () => path),
     );
-    expect(definitions.sort()).toEqual(['client-bundle.js', 'commands-bundle.js', 'library-bundle.js']);
+    expect(definitions.sort()).toEqual(BUNDLES);
   });
 
   test('the library, its late parts and the setups of vitest and jest throw the exported class', async () => {
@@ -138,6 +145,17 @@ describe('packages', () => {
     expect((await broker.stop()).code).toBe(0);
     expect(loaded()[0]).toMatch(/^@node-rs[\\/]crc32/);
     expect(loaded().filter((name) => !/^@node-rs[\\/]crc32/.test(name))).toEqual(['fs-native-extensions']);
+  });
+
+  test('a producer loads the package for checksums, unless it sends only a short line', async () => {
+    const { env, loaded } = watchPackages();
+    const broker = await serve(['--topic', 'lines']);
+    onTestFinished(async () => void (await broker.stop()));
+    const produce = (input: string) => ottla('ottla', ['produce', 'lines', '-b', broker.bootstrap], { env, input });
+    expect(await produce('one line\n')).toMatchObject({ code: 0 });
+    expect(loaded()).toEqual([]);
+    expect(await produce('one line\n'.repeat(100))).toMatchObject({ code: 0 });
+    expect(loaded()[0]).toMatch(/^@node-rs[\\/]crc32/);
   });
 
   test('kafka-topics --list loads no package when its output is piped', async () => {

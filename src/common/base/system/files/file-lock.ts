@@ -14,11 +14,11 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../errors.ts';
 import { packageVersion } from '../../package-version.ts';
+import { packageRequire } from '../dependencies.ts';
 import { bootId, pidNamespace } from '../processes/proc-files.ts';
 import { findProcess, identifySelf, type ProcessIdentity } from '../processes/process-identity.ts';
 
@@ -73,7 +73,7 @@ function loadBinding(): LockBinding {
   if (Number(process.versions.napi) < 9) throw new Error(`Node ${process.versions.node} is too old for file locks`);
   // Deno lacks a function of libuv that the module calls. The process ends at that call, and nothing can catch it.
   if (process.versions.deno !== undefined) throw new Error('Deno cannot load the module for file locks');
-  const load = createRequire(import.meta.url);
+  const load = packageRequire();
   const directory = dirname(load.resolve('fs-native-extensions/package'));
   return load(
     join(directory, `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`),

@@ -1,4 +1,4 @@
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../errors.ts';
 
@@ -7,6 +7,8 @@ import { attempt } from '../../errors.ts';
  * exist. Only the native call corrects the case on macOS and Windows; it fails on some virtual drives of Windows.
  */
 export function realDirectory(path: string): string {
-  const real = attempt(() => realpathSync.native(path)) ?? attempt(() => realpathSync(path));
+  const real = existsSync(path)
+    ? (attempt(() => realpathSync.native(path)) ?? attempt(() => realpathSync(path)))
+    : undefined;
   return real ?? (dirname(path) === path ? path : join(realDirectory(dirname(path)), basename(path)));
 }

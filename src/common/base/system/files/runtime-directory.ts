@@ -69,6 +69,7 @@ export function writeRuntimeState<T>(env: Environment, write: (directory: string
   for (const directory of candidates(env)) {
     try {
       makeDirectory(directory, 0o700);
+      if (!existsSync(directory)) throw new Error(`cannot create ${directory}`);
       if (!isPrivateDirectory(directory)) throw new Error(`other users can write to ${directory}`);
       return write(directory);
     } catch (error) {

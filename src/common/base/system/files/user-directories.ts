@@ -45,10 +45,10 @@ export function userTemporaryDirectory(kind: string, env: Environment): string {
   return join(env['TMPDIR'] || tmpdir(), `ottla-${kind}-${process.getuid?.() ?? 'brokers'}`);
 }
 
-/** True when a path is a directory into which only this user can write. Throws when it does not exist. */
+/** True when a path is a directory into which only this user can write. */
 export function isPrivateDirectory(directory: string): boolean {
-  const found = lstatSync(directory);
-  return found.isDirectory() && isPrivate(found);
+  const found = lstatSync(directory, { throwIfNoEntry: false });
+  return found?.isDirectory() === true && isPrivate(found);
 }
 
 /**
