@@ -78,12 +78,14 @@ async function measure(system: System): Promise<Measured> {
 }
 
 export async function clusterOfThree(runs: number): Promise<Row[]> {
+  // This fills the code cache of the launcher and the nodes.
+  await (await startThreeBrokers('ottla')).stop();
   const both = await inTurns(runs, 0, measure);
   return [
     { name: 'command to three unfenced brokers', unit: 'ms', ...both((m) => m.startMs) },
     { name: 'resident memory of three brokers', unit: 'MiB', ...both((m) => m.memoryMiB) },
     {
-      name: 'CPU of three brokers to take a GB, acks=all',
+      name: 'CPU of three brokers to store a GB, acks=all',
       unit: 's',
       ...both((m) => m.cpuPerGB),
     },
