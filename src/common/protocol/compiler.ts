@@ -273,10 +273,7 @@ return items;
     const tagged = this.#taggedFields(fields);
     const lines = ['const unknown = v.unknownTaggedFields;', 'let tags = unknown === undefined ? 0 : unknown.length;'];
     tagged.forEach(([name, field], i) => {
-      // Kafka's generated code always writes a null struct, but not a struct whose members all have defaults.
-      const has = this.#isNullableStruct(field)
-        ? this.#differs(`(v.${name} ?? null)`, { ...field, defaultValue: undefined })
-        : `v.${name} !== undefined && ${this.#differs(`v.${name}`, field)}`;
+      const has = `v.${name} !== undefined && ${this.#differs(`v.${name}`, field)}`;
       lines.push(`const has${i} = ${has}; if (has${i}) tags++;`);
       if (isErrorCodeField(name, field)) lines.push(`if (has${i}) w.hasErrors = true;`);
     });
@@ -284,7 +281,7 @@ return items;
     tagged.forEach(([name, field], i) => {
       const write = this.#writeTagged(field, `${path}.${name}`);
       lines.push(
-        `if (has${i}) { const x = v.${name} ?? null; w.uvarint(${field.tag}); const start = w.beginSized(); ${write} w.endSized(start); }`,
+        `if (has${i}) { const x = v.${name}; w.uvarint(${field.tag}); const start = w.beginSized(); ${write} w.endSized(start); }`,
       );
     });
     // Unknown tags keep their order: they are higher than the known tags, or the peer has sorted them.

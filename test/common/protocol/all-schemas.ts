@@ -10,15 +10,23 @@ import * as metadata from '../../../src/server/metadata/record-schemas.ts';
 import * as shareState from '../../../src/server/share/state/record-schemas.ts';
 import * as transactions from '../../../src/server/transaction-coordinator/record-schemas.ts';
 
-const modules = [classic, consumer, share, shareState, streams, metadata, transactions, consumerProtocol, control];
+function schemasOf(...modules: object[]): MessageSchema[] {
+  return modules
+    .flatMap((module): unknown[] => Object.values(module))
+    .filter((value): value is MessageSchema => value instanceof MessageSchema);
+}
+
+/** The schemas of the records in `__consumer_offsets`. */
+export const groupRecordSchemas = schemasOf(classic, consumer, share, streams);
 
 /** The schemas of requests and responses. */
 export const messageSchemas: MessageSchema[] = [...apis.values()].flatMap((api) => [api.request, api.response]);
 
 /** The schemas of records in logs, and of data inside other messages. */
-export const dataSchemas: MessageSchema[] = modules
-  .flatMap((module): unknown[] => Object.values(module))
-  .filter((value): value is MessageSchema => value instanceof MessageSchema);
+export const dataSchemas = [
+  ...groupRecordSchemas,
+  ...schemasOf(shareState, metadata, transactions, consumerProtocol, control),
+];
 
 export const allSchemas: readonly MessageSchema[] = [...messageSchemas, ...dataSchemas];
 

@@ -9,6 +9,11 @@ import { allSchemas, kafkaName, versionsOf } from './all-schemas.ts';
 import { generate, type Size } from './generate.ts';
 
 const SEED = seedOf(20261124);
+/** Seeds that have found a bug, by schema. */
+const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  // A tagged struct with only defaults was decoded as null.
+  ConsumerGroupMemberMetadataValue: [753091962],
+};
 
 function encode(schema: MessageSchema, version: number, value: object): Buffer {
   const writer = new Writer();
@@ -23,8 +28,12 @@ describe('every version of every schema decodes what it encoded', () => {
     ['small', 4],
     ['large', 1],
   ];
-  test.each(allSchemas.map((schema) => [kafkaName(schema), schema] as const))('%s', (_name, schema) => {
-    const random = seededRandom(SEED);
+  const cases = allSchemas.flatMap((schema) => {
+    const name = kafkaName(schema);
+    return [SEED, ...(REGRESSION_SEEDS[name] ?? [])].map((seed) => [name, seed, schema] as const);
+  });
+  test.each(cases)('%s, seed %d', (_name, seed, schema) => {
+    const random = seededRandom(seed);
     for (const { version, name } of versionsOf(schema)) {
       for (const [size, times] of sizes) {
         // Long arrays only test the encoding of their lengths; the oldest and the newest version are enough for that.

@@ -40,3 +40,12 @@ test('a struct in a tagged field that is not null is read as it was written', ()
   const decoded = consumerGroupMemberMetadataValue.decode(new Reader(writer.toBuffer()), 0);
   expect(decoded).toMatchObject({ ...MEMBER, classicMemberMetadata });
 });
+
+test('a struct with only defaults has no tag, and a missing tag is read as that struct, as in Kafka', () => {
+  const classicMemberMetadata = { sessionTimeoutMs: 0, supportedProtocols: [] };
+  const withoutTags = Buffer.concat([KAFKA_BYTES.subarray(0, -4), Buffer.of(0)]);
+  const writer = new Writer();
+  consumerGroupMemberMetadataValue.encode(writer, 0, { ...MEMBER, classicMemberMetadata });
+  expect(writer.toBuffer()).toEqual(withoutTags);
+  expect(consumerGroupMemberMetadataValue.decode(new Reader(withoutTags), 0)).toMatchObject({ classicMemberMetadata });
+});

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import java.util.jar.JarFile;
 import org.apache.kafka.common.errors.InvalidMetadataException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.MessageUtil;
 public class Protocol {
     private static final ObjectMapper JSON = new ObjectMapper().enable(JsonParser.Feature.ALLOW_COMMENTS);
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, ReflectiveOperationException {
         switch (args[0]) {
             case "definitions" -> printDefinitions();
             case "errors" -> printErrors();
@@ -54,15 +54,14 @@ public class Protocol {
         }
     }
 
-    /** Reads lines of "KEY VERSION request|response HEX". Decodes each body, and prints it as Kafka encodes it. */
-    private static void rewrite(Path file) throws IOException {
+    /** Reads lines of "CLASS VERSION HEX". Decodes each body, and prints it as Kafka encodes it. */
+    private static void rewrite(Path file) throws IOException, ReflectiveOperationException {
         for (String line : Files.readAllLines(file)) {
             String[] words = line.split(" ", -1);
-            var type = ApiMessageType.fromApiKey(Short.parseShort(words[0]));
             short version = Short.parseShort(words[1]);
-            var message = words[2].equals("request") ? type.newRequest() : type.newResponse();
+            var message = (ApiMessage) Class.forName(words[0]).getConstructor().newInstance();
             try {
-                message.read(new ByteBufferAccessor(ByteBuffer.wrap(HexFormat.of().parseHex(words[3]))), version);
+                message.read(new ByteBufferAccessor(ByteBuffer.wrap(HexFormat.of().parseHex(words[2]))), version);
                 var bytes = MessageUtil.byteBufferToArray(MessageUtil.toByteBufferAccessor(message, version).buffer());
                 System.out.println("=" + HexFormat.of().formatHex(bytes));
             } catch (RuntimeException error) {

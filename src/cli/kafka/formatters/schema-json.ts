@@ -17,10 +17,12 @@ function longText(value: number): string {
 }
 
 function isDefault(field: Field, value: unknown): boolean {
-  // Kafka's converters print a struct that is null, although null is its default.
-  if (field.kind === 'struct') return false;
-  if (field.kind === 'array')
-    return Array.isArray(value) ? value.length === 0 && field.defaultValue !== null : value === field.defaultValue;
+  if (value === null || field.defaultValue === null) return value === field.defaultValue;
+  if (field.kind === 'struct') {
+    const members = value as Readonly<Record<string, unknown>>;
+    return Object.entries(field.fields ?? {}).every(([name, member]) => isDefault(member, members[name]));
+  }
+  if (field.kind === 'array') return Array.isArray(value) && value.length === 0;
   if (field.kind === 'bytes') return Buffer.isBuffer(value) && value.length === 0;
   return value === field.defaultValue;
 }

@@ -55,7 +55,8 @@ export const consumerGroupMemberMetadataValue = data('ConsumerGroupMemberMetadat
         metadata: bytes('0+'),
       }),
     },
-    { nullable: '0+', tag: 0, default: null },
+    // As in Kafka, the default is an empty struct, so null is always written.
+    { nullable: '0+', tag: 0 },
   ),
 }));
 export type ConsumerGroupMemberMetadataValue = Decoded<typeof consumerGroupMemberMetadataValue>;
@@ -87,7 +88,7 @@ export const consumerGroupCurrentMemberAssignmentKey = memberKey('ConsumerGroupC
 const topicPartitionsFields = () => ({
   topicId: uuid('0+'),
   partitions: array('0+', int32('0+')),
-  assignmentEpochs: array('0+', int32('0+'), { nullable: '0+', tag: 0, default: null }),
+  assignmentEpochs: array('0+', int32('0+'), { nullable: '0+', tag: 0 }),
 });
 
 export const consumerGroupCurrentMemberAssignmentValue = data(

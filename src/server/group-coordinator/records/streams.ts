@@ -25,12 +25,7 @@ export const streamsGroupMetadataValue = data('StreamsGroupMetadataValue', 17, '
   epoch: int32('0+'),
   metadataHash: int64('0+'),
   validatedTopologyEpoch: int32('0+', { tag: 0, default: -1 }),
-  lastAssignmentConfigs: array('0+', keyValueFields(), {
-    nullable: '0+',
-    tag: 1,
-    tagged: '0+',
-    default: null,
-  }),
+  lastAssignmentConfigs: array('0+', keyValueFields(), { nullable: '0+', tag: 1, tagged: '0+' }),
   storedDescriptionTopologyEpoch: int32('0+', { tag: 2, default: -1 }),
   failedDescriptionTopologyEpoch: int32('0+', { tag: 3, default: -1 }),
 }));
@@ -87,7 +82,7 @@ export const streamsGroupCurrentMemberAssignmentKey = memberKey('StreamsGroupCur
 const currentTaskIdsFields = () => ({
   subtopologyId: string('0+'),
   partitions: array('0+', int32('0+')),
-  assignmentEpochs: array('0+', int32('0+'), { nullable: '0+', tag: 0, default: null }),
+  assignmentEpochs: array('0+', int32('0+'), { nullable: '0+', tag: 0 }),
 });
 
 export const streamsGroupCurrentMemberAssignmentValue = data(

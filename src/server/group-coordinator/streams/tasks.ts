@@ -81,16 +81,16 @@ export function bySubtopology<T extends Task>(tasks: Iterable<T>): Map<string, T
 
 /** Lists tasks in sorted order, for messages and records. */
 export function listTasks(tasks: Tasks | AssignedTask[]): TaskLists {
-  type Entry = { subtopologyId: string; partitions: number[]; assignmentEpochs: number[] | null };
+  type Entry = { subtopologyId: string; partitions: number[]; assignmentEpochs: number[] };
   const lists: Record<TaskRole, Entry[]> = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
   for (const { subtopologyId, partition, role, epoch } of sorted(Array.isArray(tasks) ? tasks : tasks.values())) {
     let entry = lists[role].at(-1);
     if (entry?.subtopologyId !== subtopologyId) {
-      entry = { subtopologyId, partitions: [], assignmentEpochs: role === 'activeTasks' ? [] : null };
+      entry = { subtopologyId, partitions: [], assignmentEpochs: [] };
       lists[role].push(entry);
     }
     entry.partitions.push(partition);
-    entry.assignmentEpochs?.push(epoch);
+    if (role === 'activeTasks') entry.assignmentEpochs.push(epoch);
   }
   return lists;
 }

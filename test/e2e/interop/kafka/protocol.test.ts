@@ -8,8 +8,14 @@ import { errorInfo, errorNameOf } from '../../../../src/common/protocol/error-co
 import type { Field, Fields, MessageSchema } from '../../../../src/common/protocol/schema.ts';
 import { includesVersion, parseVersions, type VersionRange } from '../../../../src/common/protocol/versions.ts';
 import { Writer } from '../../../../src/common/protocol/writer.ts';
-import { allSchemas, kafkaName, messageSchemas, versionsOf } from '../../../common/protocol/all-schemas.ts';
-import { generate } from '../../../common/protocol/generate.ts';
+import {
+  allSchemas,
+  groupRecordSchemas,
+  kafkaName,
+  messageSchemas,
+  versionsOf,
+} from '../../../common/protocol/all-schemas.ts';
+import { generate, type Size } from '../../../common/protocol/generate.ts';
 import { runJava } from '../../../support/java.ts';
 import { apacheKafka, createTempDir, isMissing, removeTempDir, repository } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
@@ -25,7 +31,7 @@ interface ReferenceField {
   readonly nullableVersions?: string;
   readonly taggedVersions?: string;
   readonly tag?: number;
-  readonly default?: string | number | boolean;
+  readonly default?: string | number | boolean | null;
   readonly ignorable?: boolean | string;
   readonly fields?: readonly ReferenceField[];
 }
@@ -115,7 +121,8 @@ class Comparison {
   }
 
   #defaultOf(own: Field, field: ReferenceField): unknown {
-    const text = field.default === undefined ? undefined : String(field.default);
+    // For Kafka's generator, a JSON null is no default. Only the string "null" makes null the default.
+    const text = field.default?.toString();
     if (text === 'null') return null;
     switch (own.kind) {
       case 'array':
@@ -178,18 +185,29 @@ test.skipIf(isMissing(apacheKafka))('error codes are the same as in Kafka', asyn
   }
 });
 
-test.skipIf(isMissing(apacheKafka))('Kafka reads each request and response, and writes the same bytes', async () => {
-  const random = seededRandom(seedOf(1));
-  const samples = messageSchemas.flatMap((schema) =>
-    [...versionsOf(schema)].map(({ version, name }) => {
-      const writer = new Writer();
-      schema.encode(writer, version, generate(schema, version, 'small', random).input);
-      return { name, head: `${schema.apiKey} ${version} ${schema.type}`, hex: writer.toBuffer().toString('hex') };
-    }),
-  );
-  const folder = createTempDir();
-  writeFileSync(join(folder, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
-  const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeTempDir(folder));
-  expect(samples.length).toBeGreaterThan(500);
-  for (const [i, { name, hex }] of samples.entries()) expect.soft(rewritten[i], name).toBe(`=${hex}`);
-});
+test.skipIf(isMissing(apacheKafka))(
+  'Kafka reads each message and group record, and writes the same bytes',
+  async () => {
+    const random = seededRandom(seedOf(1));
+    const samplesOf = (schema: MessageSchema, javaPackage: string, size: Size) =>
+      [...versionsOf(schema)].map(({ version, name }) => {
+        const writer = new Writer();
+        schema.encode(writer, version, generate(schema, version, size, random).input);
+        const javaClass = `org.apache.kafka.${javaPackage}.${kafkaName(schema)}${schema.type === 'data' ? '' : 'Data'}`;
+        return { name, head: `${javaClass} ${version}`, hex: writer.toBuffer().toString('hex') };
+      });
+    // Some records have tagged fields that can be null, empty or filled, so each gets several samples.
+    const sizes: Size[] = ['empty', ...Array<Size>(10).fill('small')];
+    const samples = [
+      ...messageSchemas.flatMap((schema) => samplesOf(schema, 'common.message', 'small')),
+      ...groupRecordSchemas.flatMap((schema) =>
+        sizes.flatMap((size) => samplesOf(schema, 'coordinator.group.generated', size)),
+      ),
+    ];
+    const folder = createTempDir();
+    writeFileSync(join(folder, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
+    const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeTempDir(folder));
+    expect(samples.length).toBeGreaterThan(500);
+    for (const [i, { name, hex }] of samples.entries()) expect.soft(rewritten[i], name).toBe(`=${hex}`);
+  },
+);
