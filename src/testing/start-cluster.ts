@@ -22,8 +22,8 @@ export interface StartClusterOptions extends CommonOptions, SecurityOptions, See
   /** The replication factor of new and internal topics. The default is 3, but at most the number of brokers. */
   readonly replicationFactor?: number;
   /**
-   * Properties of every node by Kafka's names, e.g. `{ 'min.insync.replicas': 2 }`. By default the cluster notices a dead
-   * broker after 3 seconds (`broker.session.timeout.ms`).
+   * Properties of every node by Kafka's names, e.g. `{ 'min.insync.replicas': 2 }`. The default
+   * `broker.session.timeout.ms` is shorter than Kafka's.
    */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** The port of the first broker; the other brokers get the next ports. The default 0 takes any free ports. */

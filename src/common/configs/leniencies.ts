@@ -72,7 +72,7 @@ const TABLE = {
     affectedClients: 'clients and proxies that cannot read a cut batch',
   },
   'small-internal-topics': {
-    here: 'the internal topics of `startBroker` without `dataDir` have one partition',
+    here: 'internal topics have one partition in `startBroker` without `dataDir`, and on a single broker of the Python and Java packages',
     kafka: 'gives them 50',
     affectedClients: 'programs that read partition 0 of `__consumer_offsets`',
     properties: [
@@ -82,8 +82,8 @@ const TABLE = {
     ],
   },
   'quick-failover': {
-    here: 'a cluster notices a dead broker after 3 s, and elects a controller sooner',
-    kafka: 'notices it after 9 s',
+    here: 'a cluster fences a dead broker and elects a controller [sooner](broker.md#defaults)',
+    kafka: 'fences it after 9 s',
     affectedClients: 'clients that give up in less than 9 s',
     properties: [
       'broker.session.timeout.ms',
