@@ -28,7 +28,7 @@ export const WHEELS = new Map([
 
 const name = `ottla-${manifest.version}`;
 /** The library for Node with its types. The licenses are in the folder for them. */
-const NOT_NEEDED = /^dist\/(?:(?!commands-|client-)[^/]+\.m?js|.*\.ts|LICENSES\.txt)$/;
+const NOT_NEEDED = /^dist\/(?:library-bundle\.js|[^/]+(?<!-bundle)\.m?js|.*\.ts|LICENSES\.txt)$/;
 const read = (/** @type {string} */ path) => readFileSync(join(root, path));
 
 /** The guide, which installs a published wheel instead of building one. Its links lead into the repository, or become plain text when that has no address. */
