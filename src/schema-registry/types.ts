@@ -1,5 +1,6 @@
 /** The schemas of the registry. Each format (Avro, JSON Schema, Protobuf) implements {@link SchemaFormat}. */
 
+import type { LosslessJson } from '../common/base/text/json-values.ts';
 import type { SteppedTask } from './time-slicer.ts';
 
 type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
@@ -67,6 +68,8 @@ export interface ParsedSchema {
   toConsoleJson(payload: Buffer, options: ConsoleOptions): string;
   /** Encodes a line of Confluent's console producers. Null is a tombstone. */
   fromConsoleJson(text: string, options: ConsoleOptions): Buffer | null;
+  /** An example value for `fromJson`. The generator is loaded with the first call. Rejects when it finds none. */
+  sample(options: SampleOptions): Promise<LosslessJson>;
   /** The name for subject name strategies: that of an Avro record or of the first Protobuf message, or a JSON Schema's title. */
   readonly recordName: string | undefined;
   /** The JSON types that the schema allows at the top level. */
@@ -87,6 +90,11 @@ export interface EncodingOptions {
   readonly message?: string | undefined;
   /** True when the text is known to be in the JSON encoding of Avro's specification. */
   readonly isAvroJson?: boolean | undefined;
+}
+
+export interface SampleOptions extends Pick<EncodingOptions, 'message'> {
+  /** The time for dates and timestamps. */
+  readonly nowMs: number;
 }
 
 export interface ConsoleOptions extends Pick<EncodingOptions, 'message'> {

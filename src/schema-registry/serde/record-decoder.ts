@@ -1,11 +1,12 @@
 import { messageOf } from '../../common/base/errors.ts';
+import { AS_WRITTEN, printJson } from '../../common/base/text/json-values.ts';
 import { formatGuid } from '../guid.ts';
 import type { SchemaIdOrGuid, SchemaSource } from '../sources/source.ts';
 import { TopicSource } from '../sources/topic-source.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../store/schemas-topic.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, DEFAULT_CONTEXT, inContext } from '../subject-names.ts';
-import type { EncodingOptions, ValueShape } from '../types.ts';
+import type { EncodingOptions, SampleOptions, ValueShape } from '../types.ts';
 import { ID_BYTES, type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from './wire-format.ts';
 
 /** A key or value that was written with a schema. */
@@ -204,6 +205,14 @@ export class RecordDecoder {
     const shapes = this.#shapes.get(schema) ?? this.source.parsed(schema).shapes;
     this.#shapes.set(schema, shapes);
     return shapes;
+  }
+
+  /** Example JSON that {@link encode} accepts. Throws Error when none is found. */
+  async sample(schemaId: number, options: SampleOptions): Promise<string> {
+    const parsed = this.source.parsed(await this.#get(schemaId));
+    const text = printJson(await parsed.sample(options), AS_WRITTEN);
+    parsed.fromJson(text, undefined, options);
+    return text;
   }
 
   async typeOf(schemaId: number): Promise<string> {

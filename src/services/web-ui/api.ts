@@ -116,6 +116,8 @@ export interface GroupPartition {
   /** null when unknown: only the group's coordinator and the partition's leader know these times. */
   readonly lastCommitMs: number | null;
   readonly lastFetchMs: number | null;
+  /** True when the broker that serves the web UI does not lead the partition, and so sees no fetches. */
+  readonly isLeaderRemote: boolean;
 }
 
 /** Event `group` of GET /_/groups/GROUP/live, when something has changed, at most once a second. null: the group does not exist. */
@@ -443,4 +445,10 @@ export interface NodeCommand {
   readonly action: 'kill' | 'stop' | 'start' | 'pause' | 'resume' | 'cut' | 'heal';
 }
 
-// The Schemas screen uses the schema registry's REST API: /subjects, /schemas, /config, /compatibility.
+/** GET /_/schemas/SUBJECT */
+export interface SubjectInfo {
+  /** The subject's own compatibility level, if it has one. */
+  readonly compatibilityLevel?: string;
+}
+
+// Otherwise the Schemas screen uses the schema registry's REST API: /subjects, /schemas, /config, /compatibility.

@@ -11,6 +11,7 @@ import { flowRoutes } from './flow/flow.ts';
 import { groupRoutes } from './groups/groups.ts';
 import { liveStateLoop } from './live-loop.ts';
 import { recordRoutes } from './records/index.ts';
+import { schemaRoutes } from './schemas.ts';
 import { serverInfoRoutes } from './server-info.ts';
 import { topicRoutes } from './topics/topics.ts';
 
@@ -23,6 +24,7 @@ const ROUTE_FACTORIES: readonly RouteFactory[] = [
   serverInfoRoutes,
   groupRoutes,
   recordRoutes,
+  schemaRoutes,
   topicRoutes,
 ];
 

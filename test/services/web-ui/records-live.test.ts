@@ -1,79 +1,9 @@
 /** Goal: new records are looked for only while somebody watches, once for all tabs, and a slow tab gets the count of what it missed. */
 import { expect, test } from 'vitest';
-import { parseQuery } from '../../../src/admin/inspect/search/query.ts';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
-import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
-import type { EventStream } from '../../../src/http/route.ts';
-import type { RecordsEvent } from '../../../src/services/web-ui/api.ts';
-import { LiveRecords } from '../../../src/services/web-ui/records/live.ts';
-import type { ReadableLog } from '../../../src/services/web-ui/records/logs.ts';
-import { LazyDecoder } from '../../../src/services/web-ui/records/schema-decoding.ts';
+import { parseListQuery } from '../../../src/services/web-ui/records/list-query.ts';
 import { ManualClock } from '../../support/clock.ts';
-
-class Tab implements EventStream {
-  readonly events: { readonly name: string; readonly data: unknown }[] = [];
-  isClosed = false;
-  isSlow = false;
-  #onClose: (() => void)[] = [];
-
-  send(name: string, data: unknown): boolean {
-    if (!this.isSlow) this.events.push({ name, data });
-    return !this.isSlow;
-  }
-
-  onClose(run: () => void): void {
-    this.#onClose.push(run);
-  }
-
-  end(): void {
-    this.isClosed = true;
-    for (const run of this.#onClose) run();
-  }
-
-  get records(): RecordsEvent[] {
-    return this.events.filter(({ name }) => name === 'records').map(({ data }) => data as RecordsEvent);
-  }
-}
-
-/** A log in memory; each record has a batch of its own. */
-class MemoryLog implements ReadableLog {
-  readonly topic = 'orders';
-  readonly partition: number;
-  readonly startOffset = 0;
-  readonly maxTimestampMs = undefined;
-  readonly batches: Buffer[] = [];
-  reads = 0;
-  onRead = (): void => {};
-
-  constructor(partition = 0) {
-    this.partition = partition;
-  }
-
-  get endOffset(): number {
-    return this.batches.length;
-  }
-
-  write(value: string, timestampMs = 1): void {
-    const builder = new BatchBuilder();
-    builder.append(timestampMs, null, Buffer.from(value));
-    const bytes = Buffer.from(builder.finish());
-    bytes.writeBigInt64BE(BigInt(this.batches.length));
-    this.batches.push(bytes);
-  }
-
-  read(offset: number): Buffer {
-    this.reads++;
-    this.onRead();
-    return Buffer.concat(this.batches.slice(offset));
-  }
-
-  offsetForTimestamp(): number {
-    return 0;
-  }
-}
-
-/** Lets all promises that are ready continue. */
-const settle = () => new Promise((resolve) => setImmediate(resolve));
+import { liveRecordsOf, MemoryLog, settle, Tab } from './memory-logs.ts';
 
 async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[] } = {}) {
   const clock = new ManualClock();
@@ -81,18 +11,15 @@ async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[
   const other = new MemoryLog(1);
   for (const each of [log, other, ...more]) each.onRead = () => clock.advance(readMs);
   const cluster = { isGone: false };
-  const refresh = async () => {
+  const logs = () => {
     if (cluster.isGone) throw new KafkaError('REQUEST_TIMED_OUT', 'no answer');
     return [log, other, ...more];
   };
-  const logs = { isRemote, refresh, unreadableTopics: [] };
-  const decoder = new LazyDecoder(() => Promise.reject(new Error('no registry')));
-  const totals = async () => ({ recordCount: 0, recordsPerSecond: 0, topicCount: 0 });
-  const live = new LiveRecords({ clock, logs, decoder, totals, saveScan: () => null });
-  const query = await parseQuery('', 0);
+  const live = liveRecordsOf(clock, logs, isRemote);
+  const query = await parseListQuery('', 0);
   const open = async (): Promise<Tab> => {
     const tab = new Tab();
-    await live.open('', query, tab);
+    await live.open(query, tab);
     return tab;
   };
   /** Waits for the longest time between two looks at the logs. */
@@ -143,7 +70,7 @@ test('a tab that does not read gets no queue, but the number of records that it 
   expect(tab.records).toMatchObject([{ records: [{ value: 'd' }], skipped: 3 }]);
 });
 
-test('new records of several partitions come in the order of their time', async () => {
+test('new records of several partitions are merged by time, and each partition stays in offset order', async () => {
   const { log, other, open, look } = await startLive();
   const tab = await open();
   await look();
@@ -153,7 +80,7 @@ test('new records of several partitions come in the order of their time', async 
   other.write('3', 3);
   other.write('2', 2);
   await look();
-  expect(tab.records.flatMap(({ records }) => records.map(({ value }) => value))).toEqual(['4', '3', '2', '1']);
+  expect(tab.records.flatMap(({ records }) => records.map(({ value }) => value))).toEqual(['2', '3', '1', '4']);
 });
 
 test('a tab learns that the cluster does not answer, and that it is back', async () => {
@@ -167,15 +94,12 @@ test('a tab learns that the cluster does not answer, and that it is back', async
   expect(tab.events.at(-1)?.name).toBe('status');
 });
 
-test.each([
-  { isRemote: true, shown: 6, skipped: 0 },
-  { isRemote: false, shown: 4, skipped: 2 },
-])('time to read is short in the broker, but not for another one: %j', async ({ isRemote, shown, skipped }) => {
-  const more = [2, 3, 4, 5, 6, 7].map((partition) => new MemoryLog(partition));
+test.each([true, false])('a burst over many slow partitions is sent whole; remote: %s', async (isRemote) => {
+  const more = Array.from({ length: 20 }, (_, i) => new MemoryLog(i + 2));
   const { clock, open, look } = await startLive({ isRemote, readMs: 10, more });
   const tab = await open();
   await look();
-  for (const log of more) log.write('a');
+  for (const log of more) log.write('a', 1, 50);
   await look();
   // The reader rests between its slices.
   for (let i = 0; i < 100 && tab.records.length === 0; i++) {
@@ -183,5 +107,5 @@ test.each([
     await settle();
   }
   const [event] = tab.records;
-  expect([event?.records.length, event?.skipped]).toEqual([shown, skipped]);
+  expect([event?.records.length, event?.skipped]).toEqual([1000, 0]);
 });

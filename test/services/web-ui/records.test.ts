@@ -121,7 +121,7 @@ describe('live records', () => {
     let last: RecordSummary | undefined;
     while (count < 20_000) {
       const { records, skipped } = await events.next<RecordsEvent>('records');
-      expect(records.length).toBeLessThanOrEqual(60);
+      expect(records.length).toBeLessThanOrEqual(2000);
       count += records.length + skipped;
       last = records[0];
     }
@@ -172,6 +172,22 @@ describe('a search', () => {
     expect(response.status).toBe(410);
     expect(await response.json()).toEqual({ error: 'this search is too old to go on; search again' });
   });
+});
+
+test.each([
+  ['topic:ordres', 'Topic "ordres" does not exist. Did you mean "orders"?'],
+  ['topic:x*', 'No topic matches "x*".'],
+  ['topic:orders partition:1', 'Topic "orders" has no partition 1. Its last is 0.'],
+  ['topic:orders start:3', 'Offset 3 is out of range: offsets are 0 to 1.'],
+  ['start:-1', 'an offset is a number from 0'],
+  ['start:2026-13-45', '"start:" needs newest, oldest, an offset, or a time'],
+  ['start:1 start:2', 'only one "start:"'],
+])('%s has a message', async (query, message) => {
+  const broker = await start({ page: true, topics: [{ name: 'orders', partitions: 1, records: ['a', 'b'] }] });
+  const events = await EventReader.open(urlOf(broker, `/live?q=${encodeURIComponent(query)}`));
+  const { warning, text } = await events.next<Record<string, string>>('history', 'problem');
+  expect(warning ?? text).toContain(message);
+  await events.close();
 });
 
 describe('one record', () => {

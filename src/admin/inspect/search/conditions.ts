@@ -36,8 +36,9 @@ export interface Condition {
   readonly matchesPartition: (topicPartition: TopicPartitionRef) => boolean | undefined;
   /** Older records do not match. */
   readonly afterMs: number;
-  /** The only offset that can match; undefined when there are others. */
-  readonly offset?: number | undefined;
+  /** Records outside of these offsets do not match. */
+  readonly minOffset?: number;
+  readonly maxOffset?: number;
 }
 
 const NO_MIN_TIMESTAMP = Number.NEGATIVE_INFINITY;
@@ -96,7 +97,8 @@ export function allOf(parts: readonly Condition[]): Condition {
       return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
     },
     afterMs: Math.max(...parts.map(({ afterMs }) => afterMs)),
-    offset: parts.find(({ offset }) => offset !== undefined)?.offset,
+    minOffset: Math.max(...parts.map(({ minOffset }) => minOffset ?? 0)),
+    maxOffset: Math.min(...parts.map(({ maxOffset }) => maxOffset ?? Number.POSITIVE_INFINITY)),
   };
 }
 

@@ -333,7 +333,12 @@ class Parser {
     const test = comparisonPredicate(operator, { text, isQuoted: false });
     const passes = (number: number): boolean => test({ text: String(number), kind: 'text' });
     if (field === 'partition') return partitionCondition(({ partition }) => passes(partition));
-    return recordCondition((record) => passes(field === 'size' ? record.sizeBytes : record.offset));
+    if (field === 'size') return recordCondition(({ sizeBytes }) => passes(sizeBytes));
+    return {
+      ...recordCondition(({ offset }) => passes(offset)),
+      ...(/^[>=]/.test(operator) && { minOffset: Math.floor(Number(text)) }),
+      ...(/^[<=]/.test(operator) && { maxOffset: Math.ceil(Number(text)) }),
+    };
   }
 
   #header(): Condition {
@@ -383,7 +388,7 @@ class Parser {
     if (!/^\d{1,15}$/.test(text)) throw new QueryError(`"${field}:" needs a number, received "${text}"`, at);
     const number = Number(text);
     if (field === 'partition') return partitionCondition(({ partition }) => partition === number);
-    return { ...recordCondition(({ offset }) => offset === number), offset: number };
+    return { ...recordCondition(({ offset }) => offset === number), minOffset: number, maxOffset: number };
   }
 
   #time(field: string, text: string, at: number): number {

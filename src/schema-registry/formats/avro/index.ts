@@ -14,11 +14,13 @@
  */
 
 import { messageOf } from '../../../common/base/errors.ts';
+import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
   EncodingOptions,
   ParsedSchema,
   ReferencedSchema,
+  SampleOptions,
   SchemaFormat,
   Strictness,
   ValueShape,
@@ -100,6 +102,11 @@ class AvroSchema implements ParsedSchema {
   fromConsoleJson(text: string): Buffer | null {
     const payload = encodePayload(this.#root, text, undefined, 'unchecked');
     return text.trim() === 'null' ? null : payload;
+  }
+
+  async sample(options: SampleOptions): Promise<LosslessJson> {
+    const { sampleOf } = await import('./sample.ts');
+    return sampleOf(this.#root, options.nowMs);
   }
 
   get recordName(): string | undefined {

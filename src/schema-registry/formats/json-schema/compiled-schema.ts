@@ -169,7 +169,7 @@ export class CompiledSchema {
     return Array.isArray(value) ? this.#checkSize('Items', value.length, 'an array with a number of items') : undefined;
   }
 
-  #types(): string[] {
+  types(): string[] {
     const type = this.keywords.get('type');
     return (Array.isArray(type) ? type : [type]).filter((name) => typeof name === 'string');
   }
@@ -178,7 +178,7 @@ export class CompiledSchema {
     const actualType = typeOf(value);
     const type = this.keywords.get('type');
     if (type === undefined || type === actualType) return undefined;
-    const types = this.#types();
+    const types = this.types();
     const isInteger =
       value instanceof JsonNumber && (this.#draft === 4 ? !/[.e]/i.test(value.text) : isIntegerText(value.text));
     if (types.includes(actualType) || (isInteger && types.includes('integer'))) return undefined;
@@ -237,7 +237,7 @@ export class CompiledSchema {
     seen.add(this);
     const [constant, list, reference] = ['const', 'enum', '$ref'].map((keyword) => this.keywords.get(keyword));
     const values = constant !== undefined ? [constant] : Array.isArray(list) ? list : [];
-    const types = values.length > 0 ? values.map(typeOf) : this.#types();
+    const types = values.length > 0 ? values.map(typeOf) : this.types();
     if (types.length > 0) {
       return types.map((type) => (type === 'null' ? type : (SHAPES.find((shape) => shape === type) ?? 'other')));
     }

@@ -1,6 +1,6 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import { parseObject } from '../../../common/base/json-object.ts';
-import { AS_WRITTEN, printJson } from '../../../common/base/text/json-values.ts';
+import { AS_WRITTEN, type LosslessJson, printJson } from '../../../common/base/text/json-values.ts';
 import { getStringField } from '../../json.ts';
 import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
@@ -8,6 +8,7 @@ import type {
   ConsoleOptions,
   ParsedSchema,
   ReferencedSchema,
+  SampleOptions,
   SchemaFormat,
   ValueShape,
 } from '../../types.ts';
@@ -105,6 +106,11 @@ class JsonSchema implements ParsedSchema {
     const value = parseRecordJson(text);
     if (!skipsValidation) this.#validator().validate(value);
     return printJson(value, AS_WRITTEN);
+  }
+
+  async sample(options: SampleOptions): Promise<LosslessJson> {
+    const { sampleOf } = await import('./sample.ts');
+    return sampleOf(this.#validator(), options.nowMs);
   }
 
   get recordName(): string | undefined {

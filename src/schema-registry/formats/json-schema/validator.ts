@@ -26,36 +26,48 @@ interface Instance {
 }
 
 export class JsonSchemaValidator {
-  readonly #root: CompiledSchema;
+  readonly root: CompiledSchema;
   readonly #patterns = new Patterns();
   /** The dynamic scope: the schema resources entered so far, outermost first. */
   #scope: CompiledSchema[] = [];
   #stepsLeft = 0;
 
   constructor(resolver: RefResolver) {
-    this.#root = new SchemaCompiler(resolver).of(resolver.root);
+    this.root = new SchemaCompiler(resolver).of(resolver.root);
   }
 
   get shapes(): Set<ValueShape> {
-    const shapes = this.#root.shapes();
+    const shapes = this.root.shapes();
     return new Set(shapes.length > 0 ? shapes : ['object', 'array', 'other']);
   }
 
   /** Throws Error when the value does not fit the schema, and when the check would take too long. */
   validate(value: LosslessJson): void {
-    this.#scope = [];
+    this.resetBudget();
+    const violation = this.#check(value, this.root);
+    if (violation) throw mismatchError(violation.path, violation.expected, violation.received);
+  }
+
+  /** Checks against a subschema. All calls after {@link resetBudget} share one budget, and throw Error beyond it. */
+  matches(value: LosslessJson, schema: CompiledSchema): boolean {
+    return this.#check(value, schema) === undefined;
+  }
+
+  resetBudget(): void {
     this.#stepsLeft = MAX_STEPS;
     this.#patterns.resetBudget();
-    let violation: Violation | undefined;
+  }
+
+  #check(value: LosslessJson, schema: CompiledSchema): Violation | undefined {
+    this.#scope = [];
     try {
-      violation = this.#validate(this.#root, { value, path: undefined });
+      return this.#validate(schema, { value, path: undefined });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       throw new Error(
         'The value cannot be checked: it is nested too deeply, or the schema refers to itself without end',
       );
     }
-    if (violation) throw mismatchError(violation.path, violation.expected, violation.received);
   }
 
   readonly #spend = (characters: number): void => {

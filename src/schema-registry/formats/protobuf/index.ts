@@ -1,6 +1,7 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
 import { messageOf } from '../../../common/base/errors.ts';
+import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import {
   type ConsoleOptions,
@@ -8,6 +9,7 @@ import {
   InvalidSchemaError,
   type ParsedSchema,
   type ReferencedSchema,
+  type SampleOptions,
   type SchemaFormat,
   type ValueShape,
 } from '../../types.ts';
@@ -24,7 +26,7 @@ import { printProtoFile } from './schema/printer.ts';
 import { decodeMessage, type MessageValue } from './values/message-decoder.ts';
 import { encodeMessage } from './values/message-encoder.ts';
 import { type FieldType, findValueName, MessageTypes } from './values/message-types.ts';
-import { decodePayload, encodePayload, messagesIn, readMessageType } from './values/payload.ts';
+import { decodePayload, encodePayload, findMessage, messagesIn, readMessageType } from './values/payload.ts';
 
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;
@@ -126,6 +128,12 @@ class ProtobufSchema implements ParsedSchema {
 
   fromConsoleJson(text: string, options: ConsoleOptions): Buffer {
     return this.fromJson(text, undefined, options);
+  }
+
+  async sample(options: SampleOptions): Promise<LosslessJson> {
+    const { sampleOf } = await import('./values/sample.ts');
+    const { name } = findMessage(this.#linked.file, options.message ?? this.recordName ?? '');
+    return sampleOf(this.#types(), name, options.nowMs);
   }
 
   get recordName(): string | undefined {

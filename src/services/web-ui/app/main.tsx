@@ -8,6 +8,7 @@ import { useDialog } from './components/hooks.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { interceptLinkClicks, navigate, pathSegments, query } from './route.ts';
 import { FaultBadge } from './screens/faults.tsx';
+import { SearchHelp } from './screens/records/search-help.tsx';
 import { prefetchRecords } from './screens/records/state.ts';
 import { SCREENS, screenPath } from './screens.ts';
 import { closePrefetchedStream, otherWebUis, readOnlyReason, request, testApiDisabledReason } from './server.ts';
@@ -52,6 +53,12 @@ function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
           </div>
         ))}
       </dl>
+      {screenPath(pathSegments.value) === 'records' && (
+        <section class="help-section">
+          <h2>Search syntax</h2>
+          <SearchHelp />
+        </section>
+      )}
     </Dialog>
   );
 }

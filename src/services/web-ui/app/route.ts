@@ -31,11 +31,11 @@ export function navigate(href: string, replace = false): void {
 }
 
 /** Sets a query parameter of the current URL; an empty value removes it. */
-export function setQuery(name: string, value: string): void {
+export function setQuery(name: string, value: string, replace = true): void {
   const next = new URL(location.href);
   if (value === '') next.searchParams.delete(name);
   else next.searchParams.set(name, value);
-  navigate(next.href, true);
+  navigate(next.href, replace);
 }
 
 /** Makes same-origin links navigate without a page load. */

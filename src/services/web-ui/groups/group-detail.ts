@@ -145,6 +145,7 @@ function partitionDetails(context: WebUiContext, info: GroupInfo): GroupPartitio
       endOffset: log?.endOffset ?? null,
       lag: lag ?? null,
       memberId: member?.memberId ?? null,
+      isLeaderRemote: context.broker?.replica(topic, partition)?.leadership === undefined,
       lastCommitMs: context.broker?.commitTimeMs(info.groupId, topic, partition) ?? null,
       lastFetchMs: member === undefined ? null : lastFetchOf(partitionName(topic, partition), member),
     };

@@ -46,15 +46,65 @@ export interface RecordsEvent {
   readonly skipped: number;
 }
 
-/** Event `history` of GET /_/records/live, the first one: the newest existing records. A short search finds them. */
-export interface RecordsHistory {
-  /** Newest first. */
+/** A position in a list of records: an offset for each `TOPIC-PARTITION`, by default 0. Records below it are older. */
+export type PartitionOffsets = Readonly<Record<string, number>>;
+
+export type Direction = 'older' | 'newer';
+
+/** The further fields of the event `records` of GET /_/records/live. */
+export interface LiveRecordsEvent extends RecordsEvent {
+  /** The log end offsets that have changed since the last event. */
+  readonly endOffsets: PartitionOffsets;
+  /** The partitions that were created again or truncated: earlier records from these offsets on are gone. */
+  readonly truncatedOffsets: PartitionOffsets;
+  /** Set when the rate is too high to list all records: the position before `records`, where it is not the log end. */
+  readonly sampleOffsets?: PartitionOffsets | undefined;
+}
+
+/** POST /_/records/page returns the {@link RecordPage} next to a position. */
+export interface PageRequest {
+  readonly query: string;
+  /** The time that the query's relative times refer to. */
+  readonly nowMs: number;
+  readonly offsets: PartitionOffsets;
+  readonly direction: Direction;
+}
+
+export interface RecordPage {
+  /** In the direction of the request. With a filter there may be none, although later pages have some. */
   readonly records: readonly RecordSummary[];
+  /** The position after the page, for the partitions that were read. */
+  readonly offsets: PartitionOffsets;
+  /** The number of offsets that the page covers. The last page covers `total`. */
+  readonly scanned: number;
+  /** The number of offsets that the query may have to scan in this direction. */
+  readonly total: number;
+  /** Names a partition or batch that could not be read. */
+  readonly error?: string | undefined;
+}
+
+/** Event `history` of GET /_/records/live, the first one: a short page at the query's start, by default the newest records. */
+export interface RecordsHistory extends RecordPage {
+  readonly direction: Direction;
+  /** The position before the page. */
+  readonly startOffsets: PartitionOffsets;
+  /** The number of offsets in the other direction, without those that `records` events will bring. */
+  readonly totalBehind: number;
+  /** The position from which `records` events follow. */
+  readonly endOffsets: PartitionOffsets;
+  readonly nowMs: number;
+  /** Names a topic, partition or offset of the query that does not exist. */
+  readonly warning?: string | undefined;
   /** The cursor for GET /_/records/search, which continues with older records; null when there are none. */
   readonly nextCursor: string | null;
-  readonly scanned: number;
-  /** The number of records that the query may have to scan. */
-  readonly total: number;
+}
+
+/** GET /_/records/topics, sorted by name. */
+export type TopicChoices = readonly (readonly [name: string, partitionCount: number])[];
+
+/** GET /_/records/sample?schemaId=ID&subject=SUBJECT&message=NAME: JSON that POST /_/records accepts with this schema. */
+export interface SchemaSample {
+  readonly text: string;
 }
 
 /** Event `problem` of GET /_/records/live and /search: the query has an error. No other event follows. */

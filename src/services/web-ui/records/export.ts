@@ -6,7 +6,7 @@ import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { Download } from '../../../http/route.ts';
 import { LogRecord } from './log-record.ts';
-import type { ScanRange } from './newest-first.ts';
+import type { ScanRange } from './ranges.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 
 const READ_BYTES = 256 * 1024;

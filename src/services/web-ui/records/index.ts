@@ -1,42 +1,51 @@
 import { connectOptions } from '../../../admin/inspect/format.ts';
-import { parseQuery, type Query, QueryError } from '../../../admin/inspect/search/query.ts';
+import { type Query, QueryError } from '../../../admin/inspect/search/query.ts';
 import { transactionalIds } from '../../../admin/inspect/transactions.ts';
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
+import { messageOf } from '../../../common/base/errors.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
+import { isObject, type JsonObject } from '../../../common/base/json-object.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { HttpError, type HttpResult, type Route, type RouteRequest } from '../../../http/route.ts';
-import type { RecordDetail, RecordTransaction } from '../api.ts';
+import type { Direction, PageRequest, RecordDetail, RecordTransaction, SchemaSample, TopicChoices } from '../api.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { RateTracker } from '../rates.ts';
 import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
 import { describeRecord, type FoundRecord, findRecord, groupsOf, produceCommandFor } from './detail.ts';
 import { exportRecords } from './export.ts';
+import { type ListQuery, parseListQuery } from './list-query.ts';
 import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
-import { NewestFirstScan } from './newest-first.ts';
 import { produceRecord, readNewRecord } from './produce-record.ts';
 import { producerOf } from './producer.ts';
-import { rangesToScan } from './ranges.ts';
+import { endOffsetsOf, isInQueryScope, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import { type PageOptions, readPage } from './scan.ts';
 import { LazyDecoder } from './schema-decoding.ts';
-import { PausedSearches, search } from './search.ts';
+import { SearchCursors, search } from './search.ts';
 import { currentTransactionStates, transactionStates } from './transaction-states.ts';
 
+const PAGE_RECORDS = 500;
+const PAGE_BUDGET_MS = 300;
 const RATE_WINDOW_MS = 5000;
 const COORDINATORS_TIMEOUT_MS = 1000;
 
-/** The routes of the Records screen: live tail, search, single records, produce and export. */
+/** The routes of the Records screen: live tail, pages, single records, produce and export. */
 export const recordRoutes: RouteFactory = (context) => new RecordRoutes(context).routes;
 
 class RecordRoutes {
   readonly #context: WebUiContext;
   readonly #logs: ClusterLogs;
-  readonly #searches: PausedSearches;
+  readonly #cursors: SearchCursors;
   readonly #decoder: LazyDecoder;
   readonly #live: LiveRecords;
   readonly routes: readonly Route[] = [
     { method: 'GET', path: '/_/records/live', handle: (request) => this.#tail(request) },
     { method: 'GET', path: '/_/records/search', handle: (request) => this.#search(request) },
+    // The offsets of thousands of partitions do not fit into a URL.
+    { method: 'POST', path: '/_/records/page', handle: (request) => this.#page(request) },
+    { method: 'GET', path: '/_/records/topics', handle: () => this.#topics() },
+    { method: 'GET', path: '/_/records/sample', handle: (request) => this.#sample(request) },
     { method: 'GET', path: '/_/records/export', handle: (request) => this.#export(request) },
     { method: 'GET', path: '/_/records/:topic/:partition/:offset', handle: (request) => this.#describe(request) },
     {
@@ -57,25 +66,24 @@ class RecordRoutes {
     const { clock, random } = context;
     this.#context = context;
     this.#logs = new ClusterLogs(context);
-    this.#searches = new PausedSearches(random);
+    this.#cursors = new SearchCursors(random);
     this.#decoder = new LazyDecoder(() => context.decoder());
     this.#live = new LiveRecords({
       clock,
       logs: this.#logs,
       decoder: this.#decoder,
       totals: recordTotals(context, this.#logs),
-      saveScan: (scan) => this.#searches.save(scan),
+      cursors: this.#cursors,
     });
   }
 
   /** Parses the query of a stream. EventSource cannot read an error response, so an error is sent as an event. */
   async #withQuery(
-    { query }: RouteRequest,
-    open: (parsed: Query, text: string) => HttpResult | Promise<HttpResult>,
+    text: string | null,
+    open: (query: ListQuery) => HttpResult | Promise<HttpResult>,
   ): Promise<HttpResult> {
-    const text = query.get('q') ?? '';
     try {
-      return await open(await parseQuery(text, this.#context.clock.nowMs()), text.trim());
+      return await open(await parseListQuery(text ?? '', this.#context.clock.nowMs()));
     } catch (error) {
       if (!(error instanceof QueryError)) throw error;
       return { events: (stream) => void stream.send('problem', { text: error.message, at: error.at }) };
@@ -83,35 +91,76 @@ class RecordRoutes {
   }
 
   #tail(request: RouteRequest): Promise<HttpResult> {
-    return this.#withQuery(request, (query, text) => ({
+    return this.#withQuery(request.query.get('q'), (query) => ({
       events: (stream) => {
         if (query.notes.length > 0) stream.send('remarks', query.notes);
-        return this.#live.open(text, query, stream);
+        return this.#live.open(query, stream);
       },
     }));
   }
 
   #search(request: RouteRequest): Promise<HttpResult> {
-    return this.#withQuery(request, async (query) => {
-      const cursor = request.query.get('before');
-      const scan =
-        cursor === null
-          ? new NewestFirstScan(await rangesToScan(query, await this.#logs.refresh(true)), {
-              query,
-              decoder: this.#decoder,
-            })
-          : this.#searches.take(cursor);
-      const saveScan = (rest: NewestFirstScan): string | null => this.#searches.save(rest);
-      return { events: (stream) => search(scan, stream, this.#context.clock, saveScan) };
+    const cursor = request.query.get('before');
+    const saved = cursor === null ? undefined : this.#cursors.take(cursor);
+    return this.#withQuery(saved?.text ?? request.query.get('q'), async (query) => {
+      const ranges = await this.#ranges(query, 'older');
+      const position = saved ?? { text: query.text, offsets: endOffsetsOf(ranges) };
+      const options = this.#pageOptions(request, query, 'older');
+      return { events: (stream) => search(ranges, position, options, stream, this.#cursors) };
     });
+  }
+
+  async #page(request: RouteRequest): Promise<HttpResult> {
+    const body = await request.json();
+    if (!isPageRequest(body))
+      throw new HttpError(400, 'a page needs query, nowMs, offsets by partition, and the direction "older" or "newer"');
+    const { offsets, direction } = body;
+    const query = await parseListQuery(body.query, body.nowMs).catch(rejectQuery);
+    const options = this.#pageOptions(request, query, direction);
+    return { json: await readPage(rangesFrom(await this.#ranges(query, direction), offsets, direction), options) };
+  }
+
+  async #ranges(query: Query, direction: Direction): Promise<ScanRange[]> {
+    return rangesToScan(query, await this.#logs.refresh((log) => isInQueryScope(query, log), direction === 'older'));
+  }
+
+  #pageOptions(request: RouteRequest, query: Query, direction: Direction): PageOptions {
+    const { clock } = this.#context;
+    const timeSlicer = new TimeSlicer(clock);
+    request.onClose(() => {
+      timeSlicer.isStopped = true;
+    });
+    return {
+      clock,
+      query,
+      direction,
+      timeSlicer,
+      decoder: this.#decoder,
+      limit: PAGE_RECORDS,
+      budgetMs: PAGE_BUDGET_MS,
+    };
+  }
+
+  async #topics(): Promise<HttpResult> {
+    await this.#logs.refresh(() => false);
+    return { json: [...this.#logs.partitionCounts].sort(([a], [b]) => (a < b ? -1 : 1)) satisfies TopicChoices };
+  }
+
+  async #sample({ query }: RouteRequest): Promise<HttpResult> {
+    const schemaId = numberOf(query.get('schemaId') ?? '');
+    if (Number.isNaN(schemaId)) throw new HttpError(400, '"schemaId" must be the id of a schema');
+    const decoder = (await this.#context.decoder()).inContextOf(query.get('subject') ?? '');
+    const options = { nowMs: this.#context.clock.nowMs(), message: query.get('message') || undefined };
+    const text = await decoder.sample(schemaId, options).catch((error: unknown) => {
+      throw new HttpError(422, `Cannot generate a sample. ${messageOf(error)}`);
+    });
+    return { json: { text } satisfies SchemaSample };
   }
 
   async #export({ query: parameters }: RouteRequest): Promise<HttpResult> {
     const { clock } = this.#context;
-    const query = await parseQuery(parameters.get('q') ?? '', clock.nowMs()).catch((error: unknown) => {
-      throw error instanceof QueryError ? new HttpError(400, `${error.message} (character ${error.at + 1})`) : error;
-    });
-    const ranges = await rangesToScan(query, await this.#logs.refresh());
+    const query = await parseListQuery(parameters.get('q') ?? '', clock.nowMs()).catch(rejectQuery);
+    const ranges = await this.#ranges(query, 'newer');
     return {
       fileName: 'records.ndjson',
       contentType: 'application/x-ndjson; charset=utf-8',
@@ -183,6 +232,21 @@ class RecordRoutes {
     });
     return { json: await produceRecord(this.#context, toSend) };
   }
+}
+
+function rejectQuery(error: unknown): never {
+  throw error instanceof QueryError ? new HttpError(400, `${error.message} (character ${error.at + 1})`) : error;
+}
+
+function isPageRequest(body: JsonObject): body is JsonObject & PageRequest {
+  const { query, nowMs, offsets, direction } = body;
+  const hasOffsets = isObject(offsets) && Object.values(offsets).every(Number.isSafeInteger);
+  return (
+    typeof query === 'string' &&
+    Number.isFinite(nowMs) &&
+    hasOffsets &&
+    (direction === 'older' || direction === 'newer')
+  );
 }
 
 function parseLocation({ topic = '', partition = '', offset = '' }: RouteRequest['params']) {

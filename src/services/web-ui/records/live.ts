@@ -2,22 +2,26 @@ import type { Query } from '../../../admin/inspect/search/query.ts';
 import { isRetriable } from '../../../client/index.ts';
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { EventStream } from '../../../http/route.ts';
-import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
+import type { LiveRecordsEvent, LiveStatus, RecordsHistory } from '../api.ts';
+import { type ListQuery, rangeWarning, startOffsetsOf } from './list-query.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
-import { NewestFirstScan, type ScanRange } from './newest-first.ts';
-import { isInQueryScope, rangesToScan } from './ranges.ts';
+import { countOffsets, endOffsetsOf, isInQueryScope, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import { readPage } from './scan.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
+import type { SearchCursors } from './search.ts';
 
 /** The number of existing records that a browser tab gets when it subscribes. */
 const HISTORY_RECORDS = 50;
-/** The time budget for finding them. A follow-up search finds the rest. */
+/** The time budget for finding them. Further pages have the rest. */
 const HISTORY_BUDGET_MS = 150;
-/** The limit of records in one event; more would scroll by too fast to read. */
-const MAX_RECORDS = 60;
-/** The time to read new records for one query. Reading from other brokers is mostly waiting, which costs nothing. */
-const READ_BUDGET_MS = 4;
-const REMOTE_READ_BUDGET_MS = 500;
+/** The limit of records in one event, which is all that a browser holds. */
+const MAX_RECORDS = 2000;
+/** When more have arrived, only a screenful of the newest is read. */
+const SAMPLE_RECORDS = 60;
+/** The time to compare new records with one filter. The browser requests the rest as pages. */
+const FILTER_BUDGET_MS = 100;
 const MIN_DELAY_MS = 40;
 /** The delay while more records arrive than are shown. A list that changes faster cannot be read, and costs the browser much. */
 const BUSY_DELAY_MS = 1000;
@@ -30,10 +34,15 @@ const STATUS_INTERVAL_MS = 1000;
 
 interface BrowserTab {
   readonly stream: EventStream;
-  /** New records that arrive before the existing ones were sent; undefined afterwards. */
-  buffered: RecordsEvent[] | undefined;
-  /** Records that the browser did not get, because it was slow. */
-  skipped: number;
+  /** False until the existing records were sent. */
+  isReady: boolean;
+  /** The changes that the browser has not got yet. */
+  unsent: LiveRecordsEvent | undefined;
+}
+
+interface AppendedRange extends ScanRange {
+  /** Set for a log that is new, or shorter than before. */
+  readonly truncatedOffset: number | undefined;
 }
 
 /** The tabs that show the same query. */
@@ -44,12 +53,11 @@ interface Subscription {
 
 export interface LiveOptions {
   readonly clock: Clock;
-  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics'>;
+  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics' | 'partitionCounts'>;
   readonly decoder: LazyDecoder;
   /** Counts the records of all topics, and measures their produce rate. */
   totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
-  /** Saves an unfinished scan, so that a search can resume it. Returns its cursor; null when it is finished. */
-  saveScan(scan: NewestFirstScan): string | null;
+  readonly cursors: SearchCursors;
 }
 
 /** Sends new records to all open tabs. It reads each partition once for all of them, and only while a tab is open. */
@@ -67,10 +75,11 @@ export class LiveRecords {
     this.#options = options;
   }
 
-  /** Sends the newest existing records, and then the new ones until the stream is closed. */
-  async open(text: string, query: Query, stream: EventStream): Promise<void> {
-    const { clock, logs, decoder, saveScan } = this.#options;
-    const tab: BrowserTab = { stream, buffered: [], skipped: 0 };
+  /** Sends the existing records at the query's start, and then the new ones until the stream is closed. */
+  async open(query: ListQuery, stream: EventStream): Promise<void> {
+    const { clock } = this.#options;
+    const { text } = query;
+    const tab: BrowserTab = { stream, isReady: false, unsent: undefined };
     const subscription = this.#subscriptions.get(text) ?? { query, tabs: new Set() };
     this.#subscriptions.set(text, subscription);
     subscription.tabs.add(tab);
@@ -83,23 +92,33 @@ export class LiveRecords {
     });
     this.#started ??= this.#start();
     await this.#started;
-    const startMs = clock.monotonicMs();
+    stream.send('history', await this.#history(query, timeSlicer));
+    tab.isReady = true;
+    flush(tab);
+  }
+
+  async #history(query: ListQuery, timeSlicer: TimeSlicer): Promise<RecordsHistory> {
+    const { clock, logs, decoder, cursors } = this.#options;
+    const { text, start, nowMs } = query;
+    const direction = start.kind === 'newest' ? 'older' : 'newer';
+    const inScope = await logs.refresh((log) => isInQueryScope(query, log), direction === 'older');
     // Later records come with the next poll.
-    const ranges = await rangesToScan(
-      query,
-      await logs.refresh(true),
-      (log) => this.#endOffsets.get(log) ?? log.startOffset,
-    );
-    const scan = new NewestFirstScan(ranges, { query, decoder });
-    const records = await scan.next(
-      HISTORY_RECORDS,
-      timeSlicer,
-      () => clock.monotonicMs() - startMs > HISTORY_BUDGET_MS,
-    );
-    const history: RecordsHistory = { records, nextCursor: saveScan(scan), scanned: scan.scanned, total: scan.total };
-    stream.send('history', history);
-    for (const event of tab.buffered ?? []) stream.send('records', event);
-    tab.buffered = undefined;
+    const endOffsets = Object.fromEntries(inScope.map((log) => [nameOfPartition(log), this.#endOffsets.get(log) ?? 0]));
+    const ranges = rangesFrom(await rangesToScan(query, inScope), endOffsets, 'older');
+    const startOffsets = await startOffsetsOf(start, inScope, endOffsets);
+    const options = { clock, decoder, timeSlicer, limit: HISTORY_RECORDS, budgetMs: HISTORY_BUDGET_MS };
+    const page = await readPage(rangesFrom(ranges, startOffsets, direction), { ...options, query, direction });
+    const hasCursor = direction === 'older' && page.scanned < page.total;
+    return {
+      ...page,
+      direction,
+      startOffsets,
+      totalBehind: countOffsets(ranges) - page.total,
+      endOffsets,
+      nowMs,
+      warning: rangeWarning(query, inScope, logs.partitionCounts),
+      nextCursor: hasCursor ? cursors.save({ text, offsets: { ...startOffsets, ...page.offsets } }) : null,
+    };
   }
 
   async #start(): Promise<void> {
@@ -128,6 +147,7 @@ export class LiveRecords {
       for (const subscription of this.#subscriptions.values()) {
         if (appended.length > 0 && (await this.#publish(subscription, appended)))
           minDelayMs = Math.max(minDelayMs, BUSY_DELAY_MS);
+        subscription.tabs.forEach(flush);
       }
       if (startMs - this.#lastStatusMs >= STATUS_INTERVAL_MS) void this.#sendStatus(startMs);
     } catch (error) {
@@ -139,37 +159,42 @@ export class LiveRecords {
     this.#schedule(Math.min(MAX_DELAY_MS, Math.max(minDelayMs, elapsedMs * (logs.isRemote ? 1 : IDLE_FACTOR))));
   }
 
-  #appendedRanges(logs: readonly ReadableLog[]): ScanRange[] {
-    const appended: ScanRange[] = [];
+  #appendedRanges(logs: readonly ReadableLog[]): AppendedRange[] {
+    const appended: AppendedRange[] = [];
     for (const log of logs) {
       const end = log.endOffset;
-      // A new log had no records at the last poll.
-      const from = this.#endOffsets.get(log) ?? log.startOffset;
-      if (end === from) continue;
+      const previous = this.#endOffsets.get(log);
+      if (end === previous) continue;
       this.#endOffsets.set(log, end);
-      if (end < from) continue;
-      appended.push({ log, from: Math.max(from, log.startOffset), end, maxTimestampMs: Number.POSITIVE_INFINITY });
+      const truncatedOffset = previous === undefined ? 0 : end < previous ? end : undefined;
+      appended.push({ log, from: Math.max(previous ?? 0, log.startOffset), end, truncatedOffset });
     }
     return appended;
   }
 
-  /** Sends new records to the tabs of one query. True when there were too many to show. */
-  async #publish({ query, tabs }: Subscription, appended: readonly ScanRange[]): Promise<boolean> {
-    const { clock, decoder, logs } = this.#options;
+  /** Reads new records for the tabs of one query. True when there were too many. */
+  async #publish({ query, tabs }: Subscription, appended: readonly AppendedRange[]): Promise<boolean> {
+    const { clock, decoder } = this.#options;
     const ranges = appended.filter(({ log }) => isInQueryScope(query, log));
     if (ranges.length === 0) return false;
-    const scan = new NewestFirstScan(ranges, { query, decoder });
-    const startMs = clock.monotonicMs();
-    const limitMs = logs.isRemote ? REMOTE_READ_BUDGET_MS : READ_BUDGET_MS;
-    const isOverBudget = (): boolean => clock.monotonicMs() - startMs > limitMs;
-    const records = await scan.next(MAX_RECORDS, new TimeSlicer(clock), isOverBudget);
-    const others = scan.drainMatches();
-    const newest = [...records, ...others.slice(0, MAX_RECORDS - records.length)];
-    const skipped = scan.total - scan.scanned + others.length + records.length - newest.length;
-    // A partition with several producers is not always in the order of time.
-    newest.sort((a, b) => b.timestampMs - a.timestampMs);
-    if (newest.length > 0 || skipped > 0) for (const tab of tabs) send(tab, newest, skipped);
-    return skipped > 0;
+    const hasFilter = ranges.some(({ log }) => query.matchesPartition(log) === undefined);
+    const limit = hasFilter || countOffsets(ranges) <= MAX_RECORDS ? MAX_RECORDS : SAMPLE_RECORDS;
+    const budgetMs = hasFilter ? FILTER_BUDGET_MS : Number.POSITIVE_INFINITY;
+    const options = { clock, decoder, query, limit, budgetMs, timeSlicer: new TimeSlicer(clock) };
+    const { records, offsets, scanned, total } = await readPage(ranges, { ...options, direction: 'older' });
+    const event: LiveRecordsEvent = {
+      records,
+      skipped: total - scanned,
+      endOffsets: endOffsetsOf(ranges),
+      truncatedOffsets: Object.fromEntries(
+        ranges.flatMap(({ log, truncatedOffset: offset }) =>
+          offset === undefined ? [] : [[nameOfPartition(log), offset]],
+        ),
+      ),
+      sampleOffsets: records.length === limit && scanned < total ? offsets : undefined,
+    };
+    for (const tab of tabs) tab.unsent = tab.unsent === undefined ? event : merge(tab.unsent, event);
+    return scanned < total;
   }
 
   /** Runs in the background, so that counting does not delay new records. */
@@ -189,8 +214,21 @@ export class LiveRecords {
   }
 }
 
-function send(tab: BrowserTab, records: readonly RecordSummary[], skipped: number): void {
-  const event: RecordsEvent = { records, skipped: skipped + tab.skipped };
-  if (tab.buffered !== undefined) tab.buffered.push(event);
-  else tab.skipped = tab.stream.send('records', event) ? 0 : event.skipped + records.length;
+/** Only counts the earlier records, so that a slow browser needs no queue. */
+function merge(earlier: LiveRecordsEvent, later: LiveRecordsEvent): LiveRecordsEvent {
+  const truncatedOffsets = { ...earlier.truncatedOffsets };
+  for (const [name, offset] of Object.entries(later.truncatedOffsets))
+    truncatedOffsets[name] = Math.min(offset, truncatedOffsets[name] ?? offset);
+  return {
+    ...later,
+    skipped: earlier.skipped + earlier.records.length + later.skipped,
+    endOffsets: { ...earlier.endOffsets, ...later.endOffsets },
+    truncatedOffsets,
+  };
+}
+
+function flush(tab: BrowserTab): void {
+  const { isReady, unsent, stream } = tab;
+  if (!isReady || unsent === undefined || unsent.records.length + unsent.skipped === 0) return;
+  if (stream.send('records', unsent)) tab.unsent = undefined;
 }

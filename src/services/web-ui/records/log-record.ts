@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { QueriedRecord } from '../../../admin/inspect/search/conditions.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import type { RecordCursor, RecordHeader } from '../../../common/records/record-cursor.ts';
-import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
+import type { ContentFormat, RecordSummary } from '../api.ts';
 import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
 
 /** The length of a key or value in a list. */
@@ -21,8 +21,6 @@ export class LogRecord implements QueriedRecord {
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
   readonly sizeBytes: number;
-  /** The producer id of a transactional record. The scan sets it from the batch header. */
-  transactionalProducerId: ExactInt64 | undefined;
   /** The content of a key or value that was written with a schema. */
   decodedKey: DecodedContent | undefined;
   decodedValue: DecodedContent | undefined;
@@ -67,16 +65,25 @@ export class LogRecord implements QueriedRecord {
     });
   }
 
-  summary(state: TransactionState = 'unknown'): RecordSummary {
+  /** @param producerId set for a transactional record */
+  summary(producerId?: ExactInt64): RecordSummary {
     const { topic, partition, offset, timestampMs, sizeBytes, headers } = this;
     const key = preview(this.key, this.decodedKey);
     const value = preview(this.value, this.decodedValue);
-    const formats = { format: value.format, keyFormat: key.format };
-    const headerCount = headers.length;
-    const producerId = this.transactionalProducerId;
-    const transaction = producerId === undefined ? null : { producerId, state };
-    const location = { topic, partition, offset, timestampMs };
-    return { ...location, key: key.text, value: value.text, ...formats, sizeBytes, headerCount, transaction };
+    const transaction = producerId === undefined ? null : { producerId, state: 'unknown' as const };
+    return {
+      topic,
+      partition,
+      offset,
+      timestampMs,
+      key: key.text,
+      value: value.text,
+      format: value.format,
+      keyFormat: key.format,
+      sizeBytes,
+      headerCount: headers.length,
+      transaction,
+    };
   }
 }
 
@@ -85,7 +92,9 @@ function preview(
   decoded: DecodedContent | undefined,
 ): { readonly text: string | null; readonly format: ContentFormat } {
   if (bytes === null) return { text: null, format: 'null' };
-  if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: formatOf(decoded) };
+  // A copy, because a slice would keep the whole string in memory.
+  if (decoded?.json !== undefined)
+    return { text: Buffer.from(decoded.json.slice(0, PREVIEW_BYTES)).toString(), format: formatOf(decoded) };
   if (decoded !== undefined && decoded.subject === undefined)
     return { text: `not decoded: ${decoded.error}`.slice(0, PREVIEW_BYTES), format: 'binary' };
   const head = truncateUtf8(bytes, PREVIEW_BYTES);

@@ -137,11 +137,16 @@ class RemoteLog implements ReadableLog {
   }
 }
 
+type LogFilter = (log: ReadableLog) => boolean;
+
 /** All partitions of the cluster: those of this process directly, the others through the Kafka protocol. */
 export class ClusterLogs {
   readonly #context: WebUiContext;
   readonly #local = new WeakMap<ReplicaView, LocalLog>();
   #remote = new Map<string, RemoteLog>();
+  /** By topic id and partition. A log keeps its object while it has no leader, but not when its topic is created again. */
+  #remoteById = new Map<string, RemoteLog>();
+  #remotePartitionCounts: ReadonlyMap<string, number> = new Map();
   #lastMetadataRefreshMs = Number.NEGATIVE_INFINITY;
   /** The topics that are left out, because the user may not read them. */
   unreadableTopics: readonly string[] = [];
@@ -155,13 +160,20 @@ export class ClusterLogs {
     return this.#remote.size > 0 || this.#context.broker === undefined;
   }
 
-  /** Refreshes the offsets of all logs, and optionally their max timestamps. */
-  async refresh(withMaxTimestamps = false): Promise<readonly ReadableLog[]> {
+  /** The partition counts of all topics, as of the last {@link refresh}. */
+  get partitionCounts(): ReadonlyMap<string, number> {
+    const counts = new Map(this.#remotePartitionCounts);
+    for (const { topic, partition } of this.#context.broker?.replicas() ?? [])
+      counts.set(topic, Math.max(counts.get(topic) ?? 0, partition + 1));
+    return counts;
+  }
+
+  /** Refreshes the offsets of the wanted logs, and optionally their max timestamps. */
+  async refresh(isWanted: LogFilter = () => true, withMaxTimestamps = false): Promise<readonly ReadableLog[]> {
     const { broker } = this.#context;
-    const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker);
+    const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker).filter(isWanted);
     if (broker !== undefined && broker.metadata.brokers.size <= 1) return logs;
-    await this.#refreshRemote(broker, withMaxTimestamps);
-    return [...logs, ...this.#remote.values()];
+    return [...logs, ...(await this.#refreshRemote(broker, isWanted, withMaxTimestamps))];
   }
 
   async find(topic: string, partition: number): Promise<ReadableLog | undefined> {
@@ -184,19 +196,25 @@ export class ClusterLogs {
     return logs;
   }
 
-  async #refreshRemote(broker: BrokerView | undefined, withMaxTimestamps: boolean): Promise<void> {
+  async #refreshRemote(
+    broker: BrokerView | undefined,
+    isWanted: LogFilter,
+    withMaxTimestamps: boolean,
+  ): Promise<RemoteLog[]> {
     const nowMs = this.#context.clock.monotonicMs();
     const isStale = nowMs - this.#lastMetadataRefreshMs > METADATA_MAX_AGE_MS;
-    if (!isStale && this.#remote.size === 0) return;
+    if (!isStale && this.#remote.size === 0) return [];
     const client = await this.#context.admin();
     if (isStale) {
       await this.#refreshTopics(client, broker);
-      await this.#refreshOffsets(client, OffsetSpec.EARLIEST);
+      await this.#refreshOffsets(client, [...this.#remote.values()], OffsetSpec.EARLIEST);
       this.#lastMetadataRefreshMs = nowMs;
     }
-    await this.#refreshOffsets(client, OffsetSpec.LATEST);
+    const logs = [...this.#remote.values()].filter(isWanted);
+    await this.#refreshOffsets(client, logs, OffsetSpec.LATEST);
     // Brokers before Kafka 3.0 do not support MAX_TIMESTAMP. The last batch of each log is read instead.
-    if (withMaxTimestamps) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
+    if (withMaxTimestamps) await this.#refreshOffsets(client, logs, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
+    return logs;
   }
 
   async #refreshTopics(client: KafkaClient, broker: BrokerView | undefined): Promise<void> {
@@ -207,21 +225,26 @@ export class ClusterLogs {
       .flatMap(({ name }) => (name === null || isInternalTopic(name) || onTopic('READ', name) ? [] : name))
       .sort();
     const fetchClient = await this.#context.fetchClient();
-    const before = this.#remote;
+    const before = this.#remoteById;
+    this.#remoteById = new Map();
+    this.#remotePartitionCounts = new Map(topics.map(({ name, partitions }) => [name ?? '', partitions.length]));
     this.#remote = new Map();
-    for (const { name: topic, partitions } of topics) {
+    for (const { name: topic, topicId, partitions } of topics) {
       for (const { partitionIndex: partition, leaderId } of partitions) {
-        if (topic === null || leaderId < 0 || !onTopic('READ', topic)) continue;
+        if (topic === null || !onTopic('READ', topic)) continue;
         if (broker?.replica(topic, partition) !== undefined) continue;
         const name = partitionName(topic, partition);
-        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, fetchClient, topic, partition));
+        const id = `${topicId} ${name}`;
+        const log = before.get(id) ?? new RemoteLog(client, fetchClient, topic, partition);
+        this.#remoteById.set(id, log);
+        if (leaderId >= 0) this.#remote.set(name, log);
       }
     }
   }
 
-  async #refreshOffsets(client: KafkaClient, timestamp: number): Promise<void> {
-    if (this.#remote.size === 0) return;
-    const results = await listOffsetsAt(client, [...this.#remote.values()], timestamp, {
+  async #refreshOffsets(client: KafkaClient, logs: readonly RemoteLog[], timestamp: number): Promise<void> {
+    if (logs.length === 0) return;
+    const results = await listOffsetsAt(client, logs, timestamp, {
       timeoutMs: timeoutMs(client),
     });
     const errors = [...results.values()].filter(isRetriable);
@@ -232,7 +255,10 @@ export class ClusterLogs {
       if (log === undefined || result instanceof KafkaError) continue;
       if (timestamp === OffsetSpec.EARLIEST) log.startOffset = result.offset;
       else if (timestamp === OffsetSpec.MAX_TIMESTAMP) log.maxTimestampMs = result.timestamp;
-      else log.endOffset = result.offset;
+      else if (log.endOffset !== result.offset) {
+        log.endOffset = result.offset;
+        log.maxTimestampMs = undefined;
+      }
     }
   }
 }

@@ -1,74 +1,64 @@
-import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
-import type { Clock } from '../../../common/base/clock.ts';
+/** GET /_/records/search: pages of older records as an event stream, for programs that keep no offsets themselves. */
 import { type Random, randomUuid } from '../../../common/base/random.ts';
 import { type EventStream, HttpError } from '../../../http/route.ts';
-import type { SearchProgress } from '../api.ts';
-import type { NewestFirstScan } from './newest-first.ts';
+import type { PartitionOffsets, SearchProgress } from '../api.ts';
+import { countOffsets, rangesFrom, type ScanRange } from './ranges.ts';
+import { type PageOptions, readPage } from './scan.ts';
 
 /** A search pauses when it has found this many records. */
-const RECORDS_PER_PAGE = 100;
-const PROGRESS_INTERVAL_MS = 200;
-const MAX_PAUSED_SEARCHES = 16;
+const RECORDS_PER_SEARCH = 100;
+const MAX_CURSORS = 16;
 
-/** Searches that can be resumed, by cursor. The oldest ones are evicted. */
-export class PausedSearches {
+export interface SearchPosition {
+  readonly text: string;
+  readonly offsets: PartitionOffsets;
+}
+
+/** The positions of paused searches. The oldest ones are evicted. */
+export class SearchCursors {
   readonly #random: Random;
-  readonly #scans = new Map<string, NewestFirstScan>();
+  readonly #positions = new Map<string, SearchPosition>();
 
   constructor(random: Random) {
     this.#random = random;
   }
 
-  /** Returns the cursor of the saved search; null when there is nothing more to search. */
-  save(scan: NewestFirstScan): string | null {
-    if (scan.isFinished) return null;
+  save(position: SearchPosition): string {
     const cursor = randomUuid(this.#random);
-    this.#scans.set(cursor, scan);
-    const [oldest] = this.#scans.keys();
-    if (this.#scans.size > MAX_PAUSED_SEARCHES && oldest !== undefined) this.#scans.delete(oldest);
+    this.#positions.set(cursor, position);
+    const [oldest] = this.#positions.keys();
+    if (this.#positions.size > MAX_CURSORS && oldest !== undefined) this.#positions.delete(oldest);
     return cursor;
   }
 
-  /** Each cursor can be used once, because resuming advances the search. */
-  take(cursor: string): NewestFirstScan {
-    const scan = this.#scans.get(cursor);
-    if (scan === undefined) throw new HttpError(410, 'this search is too old to go on; search again');
-    this.#scans.delete(cursor);
-    return scan;
+  take(cursor: string): SearchPosition {
+    const position = this.#positions.get(cursor);
+    if (position === undefined) throw new HttpError(410, 'this search is too old to go on; search again');
+    this.#positions.delete(cursor);
+    return position;
   }
 }
 
 /** Sends the next matching records of a search, with its progress, until it has found enough or the stream is closed. */
 export async function search(
-  scan: NewestFirstScan,
+  ranges: readonly ScanRange[],
+  position: SearchPosition,
+  options: PageOptions,
   stream: EventStream,
-  clock: Clock,
-  saveScan: (scan: NewestFirstScan) => string | null,
+  cursors: SearchCursors,
 ): Promise<void> {
-  const timeSlicer = new TimeSlicer(clock);
-  stream.onClose(() => {
-    timeSlicer.isStopped = true;
-  });
-  let found = 0;
-  while (!timeSlicer.isStopped) {
-    const startMs = clock.monotonicMs();
-    const records = await scan.next(
-      RECORDS_PER_PAGE - found,
-      timeSlicer,
-      () => clock.monotonicMs() - startMs > PROGRESS_INTERVAL_MS,
-    );
-    found += records.length;
-    if (timeSlicer.isStopped) return;
-    if (records.length > 0) stream.send('records', { records, skipped: 0 });
-    const isPaused = found >= RECORDS_PER_PAGE || scan.isFinished;
-    const progress: SearchProgress = {
-      scanned: scan.scanned,
-      total: scan.total,
-      isFinished: scan.isFinished,
-      nextCursor: isPaused ? saveScan(scan) : null,
-    };
+  const total = countOffsets(ranges);
+  const offsets = { ...position.offsets };
+  for (let limit = RECORDS_PER_SEARCH, isFinished = false; limit > 0 && !isFinished && !stream.isClosed; ) {
+    const page = await readPage(rangesFrom(ranges, offsets, 'older'), { ...options, limit });
+    Object.assign(offsets, page.offsets);
+    limit -= page.records.length;
+    // Without progress, only unreadable partitions are left.
+    isFinished = page.scanned === page.total || page.scanned === 0;
+    if (page.records.length > 0) stream.send('records', { records: page.records, skipped: 0 });
+    const nextCursor = limit === 0 && !isFinished ? cursors.save({ ...position, offsets }) : null;
+    const progress: SearchProgress = { scanned: total - page.total + page.scanned, total, isFinished, nextCursor };
     stream.send('progress', progress);
-    if (isPaused) break;
   }
   stream.end();
 }

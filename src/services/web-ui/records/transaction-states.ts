@@ -8,7 +8,6 @@ import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import { HttpError } from '../../../http/route.ts';
 import type { RecordSummary, TransactionalRecord, TransactionState } from '../api.ts';
-import type { LogRecord } from './log-record.ts';
 import type { ReadableLog, TransactionalOffset } from './logs.ts';
 
 /** The search for markers on another broker ends after this many reads. */
@@ -60,13 +59,17 @@ async function findMarkers(
   return states;
 }
 
-/** The summaries of records of one log, with their transaction states. */
-export async function summariesOf(log: ReadableLog, records: readonly LogRecord[]): Promise<RecordSummary[]> {
-  const transactional = records.flatMap(({ offset, transactionalProducerId: producerId }) =>
-    producerId === undefined ? [] : [{ offset, producerId }],
-  );
+/** Fills in the transaction states of records of one log. */
+export async function withTransactionStates(
+  log: ReadableLog,
+  records: readonly RecordSummary[],
+): Promise<RecordSummary[]> {
+  const transactional = records.flatMap(({ offset, transaction }) => (transaction ? { ...transaction, offset } : []));
   const states = await transactionStates(log, transactional);
-  return records.map((record) => record.summary(states.get(record.offset)));
+  return records.map((record) => {
+    const state = states.get(record.offset);
+    return record.transaction && state ? { ...record, transaction: { ...record.transaction, state } } : record;
+  });
 }
 
 /** The current states of the records that a browser lists as open, in request order. */

@@ -299,7 +299,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     const page = await open('/');
     const write = async (asPlainText: boolean) => {
       await page.getByRole('button', { name: 'Produce record' }).click();
-      await page.getByLabel('Topic').fill('teas');
+      await page.getByRole('dialog').getByLabel('Topic').fill('teas');
       await page.getByLabel('Value', { exact: true }).fill('{"id":"p9"}');
       if (asPlainText) {
         await page.getByText('encoded with version 1 of teas-value').waitFor();
@@ -323,7 +323,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await fetch(`${broker.url}/subjects/events-value/versions`, { method: 'POST', body });
     const page = await open('/');
     await page.getByRole('button', { name: 'Produce record' }).click();
-    await page.getByLabel('Topic').fill('events');
+    await page.getByRole('dialog').getByLabel('Topic').fill('events');
     await page.getByLabel('Value', { exact: true }).fill('{"id":"o7"}');
     await page.getByLabel('Protobuf message of the value').fill('Cancelled');
     await page.getByRole('button', { name: 'Send', exact: true }).click();

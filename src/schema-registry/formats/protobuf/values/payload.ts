@@ -91,7 +91,7 @@ export function messagesIn(messages: readonly Message[], scope: string, outer: r
 }
 
 /** Finds a message by its full name, or by a unique suffix. */
-function findMessage(file: ProtoFile, messageName: string): IndexedMessage {
+export function findMessage(file: ProtoFile, messageName: string): IndexedMessage {
   const all = messagesIn(file.messages, file.package, []);
   const suffixMatches = all.filter(({ name }) => name.endsWith(`.${messageName}`));
   const found =

@@ -3,6 +3,25 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { useKeys } from '../keys.ts';
 
+/** One end of a list that holds only a part of its items. */
+export interface ListEnd {
+  /** The name of the button that moves towards it. */
+  readonly label: string;
+  readonly hasMore: boolean;
+  /** Called when the visible rows come close to it. */
+  readonly onApproach: () => void;
+  /** Called when the user asks for items beyond it. */
+  readonly load: () => void;
+}
+
+interface Paging {
+  readonly caption: string;
+  readonly top: ListEnd;
+  readonly bottom: ListEnd;
+  /** True when the visible rows stay in place as items come and go above them. */
+  readonly keepsPosition: boolean;
+}
+
 export interface ListProps<T> {
   /** The name for screen readers. */
   readonly label: string;
@@ -21,13 +40,14 @@ export interface ListProps<T> {
   readonly current?: string | undefined;
   /** Reports whether the list is scrolled away from the top. New items must then not move it. */
   readonly onScrolledChange?: (isScrolled: boolean) => void;
-  readonly onEnd?: () => void;
+  readonly paging?: Paging | undefined;
 }
 
 /** The height of a row until --row of app.css is read. */
 const ROW_PX = 34;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
 const OVERSCAN_ROWS = 12;
+const APPROACH_ROWS = 15;
 
 /**
  * A virtualized list of links: only the visible rows are rendered. The keys j and k move the selection, and Enter opens
@@ -44,13 +64,18 @@ export function List<T>({
   empty,
   current,
   onScrolledChange,
-  onEnd,
+  paging,
 }: ListProps<T>): JSX.Element {
   const container = useRef<HTMLDivElement>(null);
   const first = useSignal(0);
   const visible = useSignal(Math.ceil(screen.height / ROW_PX));
   const rowPx = useSignal(ROW_PX);
   const selected = useSignal<string | undefined>(undefined);
+  const isAtTop = useSignal(true);
+  const isAtBottom = useSignal(true);
+  const previous = useRef({ items, scrollTop: 0 });
+  /** A page turn that waits for its items. */
+  const pendingTurn = useRef<-1 | 0 | 1>(0);
 
   useLayoutEffect(() => {
     selected.value = current;
@@ -62,9 +87,43 @@ export function List<T>({
     rowPx.value = Number.parseInt(getComputedStyle(element).getPropertyValue('--row'), 10) || ROW_PX;
     first.value = Math.max(0, Math.floor(element.scrollTop / rowPx.value) - OVERSCAN_ROWS);
     visible.value = Math.ceil((element.scrollTop + element.clientHeight) / rowPx.value) + OVERSCAN_ROWS - first.value;
-    onScrolledChange?.(element.scrollTop > rowPx.value);
-    if (element.scrollTop + element.clientHeight > element.scrollHeight - 10 * rowPx.value) onEnd?.();
+    const { scrollTop, clientHeight, scrollHeight } = element;
+    // A narrow window hides the list behind an open item.
+    if (clientHeight === 0) return;
+    const belowPx = scrollHeight - scrollTop - clientHeight;
+    const isMovingUp = scrollTop < previous.current.scrollTop;
+    previous.current.scrollTop = scrollTop;
+    isAtTop.value = scrollTop < 1;
+    isAtBottom.value = belowPx < 1;
+    if (isMovingUp && scrollTop < APPROACH_ROWS * rowPx.value) paging?.top.onApproach();
+    else if (belowPx < APPROACH_ROWS * rowPx.value) paging?.bottom.onApproach();
+    onScrolledChange?.(scrollTop > rowPx.value);
   };
+  /** Scrolls by the rows that are fully visible. */
+  const turnPage = (sign: -1 | 1, mayWait = true): void => {
+    const element = container.current;
+    if (element === null) return;
+    const rows = Math.max(1, Math.floor(element.clientHeight / rowPx.value));
+    const target = (Math.round(element.scrollTop / rowPx.value) + sign * rows) * rowPx.value;
+    const end = sign < 0 ? paging?.top : paging?.bottom;
+    const isBeyond = target < 0 || target > element.scrollHeight - element.clientHeight;
+    const mustWait = mayWait && isBeyond && end?.hasMore === true;
+    pendingTurn.current = mustWait ? sign : 0;
+    if (mustWait) end.load();
+    else element.scrollTop = target;
+  };
+  const shift = paging?.keepsPosition ? shiftOf(previous.current.items, items, keyOf) : 0;
+  useLayoutEffect(() => {
+    const element = container.current;
+    const before = previous.current.items;
+    if (element === null || paging === undefined || before === items) return;
+    if (shift !== 0) element.scrollTop += shift * rowPx.value;
+    previous.current = { items, scrollTop: element.scrollTop };
+    const hasChanged = before[0] !== items[0] || before.at(-1) !== items.at(-1);
+    const isLast = !(pendingTurn.current < 0 ? paging.top : paging.bottom).hasMore;
+    if (pendingTurn.current !== 0 && (hasChanged || isLast)) turnPage(pendingTurn.current, false);
+    measure();
+  }, [items]);
   useLayoutEffect(() => {
     // The observer also reports the initial size. Measuring here would force a layout before the data is requested.
     const observer = new ResizeObserver(measure);
@@ -74,7 +133,9 @@ export function List<T>({
 
   const move = (delta: number): void => {
     const index = items.findIndex((item) => keyOf(item) === selected.value);
-    const next = Math.min(items.length - 1, Math.max(0, index < 0 ? 0 : index + delta));
+    const topIndex = Math.round(previous.current.scrollTop / rowPx.value);
+    const next = Math.min(items.length - 1, Math.max(0, index < 0 ? topIndex : index + delta));
+    if (index === 0 && delta < 0) paging?.top.onApproach();
     const item = items[next];
     const element = container.current;
     if (item === undefined || element === null) return;
@@ -90,14 +151,26 @@ export function List<T>({
   useKeys([
     { keys: 'j', description: 'Next row', run: () => move(1) },
     { keys: 'k', description: 'Previous row', run: () => move(-1) },
+    ...(paging === undefined || current !== undefined
+      ? []
+      : [
+          { keys: 'PageDown', description: 'Next page', run: () => turnPage(1) },
+          { keys: 'PageUp', description: 'Previous page', run: () => turnPage(-1) },
+        ]),
   ]);
 
-  const from = Math.min(first.value, Math.max(0, items.length - visible.value));
+  // The same rows stay mounted, so that one of them keeps the focus.
+  const from = Math.min(Math.max(0, first.value + shift), Math.max(0, items.length - visible.value));
   const visibleItems = items.slice(from, from + visible.value);
   return (
     <div class="list" style={{ '--columns': columns }}>
       {head !== undefined && <div class="list-head">{head}</div>}
-      <div class="list-rows" ref={container} onScroll={measure}>
+      <div
+        class="list-rows"
+        ref={container}
+        onScroll={measure}
+        onWheel={paging && (({ deltaY }) => deltaY < 0 && isAtTop.value && paging.top.onApproach())}
+      >
         {items.length === 0 ? (
           empty
         ) : (
@@ -125,6 +198,27 @@ export function List<T>({
           </div>
         )}
       </div>
+      {paging !== undefined && (items.length > 0 || paging.top.hasMore || paging.bottom.hasMore) && (
+        <div class="tools list-foot">
+          <span class="faint space">{paging.caption}</span>
+          <button type="button" disabled={isAtTop.value && !paging.top.hasMore} onClick={() => turnPage(-1)}>
+            <span aria-hidden="true">↑</span> {paging.top.label}
+          </button>
+          <button type="button" disabled={isAtBottom.value && !paging.bottom.hasMore} onClick={() => turnPage(1)}>
+            <span aria-hidden="true">↓</span> {paging.bottom.label}
+          </button>
+        </div>
+      )}
     </div>
   );
+}
+
+/** The number of items that were added at the top; negative when some were removed. */
+function shiftOf<T>(before: readonly T[], after: readonly T[], keyOf: (item: T) => string): number {
+  const indexOfFirst = ([first]: readonly T[], items: readonly T[]): number => {
+    const key = first && keyOf(first);
+    return items.findIndex((item) => keyOf(item) === key);
+  };
+  const added = indexOfFirst(before, after);
+  return added >= 0 ? added : -Math.max(0, indexOfFirst(after, before));
 }

@@ -132,7 +132,11 @@ export function Group({
       )}
       {detail != null &&
         detail.partitions.length > 0 &&
-        (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}
+        (detail.type === 'Share' ? (
+          <SharePartitions group={detail} />
+        ) : (
+          <Partitions group={detail} nodeId={serverInfo.nodeId} />
+        ))}
       {detail != null && detail.members.length > 0 && <Members group={detail} isEmbedded={serverInfo.isEmbedded} />}
       {serverInfo.isEmbedded && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
       {hasRemoteCoordinator && (
@@ -212,9 +216,11 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
   );
 }
 
-function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {
+function Partitions({ group, nodeId }: { readonly group: GroupDetail; readonly nodeId: number | null }): JSX.Element {
   const { partitions, members } = group;
   const byId = new Map(members.map((member) => [member.memberId, member]));
+  const isCoordinatorRemote = group.coordinator >= 0 && group.coordinator !== nodeId;
+  const hasRemoteLeaders = partitions.some(({ isLeaderRemote }) => isLeaderRemote);
   const hasTimes = partitions.some(({ lastCommitMs, lastFetchMs }) => lastCommitMs !== null || lastFetchMs !== null);
   return (
     <TablePanel
@@ -239,7 +245,19 @@ function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {
           hasTimes={hasTimes}
         />
       )}
-    />
+    >
+      {nodeId !== null && (isCoordinatorRemote || hasRemoteLeaders) && (
+        <p class="faint wide">
+          This is broker {nodeId}.{hasRemoteLeaders && " Only a partition's leader knows its last fetch."}
+          {isCoordinatorRemote && (
+            <>
+              {' '}
+              Only the coordinator, <BrokerLink nodeId={group.coordinator} />, knows the last commits.
+            </>
+          )}
+        </p>
+      )}
+    </TablePanel>
   );
 }
 

@@ -2,11 +2,12 @@ import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { NewContent, NewRecord, RecordContent, RecordDetail, RecordLocation } from '../../../api.ts';
+import type { NewContent, NewRecord, RecordContent, RecordDetail, RecordLocation, SchemaSample } from '../../../api.ts';
 import { Dialog } from '../../components/basics.tsx';
 import { bindInput, useAction } from '../../components/hooks.ts';
 import { navigate, pathTo } from '../../route.ts';
 import { request, useFetch } from '../../server.ts';
+import { indentJson } from '../schemas/schema-text.ts';
 
 const SCHEMA_DEBOUNCE_MS = 150;
 
@@ -241,11 +242,23 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
   const { text, isNull, isUnchanged, isPlain, message } = draft.value;
   const isProtobuf = schema?.schemaType === 'PROTOBUF' || original?.message !== undefined;
   const isReadOnly = isUnchanged && !isEditable(original);
+  const { run, errorMessage } = useAction();
+  const insertSample = async ({ id, subject }: Schema): Promise<void> => {
+    const parameters = { schemaId: String(id), subject: subject ?? '', message: message || (original?.message ?? '') };
+    const sample = await request<SchemaSample>('GET', `/_/records/sample?${new URLSearchParams(parameters)}`);
+    draft.value = { ...EMPTY_DRAFT, text: rows > 1 ? indentJson(sample.text) : sample.text, message };
+    document.getElementById(`record-${label}`)?.focus();
+  };
   return (
     <div class="field">
       <div class="tools">
         <label for={`record-${label}`}>{label}</label>
         <span class="space" />
+        {schema !== undefined && (
+          <button type="button" class="quiet" onClick={() => run(() => insertSample(schema))}>
+            Insert sample {label.toLowerCase()}
+          </button>
+        )}
         <label class="choice">
           <input
             type="checkbox"
@@ -288,6 +301,11 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
             draft.value = { ...EMPTY_DRAFT, text: event.currentTarget.value, isPlain, message };
           }}
         />
+      )}
+      {errorMessage !== '' && (
+        <p class="problem" role="alert">
+          {errorMessage}
+        </p>
       )}
       {isProtobuf && !isNull && !isUnchanged && !isPlain && (
         <MessageField label={label} draft={draft} original={original} />

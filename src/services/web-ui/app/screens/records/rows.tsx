@@ -1,14 +1,14 @@
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
-import type { RecordSummary } from '../../../api.ts';
-import { List } from '../../components/list.tsx';
+import type { Direction, RecordSummary } from '../../../api.ts';
+import { List, type ListEnd } from '../../components/list.tsx';
 import { TruncatedName } from '../../components/name.tsx';
 import { Payload } from '../../components/payload.tsx';
 import { pathTo } from '../../route.ts';
-import { formatTime } from '../../times.ts';
+import { formatExactTime, formatTime, needsDate } from '../../times.ts';
 import { keyOf, type RecordList } from './state.ts';
 
 /** The topic column grows by this much for each character of its longest name. */
@@ -27,7 +27,7 @@ interface RowsProps {
   readonly empty: JSX.Element;
 }
 
-/** A live list of records, newest first. */
+/** A live list of records, which loads more as it is scrolled. */
 export function RecordRows({ list, search, current, previewCount, isInteracting, empty }: RowsProps): JSX.Element {
   const isScrolled = useRef(false);
   const hasFocus = useRef(false);
@@ -35,19 +35,35 @@ export function RecordRows({ list, search, current, previewCount, isInteracting,
     flag.current = value;
     isInteracting.value = isScrolled.current || hasFocus.current;
   };
+  useLayoutEffect(() => setFlag(isScrolled, false), []);
+  const isNewestFirst = list.isNewestFirst.value;
+  const endOf = (direction: Direction): ListEnd => ({
+    label: direction === 'older' ? 'Older' : 'Newer',
+    hasMore: list.hasMore.value?.[direction] === true,
+    onApproach: () => list.onApproach(direction),
+    load: () => list.loadMore(direction),
+  });
+  const paging = {
+    caption: isNewestFirst ? 'Newest first' : 'Oldest first',
+    top: endOf(isNewestFirst ? 'newer' : 'older'),
+    bottom: endOf(isNewestFirst ? 'older' : 'newer'),
+    keepsPosition: list.keepsPosition,
+  };
   const isPreview = previewCount !== undefined;
   const records = isPreview ? list.records.value.slice(0, previewCount) : list.records.value;
   const hasKeys = records.some(({ key }) => key !== null);
   const topicColumnLength = records.reduce((max, { topic }) => Math.max(max, topic.length), 0) + ':0'.length;
+  const nowMs = Date.now();
+  const hasDates = records.some(({ timestampMs }) => needsDate(timestampMs, nowMs));
   return (
     <div
-      style={{ '--place-width': `${topicColumnLength * CHARACTER_PX}px` }}
+      style={{ '--place-width': `${topicColumnLength * CHARACTER_PX}px`, '--time-width': hasDates ? '150px' : '64px' }}
       class={`records-list${hasKeys ? '' : ' without-keys'}${isPreview ? ' of-topic' : ''}`}
-      onFocusIn={() => setFlag(hasFocus, true)}
+      onFocusIn={({ target }) => setFlag(hasFocus, target instanceof HTMLAnchorElement)}
       onFocusOut={() => setFlag(hasFocus, false)}
     >
       <List
-        label="Records, newest first"
+        label={`Records, ${paging.caption.toLowerCase()}`}
         columns="var(--record-columns)"
         head={records.length > 0 ? <Head hasTopic={!isPreview} /> : undefined}
         items={records}
@@ -56,7 +72,7 @@ export function RecordRows({ list, search, current, previewCount, isInteracting,
         row={(record) => <Row record={record} isNew={list.isNew(record)} hasTopic={!isPreview} />}
         current={current}
         onScrolledChange={(scrolled) => setFlag(isScrolled, scrolled)}
-        onEnd={() => isPreview || list.searchOlder()}
+        paging={isPreview ? undefined : paging}
         empty={empty}
       />
     </div>
@@ -84,7 +100,12 @@ function Row(props: {
   const { topic, partition, offset, timestampMs, key, keyFormat, value, format, sizeBytes, transaction } = props.record;
   return (
     <>
-      <span class={props.isNew ? 'record-time faint arrived' : 'record-time faint'}>{formatTime(timestampMs)}</span>
+      <span
+        class={props.isNew ? 'record-time faint arrived' : 'record-time faint'}
+        title={formatExactTime(timestampMs)}
+      >
+        {formatTime(timestampMs)}
+      </span>
       {props.hasTopic ? (
         <span class="with-name" title={topic}>
           <TruncatedName text={topic} />

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { messageOf } from '../../../../../common/base/errors.ts';
-import type { ContentFormat } from '../../../api.ts';
+import type { ContentFormat, SubjectInfo } from '../../../api.ts';
 import { Action } from '../../components/action.tsx';
 import { Dialog, LoadError, Loading } from '../../components/basics.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
@@ -96,7 +96,7 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
           </a>
         ))}
       </nav>
-      {canChange && <CompatibilitySelect path={`/config/${encodeURIComponent(name)}`} />}
+      {canChange && <CompatibilitySelect subject={name} />}
       <SchemaText selected={selected} previous={previous} />
       {(selected.references ?? []).length > 0 && (
         <p>
@@ -150,19 +150,15 @@ function SchemaText(props: {
   );
 }
 
-async function fetchCompatibility(path: string): Promise<string> {
-  return (await request<{ compatibilityLevel?: string }>('GET', path)).compatibilityLevel ?? '';
-}
-
 /** The compatibility level: the subject's override, or the global default. */
-function CompatibilitySelect({ path }: { readonly path: string }): JSX.Element | null {
+function CompatibilitySelect({ subject }: { readonly subject: string }): JSX.Element | null {
+  const path = pathTo('config', subject);
   const reloadCount = useSignal(0);
   const { run, errorMessage } = useAction();
   const levels = useFetch(`${path} ${reloadCount.value}`, {
     load: async () => {
-      // A subject without a level of its own has no config.
-      const subjectLevel = await fetchCompatibility(path).catch(() => '');
-      return { subjectLevel, global: await fetchCompatibility('/config') };
+      const levelAt = async (url: string) => (await request<SubjectInfo>('GET', url)).compatibilityLevel ?? '';
+      return { subjectLevel: await levelAt(`/_${pathTo('schemas', subject)}`), global: await levelAt('/config') };
     },
     keepPrevious: true,
   }).value;

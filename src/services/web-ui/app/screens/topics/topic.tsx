@@ -115,9 +115,9 @@ function TopicStats({ topic }: { readonly topic: TopicDetail }): JSX.Element {
 function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
   const isInteracting = useSignal(false);
   const filter = `topic:${topic}`;
-  const { list } = useRecords(filter, isInteracting.value);
+  const { list } = useRecords(filter, { isPaused: false, isReading: isInteracting.value });
   const search = `?q=${encodeURIComponent(filter)}`;
-  const isLoading = list.progress.value === undefined || list.isSearching.value;
+  const isLoading = list.hasMore.value === undefined || list.loading.value !== undefined;
   const isDenied = list.status.value?.unreadableTopics.includes(topic) === true;
   const empty = isDenied ? 'No Read permission on this topic.' : isLoading ? 'Loading…' : 'No records.';
   return (
@@ -125,7 +125,7 @@ function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
       <div class="tools">
         <h2>Newest records</h2>
         <span class="space" />
-        <a href={`/${search}`}>Search all records</a>
+        <a href={`/${search}`}>Browse all records</a>
       </div>
       <RecordRows
         list={list}
