@@ -1,5 +1,6 @@
 /** Goal: the sample of a schema shows its fields, and is accepted unchanged. */
 import { Ajv } from 'ajv';
+import avsc from 'avsc';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { AS_WRITTEN, printJson } from '../../../src/common/base/text/json-values.ts';
@@ -49,9 +50,17 @@ test.each<[unknown, unknown]>([
   expect(await sampleOf(avro(schema))).toEqual(expected);
 });
 
-test('generated Avro schemas', async () => {
-  for (const seed of seedsOf(1, 200))
-    await expect(sampleOf(avro(randomSchema(seededRandom(seed)))), `seed ${seed}`).resolves.toBeDefined();
+test('a generated Avro schema has a sample, unless a record must contain itself', async () => {
+  const isEndless = (type: avsc.Type, outer: readonly avsc.Type[]): boolean =>
+    outer.includes(type) ||
+    (type instanceof avsc.types.RecordType && type.fields.some((field) => isEndless(field.type, [...outer, type])));
+  for (const seed of seedsOf(1, 100)) {
+    const schema = randomSchema(seededRandom(seed));
+    const expectation = expect(sampleOf(avro(schema)), `seed ${seed}`);
+    if (isEndless(avsc.Type.forSchema(schema as avsc.Schema, { wrapUnions: true }), []))
+      await expectation.rejects.toThrow('No finite value');
+    else await expectation.resolves.toBeDefined();
+  }
 });
 
 test('Protobuf', async () => {

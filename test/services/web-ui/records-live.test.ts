@@ -44,6 +44,17 @@ test('nothing runs before the first tab is opened and after the last one is clos
   expect(clock.timerCount).toBe(0);
 });
 
+test('a poll that is overtaken by a change of the query sends no old records', async () => {
+  const { clock, log, open, look } = await startLive();
+  log.write('old');
+  const first = await open();
+  clock.advance(2000);
+  first.end();
+  const second = await open();
+  await look();
+  expect(second.records).toEqual([]);
+});
+
 test('several tabs with the same search share one reader', async () => {
   const { log, open, look } = await startLive();
   const tabs = [await open(), await open(), await open()];

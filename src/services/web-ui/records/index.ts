@@ -19,7 +19,7 @@ import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { produceRecord, readNewRecord } from './produce-record.ts';
 import { producerOf } from './producer.ts';
-import { endOffsetsOf, isInQueryScope, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import { endOffsetsOf, isInQueryScope, offlineError, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
 import { type PageOptions, readPage } from './scan.ts';
 import { LazyDecoder } from './schema-decoding.ts';
 import { SearchCursors, search } from './search.ts';
@@ -117,7 +117,8 @@ class RecordRoutes {
     const { offsets, direction } = body;
     const query = await parseListQuery(body.query, body.nowMs).catch(rejectQuery);
     const options = this.#pageOptions(request, query, direction);
-    return { json: await readPage(rangesFrom(await this.#ranges(query, direction), offsets, direction), options) };
+    const page = await readPage(rangesFrom(await this.#ranges(query, direction), offsets, direction), options);
+    return { json: { ...page, error: page.error ?? offlineError(query, this.#logs.offlineLogs) } };
   }
 
   async #ranges(query: Query, direction: Direction): Promise<ScanRange[]> {

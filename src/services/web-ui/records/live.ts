@@ -7,7 +7,15 @@ import type { EventStream } from '../../../http/route.ts';
 import type { LiveRecordsEvent, LiveStatus, RecordsHistory } from '../api.ts';
 import { type ListQuery, rangeWarning, startOffsetsOf } from './list-query.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
-import { countOffsets, endOffsetsOf, isInQueryScope, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import {
+  countOffsets,
+  endOffsetsOf,
+  isInQueryScope,
+  offlineError,
+  rangesFrom,
+  rangesToScan,
+  type ScanRange,
+} from './ranges.ts';
 import { readPage } from './scan.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 import type { SearchCursors } from './search.ts';
@@ -53,7 +61,7 @@ interface Subscription {
 
 export interface LiveOptions {
   readonly clock: Clock;
-  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics' | 'partitionCounts'>;
+  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics' | 'partitionCounts' | 'offlineLogs'>;
   readonly decoder: LazyDecoder;
   /** Counts the records of all topics, and measures their produce rate. */
   totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
@@ -111,6 +119,7 @@ export class LiveRecords {
     const hasCursor = direction === 'older' && page.scanned < page.total;
     return {
       ...page,
+      error: page.error ?? offlineError(query, logs.offlineLogs),
       direction,
       startOffsets,
       totalBehind: countOffsets(ranges) - page.total,
@@ -122,10 +131,11 @@ export class LiveRecords {
   }
 
   async #start(): Promise<void> {
-    this.#endOffsets = new WeakMap();
+    const endOffsets = new WeakMap<ReadableLog, number>();
+    this.#endOffsets = endOffsets;
     this.#lastStatusMs = 0;
-    for (const log of await this.#options.logs.refresh()) this.#endOffsets.set(log, log.endOffset);
-    this.#schedule(0);
+    for (const log of await this.#options.logs.refresh()) endOffsets.set(log, log.endOffset);
+    if (endOffsets === this.#endOffsets) this.#schedule(0);
   }
 
   #stop(): void {
@@ -141,10 +151,14 @@ export class LiveRecords {
   async #poll(): Promise<void> {
     const { clock, logs } = this.#options;
     const startMs = clock.monotonicMs();
+    // A change of the query stops and starts the polling, which may happen while this poll waits.
+    const started = this.#started;
     let minDelayMs = logs.isRemote ? REMOTE_DELAY_MS : MIN_DELAY_MS;
     try {
-      const appended = this.#appendedRanges(await logs.refresh());
-      for (const subscription of this.#subscriptions.values()) {
+      const current = await logs.refresh();
+      if (started !== this.#started) return;
+      const appended = this.#appendedRanges(current);
+      for (const subscription of [...this.#subscriptions.values()]) {
         if (appended.length > 0 && (await this.#publish(subscription, appended)))
           minDelayMs = Math.max(minDelayMs, BUSY_DELAY_MS);
         subscription.tabs.forEach(flush);
@@ -155,6 +169,7 @@ export class LiveRecords {
       if (isRetriable(error)) this.#broadcast('lost', {});
       minDelayMs = MAX_DELAY_MS;
     }
+    if (started !== this.#started) return;
     const elapsedMs = clock.monotonicMs() - startMs;
     this.#schedule(Math.min(MAX_DELAY_MS, Math.max(minDelayMs, elapsedMs * (logs.isRemote ? 1 : IDLE_FACTOR))));
   }

@@ -160,6 +160,11 @@ export class ClusterLogs {
     return this.#remote.size > 0 || this.#context.broker === undefined;
   }
 
+  /** The logs that {@link refresh} has left out, because they have no leader. */
+  get offlineLogs(): readonly ReadableLog[] {
+    return [...this.#remoteById.values()].filter((log) => !this.#remote.has(partitionName(log.topic, log.partition)));
+  }
+
   /** The partition counts of all topics, as of the last {@link refresh}. */
   get partitionCounts(): ReadonlyMap<string, number> {
     const counts = new Map(this.#remotePartitionCounts);

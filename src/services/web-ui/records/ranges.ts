@@ -16,6 +16,13 @@ export function isInQueryScope(query: Query, log: ReadableLog): boolean {
   return (query.hasInternalTopics || !isInternalTopic(log.topic)) && query.matchesPartition(log) !== false;
 }
 
+/** Says that a query misses the records of partitions without a leader. */
+export function offlineError(query: Query, offlineLogs: readonly ReadableLog[]): string | undefined {
+  const [first, ...others] = offlineLogs.filter((log) => isInQueryScope(query, log));
+  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  return first && `Partitions without a leader are not listed: ${nameOfPartition(first)}${more}.`;
+}
+
 /** The offset ranges that a query has to scan. Some may be empty. */
 export function rangesToScan(query: Query, logs: readonly ReadableLog[]): Promise<ScanRange[]> {
   const { afterMs, minOffset = 0, maxOffset = Number.POSITIVE_INFINITY } = query;

@@ -113,6 +113,13 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       await control('Start time').fill('2001-02-03 04:05');
       await page.keyboard.press('Enter');
       await untilFirst(page, 0);
+      await search.fill('topic:orders partition:0 start:oldest');
+      await page.getByText('10 records found').waitFor();
+      await press(page, 'Pause');
+      await produce('orders', 60, 1);
+      await page.getByText('10 records loaded').waitFor();
+      await press(page, 'Resume');
+      await page.getByText('11 records found').waitFor();
       await search.fill('topic:orders partition:6');
       await page.getByRole('alert').getByText('has no partition 6').waitFor();
       await search.blur();

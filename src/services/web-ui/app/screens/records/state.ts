@@ -126,7 +126,10 @@ export class RecordList {
     const wasPaused = this.#hold.isPaused;
     this.#hold = hold;
     if (hold.isPaused && !wasPaused && this.loading.value === 'newer') this.#cancelLoad();
-    if (wasPaused && !hold.isPaused && this.isNewestFirst.value) this.showNewest();
+    const isResumed = wasPaused && !hold.isPaused;
+    // A new array makes the list check whether its end is in view.
+    if (!this.isNewestFirst.value) this.#show();
+    else if (isResumed || (this.isLive && this.pendingCount.value > MAX_WINDOW_RECORDS)) this.showNewest();
     else this.#catchUp();
   }
 
@@ -206,7 +209,7 @@ export class RecordList {
     if (recordWindow === undefined) return;
     const { records, skipped, sampleOffsets } = event;
     this.#eventCount++;
-    if (this.isNewestFirst.value) this.warning.value = undefined;
+    if (recordWindow.records.length === 0 && !recordWindow.hasMore.older) this.warning.value = undefined;
     if (recordWindow.truncate(event.truncatedOffsets)) this.#cancelLoad();
     const hasRoom = recordWindow.records.length + records.length <= MAX_WINDOW_RECORDS;
     const isWanted = this.isLive || (!this.isNewestFirst.value && !this.#hold.isPaused && hasRoom);
@@ -285,7 +288,7 @@ export class RecordList {
     if (this.#window === undefined) return;
     const { records, hasMore } = this.#window;
     this.keepsPosition = !this.isLive;
-    this.records.value = this.isNewestFirst.value ? [...records].reverse() : records;
+    this.records.value = this.isNewestFirst.value ? [...records].reverse() : [...records];
     this.hasMore.value = { ...hasMore };
     if (hasMore.newer) return;
     this.pendingCount.value = 0;
