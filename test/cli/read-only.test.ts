@@ -188,6 +188,8 @@ test('the server of ottla ui refuses every change, and tells its page', async ()
     expect([response.status, await response.text()]).toEqual([403, expect.stringContaining('is read-only')]);
   }
   expect((await send('POST', '/_/records/transactions', { records: [] })).status).toBe(200);
+  const page = { query: '', nowMs: 0, offsets: {}, direction: 'newer' };
+  expect((await send('POST', '/_/records/page', page)).status).toBe(200);
   io.interrupt('SIGINT');
   await serving;
   expect(await everything()).toEqual(before);

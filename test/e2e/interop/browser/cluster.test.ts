@@ -129,6 +129,21 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       expect(page.errors).toEqual([]);
     }, 240_000);
 
+    test('a group page says which brokers know the times that it lacks', async () => {
+      const admin = createKafka(cluster.bootstrap, { retry: { retries: 10 } }).admin();
+      await admin.createTopics({ topics: [{ topic: 'spread', numPartitions: 3 }] });
+      const partitions = [0, 1, 2].map((partition) => ({ partition, offset: '0' }));
+      await admin.setOffsets({ groupId: 'audit', topic: 'spread', partitions });
+      await admin.disconnect();
+      let notes = '';
+      for (const id of [1, 2]) {
+        const page = await openPage(browser, `${urlOf(id)}/groups/audit`);
+        notes += await page.getByText(`This is broker ${id}.`).textContent();
+        await page.close();
+      }
+      expect(notes).toMatch(/leader knows its last fetch.*coordinator, broker \d, knows the last commits/);
+    }, 120_000);
+
     test('the node that serves the page names the pages of the others before it is killed, and after', async () => {
       const page = await openPage(browser, `${urlOf(3)}/cluster`);
       page.setDefaultTimeout(PATIENCE_MS);

@@ -78,9 +78,12 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await expect.poll(own).toBe(200);
       await page.reload();
       await expect.poll(chosen).toBe('FULL');
+      const failed: string[] = [];
+      page.on('response', (response) => response.status() >= 400 && failed.push(response.url()));
       await rule.selectOption({ index: 0 });
       await expect.poll(own).toBe(404);
       await expect.poll(chosen).toBe('Global default (BACKWARD)');
+      expect(failed).toEqual([]);
     });
 
     test('the list names only topics that exist', async () => {
