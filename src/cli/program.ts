@@ -3,19 +3,21 @@
 import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
+import { hintText } from '../common/base/text/hint.ts';
 import { COMMANDS, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
 import { examplesText } from './framework/examples.ts';
+import { wrappedLines } from './framework/message-layout.ts';
 import { KAFKA_VERSION } from './java/kafka-version.ts';
 import { checkCommandLine, checkGlobalOptions } from './runner/command-line-checks.ts';
+import { findGuess } from './runner/guesses.ts';
 import { CommandParser } from './runner/parser.ts';
 import { ROOT, SHORT_HELP } from './runner/root.ts';
 import { contextFor, reportError, runAction } from './runner/run-command.ts';
 import { findUnicodeMangledArg } from './runner/stray-args.ts';
 import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
-import { wrappedLines } from './terminal/table-width.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
@@ -29,10 +31,10 @@ function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly st
   return Object.keys(kafkaTools).find((tool) => kafkaTools[tool]?.some((action) => names.includes(action)));
 }
 
-function unknownArgumentError(root: CommandParser, arg: string): CommandError {
+function unknownArgumentError(root: CommandParser, arg: string, meant: string | undefined): CommandError {
   // The value of an option may be a password.
   const [name = ''] = arg.split('=');
-  const hint = hintFor(ROOT.hints, name);
+  const hint = meant ? hintText`Did you mean [[ottla ${meant}]]?` : hintFor(ROOT.hints, name);
   if (name.startsWith('-'))
     return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
   const names = [...COMMANDS.keys()].flatMap((key) => [shortName(key), key]);
@@ -95,17 +97,20 @@ async function dispatch(
   root: CommandParser,
   [arg = '', ...argv]: readonly string[],
   outer: CommandContext,
+  isGuessed = false,
 ): Promise<number> {
   if (HELP.test(arg)) return runHelp(root, argv, outer);
   // rpk has these two commands below `topic`.
   if (arg === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
+  const guess = isGuessed ? undefined : findGuess([arg, ...argv]);
+  if (guess?.action === 'run') return dispatch(root, [...guess.command.split(' '), ...guess.rest], outer, true);
   const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}` });
   const runNamed = async (name = ''): Promise<number> => {
     const module = await COMMANDS.get(name)?.();
     if (module === undefined) {
       // The remaining arguments may request JSON output.
       attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
-      throw unknownArgumentError(root, arg);
+      throw unknownArgumentError(root, arg, guess?.command);
     }
     if ('tool' in module)
       return (await import('./kafka/runner/run-tool.ts')).runKafkaTool(
@@ -114,11 +119,13 @@ async function dispatch(
         io,
         !arg.startsWith('kafka-'),
       );
-    const tool = kafkaToolFor(module.command, argv);
+    // An option such as --delete must not turn a guess into a change.
+    const tool = isGuessed ? undefined : kafkaToolFor(module.command, argv);
     const commandArgs = tool === undefined ? argv : module.command.translateKafkaArgs?.(argv);
-    return commandArgs === undefined
-      ? runNamed(tool)
-      : runDeclared(await root.addSubcommand(module.command, io), commandArgs, io);
+    if (commandArgs === undefined) return runNamed(tool);
+    const parser = await root.addSubcommand(module.command, io);
+    if (isGuessed) parser.emit('guessed');
+    return runDeclared(parser, commandArgs, io);
   };
   return runNamed(await resolveCommandName(arg));
 }

@@ -1,5 +1,6 @@
 /** The startup output of a broker or cluster secured with `--user` or `--tls`. It never contains a password. */
 import { setVariableLine, shellWord } from '../common/base/system/shell-word.ts';
+import { hintText } from '../common/base/text/hint.ts';
 import type { ClientSecurityInfo } from '../common/security/setup/client-settings.ts';
 import { CLIENT_MECHANISM, clientFilesIn } from '../common/security/setup/client-settings.ts';
 import { protocolName } from '../common/security/setup/node-properties.ts';
@@ -46,7 +47,7 @@ export function otherClientsText({ users: [user], tls, caFile, directory, bootst
   return [
     "With Kafka's tools, kcat and kafkajs:",
     `  kafka-topics.sh --bootstrap-server ${bootstrapServers} --command-config ${shellWord(commandConfig)} --list`,
-    `  kcat -F ${shellWord(kcatConfig)} -L`,
+    hintText`  [[kcat -F ${shellWord(kcatConfig)} -L]]`,
     `  new Kafka({ ${options.join(',\n    ')} })\n`,
   ].join('\n');
 }

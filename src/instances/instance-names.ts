@@ -1,6 +1,7 @@
 /** The rules for the name of a new broker or cluster. Instances and profiles share one namespace. */
 import { join, resolve } from 'node:path';
 import { safeLine } from '../common/base/text/escape.ts';
+import { hintText } from '../common/base/text/hint.ts';
 import { requireDefaultDirectory } from '../local/cluster/layout.ts';
 import type { LifecycleContext } from './context.ts';
 import { InstanceError, rejectionError } from './error.ts';
@@ -54,7 +55,7 @@ export function checkNewName(
   if (found !== undefined)
     throw alreadyExistsError(
       `${instanceLabel(found)} already exists`,
-      `Choose another name, or start it with: ${found.startCommand}`,
+      hintText`Choose another name, or start it with: [[${found.startCommand}]]`,
     );
   if (profileNames(env).includes(name)) throw alreadyExistsError(`profile "${name}" already exists`);
 }
@@ -74,7 +75,7 @@ export function checkDirectory(
   if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isStaleInstance(named))
     throw alreadyExistsError(
       `${instanceLabel(named)} keeps its data in ${named.directory}`,
-      `Use that directory, also in log.dirs. For other data, choose another name, or remove that ${named.kind} with: ottla purge ${name}`,
+      hintText`Use that directory, also in log.dirs. For other data, choose another name, or remove that ${named.kind} with: [[ottla purge ${name}]]`,
     );
   const derivedName = directory && nameOfDirectory(directory, env);
   if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && derivedName !== name)
@@ -103,7 +104,7 @@ export function checkDirectoryKind(
   if (owner === undefined) return;
   throw alreadyExistsError(
     `${directory} belongs to ${instanceLabel(owner)}`,
-    `Use another --data-dir, or start it with: ${owner.startCommand}`,
+    hintText`Use another --data-dir, or start it with: [[${owner.startCommand}]]`,
   );
 }
 

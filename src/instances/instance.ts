@@ -83,8 +83,15 @@ export const DEFAULT_CLUSTER = 'cluster';
 export const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
 
 /** Such as `broker "shop"`. */
-export function instanceLabel({ kind, name }: LocalInstance): string {
+export function kindAndName({ kind, name }: LocalInstance): string {
   return `${KIND_TEXT[kind]} "${name}"`;
+}
+
+/** Like {@link kindAndName}, which piped results keep, but without saying "cluster" twice. */
+export function instanceLabel(instance: LocalInstance): string {
+  return instance.kind === 'cluster' && instance.name === DEFAULT_CLUSTER
+    ? 'the default cluster'
+    : kindAndName(instance);
 }
 
 export const isAlive = ({ state }: InstanceNode): boolean => state !== 'stopped';

@@ -1,5 +1,6 @@
 /** Port conflicts between local nodes. Every start command reports the owner of a port in the same way. */
 import { safeLine } from '../common/base/text/escape.ts';
+import { hintText } from '../common/base/text/hint.ts';
 import { PortError } from '../local/cluster/layout.ts';
 import { isZooKeeperNode } from './classic-clusters.ts';
 import { clusterCommand } from './cluster-command.ts';
@@ -35,7 +36,7 @@ export function portInUseError(
   const owner = `${instanceLabel(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${instanceLabel(instance)}` : ''}`;
   // The nodes of a missing cluster are of no use without each other.
   const { name } = instance.isMissing ? instance : (member ?? instance);
-  const hint = `Stop it with "ottla stop ${name}"${alternative === undefined ? '' : `, or ${alternative}`}.`;
+  const hint = hintText`Stop it with "[[ottla stop ${name}]]"${alternative === undefined ? '' : `, or ${alternative}`}.`;
   return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${owner}`, { hint });
 }
 
@@ -86,7 +87,11 @@ export function checkNotReserved(
     if (port === undefined || isSame || (!node.cluster && node.clusterId === claimant.clusterId)) continue;
     const command = nodeStartCommand(instance, node, env);
     const message = `port ${port} belongs to the stopped node ${node.id} of ${instance.kind === 'broker' ? 'a cluster' : instanceLabel(instance)}, which is running`;
-    throw rejectionError(message, `Choose another port, or start that node with: ${command}`, 'PORT_IN_USE');
+    throw rejectionError(
+      message,
+      hintText`Choose another port, or start that node with: [[${command}]]`,
+      'PORT_IN_USE',
+    );
   }
 }
 

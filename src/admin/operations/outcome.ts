@@ -2,6 +2,7 @@
 
 import type { KafkaClient } from '../../client/index.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { formatList, nameText, subcommandLine } from '../inspect/format.ts';
 import type { InitialMetadata } from '../inspect/unresponsive-brokers.ts';
 
@@ -132,7 +133,7 @@ function buildFailure(
   const text = `${summary}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
   if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
   const hint = isPartlyRejected ? 'To see it' : 'It can still happen later, so look again before you repeat it';
-  return new ChangeFailure(outcome, `${text} ${hint}: ${showCommand()}`, cause);
+  return new ChangeFailure(outcome, hintText`${text} ${hint}: [[${showCommand()}]]`, cause);
 }
 
 /** @param summary such as `topic orders was not deleted` */

@@ -3,7 +3,8 @@
 import { type Acl, operationOption } from '../../client/admin/security/acls.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { displayWidth, wrapText } from '../terminal/table-width.ts';
+import { displayWidth } from '../framework/display-width.ts';
+import { wrapText } from '../framework/message-layout.ts';
 import { terminalTable } from '../terminal/terminal.ts';
 import { aclJson } from './acl-text.ts';
 
@@ -61,6 +62,7 @@ export async function aclTable(acls: readonly Acl[], columns: number): Promise<s
   const table = await terminalTable(
     ['Resource', 'Principal', 'Access', 'Operations', 'From host'].slice(0, columnCount),
     rows.map((row) => [row.resource, row.principal, row.access, row.operations.join(', '), row.host]),
+    Infinity,
   );
   return table.split('\n').every((line) => displayWidth(line) <= columns) ? table : blocksOf(rows, columns);
 }

@@ -2,6 +2,7 @@ import type { ConnectionEvent } from '../../client/environment.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { ClientError, hasReason, PeerError } from '../../common/network/errors.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { authenticationErrorText } from '../framework/authentication-errors.ts';
@@ -90,7 +91,7 @@ export class BrokerStatusReporter {
     const node = offlineNodeAt(event, this.#io.env);
     if (node?.state !== 'stopped') return;
     this.#reportedStoppedNodes.add(name);
-    this.#printLine(`${node.text}; to start it again: ${node.command}`);
+    this.#printLine(hintText`${node.text}; to start it again: [[${node.command}]]`);
   }
 
   #reportLoss(name: string, { error, isBootstrap }: ConnectionEvent): void {
@@ -176,7 +177,8 @@ export class BrokerStatusReporter {
       (address) => diagnose(address, this.#io).needsClientConfig,
     );
     const line = needsClientConfig ? commandConfigExportLine([...this.#addresses.keys()], this.#io) : undefined;
-    if (line !== undefined) this.#printLine(`This broker runs here, and has written such a file:\n  ${line}`);
+    if (line !== undefined)
+      this.#printLine(hintText`This broker runs here, and has written such a file:\n  [[${line}]]`);
   }
 
   // A port that accepts connections but does not respond may belong to any process, so probe its protocol.

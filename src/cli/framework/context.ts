@@ -16,6 +16,8 @@ export interface ToolOutput {
    * @param onSent may be called when the bytes are no longer needed
    */
   write(data: string | Uint8Array, onSent?: () => void): void;
+  /** Set when the stream is also copied to a log file: prints `text`, and logs `logText` in its place. */
+  readonly writeAndLog?: (text: string, logText: string) => void;
   /** True while the reader is slower than the tool. A loop that prints much must then await {@link drained}. */
   readonly needsDrain: boolean;
   /** Resolves when the operating system has accepted all output so far, or when the reader is gone. */
@@ -41,6 +43,7 @@ export interface TerminalFlags {
 export interface ProcessIo {
   readonly stdin: Readable;
   readonly stdout: ToolOutput;
+  /** On a terminal, its strings pass `layOutMessage`. For prose on stdout, use `printMessage`. */
   readonly stderr: ToolOutput;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The directory for relative file names. */

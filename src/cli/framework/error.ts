@@ -33,7 +33,7 @@ export interface KafkaToolOutput {
 export interface ErrorDetails {
   /** Printed instead of the message when stderr is not a terminal. */
   readonly kafka?: KafkaToolOutput | undefined;
-  /** The next step, in complete sentences. One that ends with a command has no full stop. */
+  /** The next step, in complete sentences. One that ends with a command has no full stop. `hintText` marks commands. */
   readonly hint?: string | undefined;
   /** For a write: `refused` when it was definitely not applied, `unknown` when it may have been. */
   readonly outcome?: 'refused' | 'unknown' | undefined;

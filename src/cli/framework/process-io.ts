@@ -12,6 +12,7 @@ import { watchHangups } from '../../common/base/system/processes/hangup.ts';
 import { workingDirectory } from '../../common/base/system/processes/working-directory.ts';
 import { safeLine, safeText } from '../../common/base/text/escape.ts';
 import { type ProcessIo, type ShutdownSignal, SIGNAL_EXIT_CODES, type ToolOutput } from './context.ts';
+import { layOutMessage } from './message-layout.ts';
 
 const STDIN = 0;
 const STDOUT = 1;
@@ -31,6 +32,11 @@ const CLOSED_PIPE_CODES: ReadonlySet<string> = new Set([
   'ERR_STREAM_DESTROYED',
 ]);
 
+type OutputStream = NodeJS.WritableStream & { readonly isTTY?: boolean; readonly columns?: number };
+
+/** Some terminals report a width of 0. */
+const columnsOf = ({ columns }: OutputStream): number => columns || 80;
+
 /**
  * Buffers small writes and flushes them in the next event loop iteration. All text for a terminal passes through here
  * and has its control characters escaped, so no tool has to do that.
@@ -39,7 +45,8 @@ export class BufferedOutput implements ToolOutput {
   /** Called before data is sent to the stream. */
   beforeSend: () => void = () => {};
   failure: Error | undefined;
-  readonly #stream: NodeJS.WritableStream;
+  readonly #stream: OutputStream;
+  readonly #laysOut: boolean;
   readonly #isTerminal: boolean;
   readonly #clock: Clock;
   #pendingStrings: string[] = [];
@@ -49,7 +56,9 @@ export class BufferedOutput implements ToolOutput {
   #closed = false;
   #drainWaiters: (() => void)[] = [];
 
-  constructor(stream: NodeJS.WritableStream & { readonly isTTY?: boolean }, clock: Clock) {
+  /** @param isForMessages true for stderr: on a terminal, every string is laid out for its width */
+  constructor(stream: OutputStream, clock: Clock, isForMessages = false) {
+    this.#laysOut = isForMessages && stream.isTTY === true;
     this.#stream = stream;
     this.#isTerminal = stream.isTTY === true;
     this.#clock = clock;
@@ -78,7 +87,7 @@ export class BufferedOutput implements ToolOutput {
       this.#send(data, data.length, onSent);
       return;
     }
-    this.#pendingStrings.push(data);
+    this.#pendingStrings.push(this.#laysOut ? layOutMessage(safeText(data), columnsOf(this.#stream)) : data);
     this.#pendingLength += data.length;
     if (this.#pendingLength >= CHUNK_BYTES) this.#flush();
     else if (!this.#scheduled) {
@@ -264,7 +273,7 @@ export function calledAs([file = '', command]: readonly string[]): string {
 /** The streams, the environment and the signals of this process. */
 export function processIo(): ProcessIo {
   const stdout = new BufferedOutput(statsOf(STDOUT)?.isFile() ? fileStream(STDOUT) : process.stdout, systemClock);
-  const stderr = new BufferedOutput(process.stderr, systemClock);
+  const stderr = new BufferedOutput(process.stderr, systemClock, true);
   const showStatus = statusLine(process.stderr, [stdout, stderr]);
   const hangups = watchHangups();
   const sourceOf = (signal: ShutdownSignal): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
@@ -304,8 +313,7 @@ export function processIo(): ProcessIo {
     },
     calledAs: calledAs(process.argv.slice(1)),
     get columns() {
-      // Some terminals report a width of 0.
-      return process.stdout.columns || 80;
+      return columnsOf(process.stdout);
     },
     onResize(run) {
       process.stdout.on('resize', run);

@@ -2,6 +2,7 @@
 import { safeColouredText, safeLine, safeText } from '../../common/base/text/escape.ts';
 import type { CommandContext } from './context.ts';
 import type { CommandError } from './error.ts';
+import { layOutMessage } from './message-layout.ts';
 import { printDeferredHints } from './warnings.ts';
 
 /** The result of an action. The command reference documents the JSON fields from the type `Json` and its comments. */
@@ -21,12 +22,29 @@ export interface CommandResult<Json = unknown> {
   readonly exitCode?: number;
 }
 
+type Stdout = Pick<CommandContext, 'stdout' | 'terminal' | 'columns'>;
+
+/** Prose for stdout: laid out for a terminal, and unchanged for a pipe. */
+export function messageText(io: Stdout, text: string): string {
+  return io.terminal.stdout ? layOutMessage(text, io.columns) : text;
+}
+
+/** Prints prose, with its line ends, on stdout. */
+export function printMessage(io: Stdout, text: string): void {
+  io.stdout.write(messageText(io, io.terminal.stdout ? safeText(text) : text));
+}
+
+function printTo(io: CommandContext, stream: 'stdout' | 'stderr', text: string): void {
+  if (stream === 'stdout') printMessage(io, text);
+  else io.stderr.write(text);
+}
+
 /**
  * Prints a line that may contain untrusted text. Control characters are escaped at a terminal; a pipe gets it verbatim,
  * as from Kafka's tool.
  */
 export function printLine(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
-  io[stream].write(`${io.terminal[stream] ? safeLine(line) : line}\n`);
+  printTo(io, stream, `${io.terminal[stream] ? safeLine(line) : line}\n`);
 }
 
 /** Like {@link printLine}, after an empty line. */
@@ -55,9 +73,9 @@ async function printChunks({ stdout }: CommandContext, chunks: AsyncIterable<str
 export async function printResult(io: CommandContext, result: CommandResult): Promise<number> {
   const { json, jsonChunks, text = [], view, notes, errors = [], exitCode = Math.min(errors.length, 1) } = result;
   if (io.output === 'text') {
-    for (const line of [text].flat()) io.stdout.write(`${safeLine(line)}\n`);
+    for (const line of [text].flat()) printMessage(io, `${safeLine(line)}\n`);
     if (view !== undefined) io.stdout.write(Buffer.from(safeColouredText(await view())));
-    if (notes !== undefined) io[io.terminal.stdout ? 'stdout' : 'stderr'].write(await notes());
+    if (notes !== undefined) printTo(io, io.terminal.stdout ? 'stdout' : 'stderr', await notes());
   } else if (jsonChunks !== undefined) await printChunks(io, jsonChunks);
   else if (json !== undefined) io.stdout.write(jsonText(io, json));
   for (const error of errors) io.stderr.write(`${errorText(io, error, io.terminal.stderr)}\n`);

@@ -4,6 +4,7 @@
  */
 import { closestName } from '../../common/base/text/closest.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, instanceLabel, isStaleInstance, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
 import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
@@ -17,7 +18,7 @@ import { canPrompt, promptChoice } from '../terminal/terminal.ts';
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
 
 export function noInstanceError(): CommandError {
-  const hint = 'Start a broker with: ottla start';
+  const hint = hintText`Start a broker with: [[ottla start]]`;
   return new CommandError('NOT_FOUND', 'no local instances', { hint, outcome: 'refused' });
 }
 
@@ -33,7 +34,7 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
   const nearest = name === '' ? undefined : closestName(name, names);
   const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
   const fallbackHint = isNodeId
-    ? `For one node of a cluster, run ottla cluster stop ${name} or ottla cluster start ${name}`
+    ? hintText`For one node of a cluster, run [[ottla cluster stop ${name}]] or [[ottla cluster start ${name}]]`
     : (customHint ?? `Instances: ${namesOf(all) || 'none'}`);
   const hint = nearest === undefined || isNodeId ? fallbackHint : `Did you mean ${nearest}?`;
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
@@ -58,12 +59,19 @@ export function otherSelectedInstance(
 
 /** Prints which instance was chosen implicitly, unless it is the only one. */
 export async function announceInstance(
-  { name, kind, directory }: LocalInstance,
+  instance: LocalInstance,
   all: readonly LocalInstance[],
   io: CommandContext,
 ): Promise<void> {
   if (all.length < 2) return;
-  printOnce(io, safeLine(`Using "${name}" (${KIND_TEXT[kind]}${directory && ` in ${directory}`})`));
+  const { name, kind, directory } = instance;
+  const place = directory && ` in ${directory}`;
+  printOnce(
+    io,
+    safeLine(
+      name === kind ? `Using ${instanceLabel(instance)}${place}` : `Using "${name}" (${KIND_TEXT[kind]}${place})`,
+    ),
+  );
   await io.stderr.drained();
 }
 
@@ -107,9 +115,12 @@ function selectionMismatchError(
 ) {
   const { accepts = () => true, commandFor = (name) => `${io.name} ${name}` } = selection;
   const origin = selectionOrigin(io.env);
-  const lines = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
+  const [first, second] = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
   const message = `${instanceLabel(selected)} is selected (${origin}), but this command would act on ${instanceLabel(target)}`;
-  return usageError(message, safeLine(`Name the one that you mean: ${lines.join(', or ')}`));
+  return usageError(
+    message,
+    safeLine(hintText`Name the one that you mean: [[${first}]]${second ? hintText`, or [[${second}]]` : ''}`),
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
 import type { ControllerCount } from '../../client/environment.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
 import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
@@ -8,7 +9,7 @@ import { localInstances } from '../../instances/instances.ts';
 import { nodeStartCommand } from '../../instances/ports.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { countControllers } from '../../local/cluster/faults/unavailable-nodes.ts';
-import { securityOptionsHint, serveCommand } from '../targeting/local-broker.ts';
+import { securityOptionsHint, startCommandFor } from '../targeting/local-broker.ts';
 
 export interface OfflineNode {
   /** `stopped`: this node is stopped while others run. */
@@ -106,17 +107,20 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
   const baseMessage = `no broker at ${name}`;
   if (!connectsToLoopback(endpoint.host)) return toResult(baseMessage);
   const reminder = securityOptionsHint(env);
-  const serve = `Start one with: ${serveCommand(endpoint.port)}${reminder === undefined ? '' : ` (${reminder})`}`;
+  const startHint = hintText`Start one with: [[${startCommandFor(endpoint.port)}]]${reminder === undefined ? '' : ` (${reminder})`}`;
   const hadPort = ({ kind, isRunning, bootstrapServers }: LocalInstance): boolean =>
     kind === 'broker' && !isRunning && bootstrapServers?.endsWith(`:${endpoint.port}`) === true;
   const broker = localInstances(env).find(hadPort);
-  const restartHint = broker && `start your stopped broker with: ${broker.startCommand}`;
+  const restartHint = broker && hintText`start your stopped broker with: [[${broker.startCommand}]]`;
   if (node === undefined)
-    return toResult(baseMessage, restartHint === undefined ? serve : `${serve}, or ${restartHint}`);
+    return toResult(
+      baseMessage,
+      broker === undefined ? startHint : hintText`Start your stopped broker with: [[${broker.startCommand}]]`,
+    );
   // A single broker and a cluster both use the default port, so a user who has both may mean either.
   if (node.state === 'cluster stopped' && restartHint !== undefined)
-    return toResult(baseMessage, `Start your stopped cluster with: ${node.command}, or ${restartHint}`);
+    return toResult(baseMessage, hintText`Start your stopped cluster with: [[${node.command}]], or ${restartHint}`);
   const purpose = node.state === 'starting' ? 'To see its state,' : 'To start it,';
   const hintPrefix = node.addresses === '' ? purpose : `Use ${node.addresses}, or`;
-  return toResult(`${baseMessage}: ${node.text}`, `${hintPrefix} run: ${node.command}`);
+  return toResult(`${baseMessage}: ${node.text}`, hintText`${hintPrefix} run: [[${node.command}]]`);
 }

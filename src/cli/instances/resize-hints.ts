@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { attempt } from '../../common/base/errors.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
@@ -63,8 +64,8 @@ export function replacementHint(from: LocalInstance, brokers: number, env: NodeJ
   const steps = [`ottla stop ${from.name}`, line, ...(needsSelection ? [`ottla profile use ${name}`] : [])];
   const topics = isEphemeral(from)
     ? `The topics of ${instanceLabel(from)} are deleted when it stops, because it is ephemeral.`
-    : `The topics of ${instanceLabel(from)} stay there, and are back after "${from.startCommand}".`;
-  return `${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: ${steps.join(' && ')}`;
+    : hintText`The topics of ${instanceLabel(from)} stay there, and are back after "[[${from.startCommand}]]".`;
+  return hintText`${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: [[${steps.join(' && ')}]]`;
 }
 
 /**
@@ -73,7 +74,8 @@ export function replacementHint(from: LocalInstance, brokers: number, env: NodeJ
  */
 function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
   const { kind, name, nodes, startCommand } = instance;
-  if (kind === 'compose') return 'For more brokers, add services to the compose file, and run: ottla compose up -d';
+  if (kind === 'compose')
+    return hintText`For more brokers, add services to the compose file, and run: [[ottla compose up -d]]`;
   const spec = nodes[0]?.cluster?.spec;
   if (spec === undefined && kind === 'cluster')
     return 'For another broker, copy a properties file with a new broker.id, port and log.dirs, and give it to kafka-server-start.';
@@ -90,7 +92,7 @@ function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.Proces
     ...(nodes.every(isAlive) ? [] : [startCommand]),
     ...changes.map((subcommand) => `ottla cluster ${subcommand} --name ${name}`),
   ];
-  return `To have ${brokers} with the same topics, run: ${steps.join(' && ')}`;
+  return hintText`To have ${brokers} with the same topics, run: [[${steps.join(' && ')}]]`;
 }
 
 /** Throws CommandError with a resize hint when the existing cluster has another number of brokers. */
@@ -107,7 +109,8 @@ export function moreBrokersHint(clusterId: string | null, factor: number, env: N
   const matching = localInstances(env).filter((instance) => instance.isRunning && instance.clusterId === clusterId);
   const [instance] = matching;
   if (instance === undefined || matching.length > 1 || factor > 100) return undefined;
-  if (brokerCountOf(instance) >= factor) return `To start the stopped brokers, run: ${instance.startCommand}`;
+  if (brokerCountOf(instance) >= factor)
+    return hintText`To start the stopped brokers, run: [[${instance.startCommand}]]`;
   return resizeHint(instance, factor, env);
 }
 
@@ -141,7 +144,7 @@ export function previousTopicsHint(
     ? ` && ottla profile use ${previous.name}`
     : '';
   const switchBackCommand = `ottla stop ${current.name} && ${previous.startCommand}${selection}`;
-  return `The earlier topics at this address are in the stopped ${instanceLabel(previous)}. To go back: ${switchBackCommand}`;
+  return hintText`The earlier topics at this address are in ${instanceLabel(previous)}, which is stopped. To go back: [[${switchBackCommand}]]`;
 }
 
 /**
@@ -155,7 +158,9 @@ export function printStartHints(name: string, isFresh: boolean, io: CommandConte
     isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
   const selected = attempt(() => otherSelectedInstance(started, all, io.env));
   const hint =
-    selectionOrigin(io.env) === 'OTTLA_PROFILE' ? `set OTTLA_PROFILE=${name}` : `run: ottla profile use ${name}`;
+    selectionOrigin(io.env) === 'OTTLA_PROFILE'
+      ? `set OTTLA_PROFILE=${name}`
+      : hintText`run: [[ottla profile use ${name}]]`;
   const selectionHint = selected && `Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
   for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(`${line}\n`);
 }

@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { shellWord } from '../../common/base/system/shell-word.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { packagePath } from '../../local/cluster/processes/ottla-command.ts';
 import type { ProcessIo } from '../framework/context.ts';
 
@@ -21,7 +22,7 @@ export function suggestShippedConfig(argv: readonly string[], io: ProcessIo): vo
     const shipped = packagePath('config', kraft ? 'kraft' : '', `${name}.properties`);
     if (name === undefined || existsSync(resolve(io.cwd, path)) || !existsSync(shipped)) continue;
     io.stderr.write(
-      `ottla comes with such a file: ${shellWord(shipped)}\nTo run a local broker without any file: ottla start\n`,
+      hintText`ottla comes with such a file: ${shellWord(shipped)}\nTo run a local broker without any file: [[ottla start]]\n`,
     );
     return;
   }

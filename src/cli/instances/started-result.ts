@@ -1,11 +1,12 @@
 import type { LocalInstance } from '../../instances/instance.ts';
-import { instanceLabel } from '../../instances/instance.ts';
+import { KIND_TEXT, kindAndName } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { CommandResult } from '../framework/render.ts';
 import { getInstanceByName } from './choose-instance.ts';
+import { readyView } from './ready-view.ts';
 export interface StartedEvent extends InstanceStatus {
   readonly event: 'ready';
   /** True when all its nodes were running before the command. */
@@ -18,19 +19,32 @@ export interface StartedEvent extends InstanceStatus {
  */
 export function startedResult(
   name: string,
-  verb: string,
+  verb: 'Started' | 'Restarted' | 'Already running:',
   wasRunning: boolean,
   io: CommandContext,
 ): CommandResult<StartedEvent> {
   const instance = getInstanceByName(name, localInstances(io.env));
   const status = statusOf(instance);
   const { bootstrapServers, url, commandConfig } = status;
+  const json = { event: 'ready', ...status, wasRunning } as const;
+  if (io.terminal.stdout) {
+    const subject = status.kind === 'broker' ? `broker ${status.nodes[0]?.id ?? ''}`.trim() : KIND_TEXT[status.kind];
+    const fields = { name, url, credentials: commandConfig, dataDir: status.dataDirs.join(',') };
+    return {
+      json,
+      view: () =>
+        readyView(
+          { servers: [[subject, bootstrapServers]], wasRunning: verb === 'Already running:', ...fields },
+          io.columns,
+        ),
+    };
+  }
   const text = [
-    `${verb} ${instanceLabel(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
+    `${verb} ${kindAndName(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
     ...(url ? [`Web UI: ${url}`] : []),
     ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
   ];
-  return { json: { event: 'ready', ...status, wasRunning }, text };
+  return { json, text };
 }
 
 /** The brokers of a ZooKeeper-style cluster take the instance name of the controller that they have joined. */

@@ -8,6 +8,7 @@ import {
 import type { KafkaClient } from '../../client/index.ts';
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { siblingTool } from '../targeting/sibling-tools.ts';
@@ -31,7 +32,7 @@ export async function blockingTransactionText(
   const args = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (
     `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the ` +
-    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${suggestOnTarget(io, siblingTool(io, 'transactions'), args)}`
+    hintText`open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  [[${suggestOnTarget(io, siblingTool(io, 'transactions'), args)}]]`
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { KafkaClient } from '../../client/index.ts';
 import { plural } from '../../common/base/text/counts.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 
@@ -55,7 +56,7 @@ async function warningFor(
     : `${plural(partitions.length, 'is', 'are')} unavailable; retrying`;
   const causes = [...new Set(partitions.flatMap(({ brokerIds }) => brokerIds))].flatMap((id) => {
     const node = stoppedNodeOf(metadata.clusterId, id, io.env);
-    if (node !== undefined) return `${node.text}; to start it again: ${node.command}`;
+    if (node !== undefined) return hintText`${node.text}; to start it again: [[${node.command}]]`;
     if (!metadata.brokers.has(id)) return `broker ${id} is offline`;
     return isLeaderless ? [] : `broker ${id} is unreachable`;
   });

@@ -5,6 +5,7 @@ import { pollUntil } from '../../common/base/async/deadline.ts';
 import { SCHEMAS_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { closestName, similarName } from '../../common/base/text/closest.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { Properties } from '../../common/configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../common/network/errors.ts';
 import { aclsMayHideTopics } from '../connection/security/hidden-topics.ts';
@@ -20,7 +21,7 @@ const TOPICS_TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 100;
 const NO_TOPICS_HINT = 'There are no topics yet.';
 const NO_VISIBLE_TOPICS_HINT = 'There are no topics, or none that you may see.';
-export const LIST_HINT = 'Run ottla topics for a list.';
+export const LIST_HINT = hintText`Run [[ottla topics]] for a list.`;
 
 /** Timeouts that the user has configured override the default. */
 function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
@@ -31,7 +32,7 @@ function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
 
 /** Finds the topic for a command line that names none: the only topic, or the one that the user selects. */
 export async function chooseTopic(properties: Properties, io: CommandContext): Promise<string> {
-  if (!canPrompt(io) || io.output === 'json') throw usageError('missing topic', `Usage: ${io.name} TOPIC`);
+  if (!canPrompt(io) || io.output === 'json') throw usageError('missing topic', hintText`Usage: [[${io.name} TOPIC]]`);
   const client = await KafkaClient.create('admin', properties, new WaitReporter(io).environment);
   try {
     const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client) });

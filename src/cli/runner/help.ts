@@ -1,6 +1,6 @@
 /** The layout of help. */
 import { Help, type HelpConfiguration } from 'commander';
-import { wrapText } from '../terminal/table-width.ts';
+import { wrapText } from '../framework/message-layout.ts';
 
 /** The fraction of the terminal width for option names. A longer option has its description on the next line. */
 const TERM_WIDTH_RATIO = 0.35;

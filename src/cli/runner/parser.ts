@@ -1,13 +1,14 @@
 /** Turns declarations into commander's commands. */
 import { Command, type CommanderError, InvalidArgumentError, Option, type ParseOptionsResult } from 'commander';
+import { hintText } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import type { CommandContext, OutputFormat } from '../framework/context.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
 import { examplesText } from '../framework/examples.ts';
-import { option, optionGroup, withAliases } from '../framework/options/option.ts';
+import { wrapText } from '../framework/message-layout.ts';
+import { option, optionGroup, storedAs, withAliases } from '../framework/options/option.ts';
 import { targetOptions } from '../targeting/options.ts';
-import { wrapText } from '../terminal/table-width.ts';
 import { WRAPPED_HELP_CONFIG } from './help.ts';
 import { hintFor, unknownCommand, unknownOption } from './suggestions.ts';
 
@@ -19,13 +20,17 @@ export interface GeneralOptions {
 }
 
 function generalOptions({ json, watch, subcommands }: CommandDeclaration, commandOptions: readonly Option[]): Option[] {
-  const isFree = (flag: string): boolean => !commandOptions.some(({ long }) => long === flag);
+  const isFree = (flag: string): boolean => !commandOptions.some(({ long, short }) => long === flag || short === flag);
   const output = option('--output <format>', json && 'Output format').choices(['text', 'json']);
   return optionGroup('General options', [
     // A command with subcommands takes the format before their name, and reports an unknown one in it.
     ...(json === undefined && subcommands === undefined
       ? []
-      : [withAliases(output, ...['--format'].filter(isFree)), option('--json', json && 'Same as --output json')]),
+      : [
+          withAliases(output, ...['--format', '-o'].filter(isFree)),
+          option('--json', json && 'Same as --output json'),
+          storedAs('json', option('-J')),
+        ]),
     watch === undefined ? [] : option('-w, --watch', watch === true ? 'Repeat every second' : undefined),
   ]);
 }
@@ -33,6 +38,8 @@ function generalOptions({ json, watch, subcommands }: CommandDeclaration, comman
 export class CommandParser extends Command {
   declare parent: CommandParser | null;
   declare readonly commands: readonly CommandParser[];
+  /** Commander's commands are event emitters. `guessed` tells one that it runs for a line of `guesses.ts`. */
+  declare emit: (event: 'guessed') => boolean;
   /** Undefined until the command is loaded, and for Kafka's tools. */
   declaration: CommandDeclaration | undefined;
   /** The first invalid value. It is thrown after the whole line is read, so that a later `--output json` applies to it. */
@@ -137,7 +144,10 @@ export class CommandParser extends Command {
     if (code === 'commander.unknownCommand') return unknownCommand(arg, this.path, names, this.#hintFor(arg));
     if (code !== 'commander.unknownOption') {
       const hint = code === 'commander.excessArguments' ? this.#hintFor('ARGUMENT') : undefined;
-      return usageError(message.replace(/^error: |\.$/g, ''), hint ?? `Run ${this.path} --help for examples.`);
+      return usageError(
+        message.replace(/^error: |\.$/g, ''),
+        hint ?? hintText`Run [[${this.path} --help]] for examples.`,
+      );
     }
     // The value of a misspelt option may be a password.
     const [flag = ''] = (this.#unknownArgs[0] ?? '').split('=');

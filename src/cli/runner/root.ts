@@ -1,3 +1,4 @@
+import { hintText } from '../../common/base/text/hint.ts';
 import { defineCommand } from '../framework/declaration.ts';
 import { option } from '../framework/options/option.ts';
 
@@ -26,8 +27,6 @@ Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.
   ottla help --all                   # all commands, also those for tests
 `;
 
-const didYouMean = (commandLine: string): string => `Did you mean ottla ${commandLine}?`;
-
 export const ROOT = defineCommand({
   name: 'ottla',
   summary: 'Run Kafka brokers and tools without a JVM',
@@ -41,30 +40,10 @@ export const ROOT = defineCommand({
   connects: true,
   json: 'lines',
   hints: {
-    'run server': didYouMean('serve'),
-    daemon: didYouMean('start'),
-    'consumer cat query read tail subscribe -C': didYouMean('consume'),
-    'producer send write publish -P': didYouMean('produce'),
-    'list ls metadata -L': didYouMean('topics'),
-    create: didYouMean('topics create NAME'),
-    delete: didYouMean('topics delete NAME'),
-    describe: didYouMean('topics describe NAME'),
-    'lag consumers -G': didYouMean('groups'),
-    'reset seek': didYouMean('groups reset NAME --to start'),
-    'offset offsets -Q': didYouMean('get-offsets --topic NAME'),
-    container: didYouMean('cluster up'),
-    running: didYouMean('ps'),
-    'rm remove wipe destroy': didYouMean('purge'),
-    'info node nodes': didYouMean('brokers'),
-    security: 'Use ottla acls and ottla users.',
-    'health check': didYouMean('doctor'),
-    'console web': didYouMean('ui'),
-    'context contexts use-context': didYouMean('profile'),
-    'registry schema-registry sr subject subjects':
-      'Use ottla schemas, with list, get SUBJECT, create SUBJECT FILE, check SUBJECT FILE or delete SUBJECT.',
-    up: 'For a broker, use ottla start. For a cluster, use ottla cluster up -d. For a compose file, use ottla compose up -d',
-    down: "For any instance, use ottla stop. Docker's form exists as ottla cluster down and ottla compose down",
-    '--all commands': didYouMean('help --all'),
+    security: hintText`Use [[ottla acls]] or [[ottla users]]`,
+    'registry schema-registry sr subject subjects': hintText`To list, get, create, check or delete schemas, see [[ottla schemas --help]]`,
+    up: hintText`For a broker, use [[ottla start]]. For a cluster, use [[ottla cluster up -d]]. For a compose file, use [[ottla compose up -d]]`,
+    down: hintText`For any instance, use [[ottla stop]]. For a compose file, use [[ottla compose down]]`,
   },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });

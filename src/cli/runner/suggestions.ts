@@ -1,5 +1,6 @@
 /** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
 import { similarName } from '../../common/base/text/closest.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { findTypographicCharacter } from '../../common/base/text/pasted.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
@@ -20,8 +21,8 @@ export function hintFor(hints: CommandDeclaration['hints'], word: string): strin
 export function unknownCommand(word: string, path: string, names: readonly string[], hint?: string): CommandError {
   const similar = similarWord(word, names);
   const pasted = findTypographicCharacter(word);
-  const list = `Run ${path === 'ottla' ? 'ottla help --all' : `${path} --help`} for a list.`;
-  const suggestion = hint ?? (similar === undefined ? list : `Did you mean ${path} ${similar}?`);
+  const list = hintText`Run [[${path === 'ottla' ? 'ottla help --all' : `${path} --help`}]] for a list.`;
+  const suggestion = hint ?? (similar === undefined ? list : hintText`Did you mean [[${path} ${similar}]]?`);
   return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);
 }
 
@@ -31,6 +32,7 @@ export function unknownOption(flag: string, path: string, flags: readonly string
     flag.replace(/^-+/, ''),
     flags.map((long) => long.slice(2)),
   );
-  const suggestion = similar === undefined ? `Run ${path} --help for a list.` : `Did you mean --${similar}?`;
+  const suggestion =
+    similar === undefined ? hintText`Run [[${path} --help]] for a list.` : `Did you mean --${similar}?`;
   return usageError(`unknown option ${flag}`, hint ?? suggestion);
 }

@@ -4,6 +4,7 @@ import { safeText } from '../../common/base/text/escape.ts';
 import type { CommandContext, ToolOutput } from '../framework/context.ts';
 import { createContext } from '../framework/context.ts';
 import { usageError } from '../framework/error.ts';
+import { messageText } from '../framework/render.ts';
 import { LiveView } from '../terminal/live-view.ts';
 import { printColoured } from '../terminal/terminal.ts';
 
@@ -60,7 +61,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
         name,
         target,
         stdout: output,
-        stderr: output,
+        stderr: { ...output, write: (data) => output.write(typeof data === 'string' ? messageText(io, data) : data) },
         terminal,
         onInterrupt,
         isWatching: true,

@@ -10,6 +10,7 @@ import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { attempt } from '../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../common/base/internal-topics.ts';
 import { silentLogger } from '../../common/base/logger.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { SchemaRegistry } from '../../schema-registry/index.ts';
 import {
   adminTimeoutProperties,
@@ -55,7 +56,7 @@ function topicAuthorizationError(
 ): CommandError {
   const aclArgs = [...operations.flatMap((operation) => ['--operation', operation]), '--topic', SCHEMAS_TOPIC];
   const message = `no schema registry is named, and you lack the permission ${formatList(operations)} on topic ${SCHEMAS_TOPIC}`;
-  const hint = `${urlHint}\nOr an administrator grants the permission with:\n  ${grantCommand(admin, io, aclArgs)}`;
+  const hint = hintText`${urlHint}\nOr an administrator grants the permission with:\n  [[${grantCommand(admin, io, aclArgs)}]]`;
   return new CommandError('TOPIC_AUTHORIZATION_FAILED', message, { hint });
 }
 

@@ -3,6 +3,7 @@ import { type Properties, readPropertiesFile } from '../../common/configs/proper
 import { readClientConfigFile } from '../../common/security/client-settings/client-file.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import type { CommandContext } from '../framework/context.ts';
+import { printMessage } from '../framework/render.ts';
 import { warn } from '../framework/warnings.ts';
 
 /** Without a stderr, no warnings are printed. */
@@ -44,8 +45,9 @@ export function clientSettings(io: CommandContext): Properties {
 }
 
 /** Prints Kafka's note about the old name of an option, such as one for the file of settings. */
-export function printDeprecation({ stdout }: CommandContext, oldName: string, newName: string): void {
-  stdout.write(
+export function printDeprecation(io: CommandContext, oldName: string, newName: string): void {
+  printMessage(
+    io,
     `Option --${oldName} has been deprecated and will be removed in a future version. Use --${newName} instead.\n`,
   );
 }

@@ -37,8 +37,8 @@ export function hasLocalBroker(): Promise<boolean> {
 }
 
 /** The command that starts a broker at a port. */
-export function serveCommand(port: number): string {
-  return port === PORT ? 'ottla serve' : `ottla serve --port ${port}`;
+export function startCommandFor(port: number): string {
+  return port === PORT ? 'ottla start' : `ottla start --port ${port}`;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
 
 import { closestName } from '../../common/base/text/closest.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { isAlive, withNamedNodes } from '../../instances/instance.ts';
@@ -23,7 +24,7 @@ const KINDS: Readonly<Record<LocalInstance['kind'], string>> = {
 
 /** Such as `the local broker shop`. */
 export function describeInstance({ kind, name }: LocalInstance): string {
-  return `${KINDS[kind]} ${name}`;
+  return name === kind ? KINDS[kind] : `${KINDS[kind]} ${name}`;
 }
 
 function localCluster(instance: LocalInstance, io: ProcessContext): NamedCluster {
@@ -31,11 +32,11 @@ function localCluster(instance: LocalInstance, io: ProcessContext): NamedCluster
   const description = describeInstance(instance);
   // Another broker may have the port of a stopped one.
   if (!isRunning || bootstrapServers === undefined)
-    throw new ClusterNotRunningError(`${description} is stopped`, `To start it, run: ${startCommand}`);
+    throw new ClusterNotRunningError(`${description} is stopped`, hintText`To start it, run: [[${startCommand}]]`);
   if (!instance.nodes.some((node) => isAlive(node) && node.address))
     throw new ClusterNotRunningError(
       `the brokers of ${description} are stopped`,
-      `To start them, run: ${startCommand}`,
+      hintText`To start them, run: [[${startCommand}]]`,
     );
   const layer = commandConfig === undefined ? undefined : fileLayer(commandConfig, io);
   return { name, description, bootstrapServers, clusterId, layer, isReadOnly: false };
@@ -50,7 +51,9 @@ export function clusterNamesOf(env: CommandContext['env']): string[] {
 export function unknownProfile(name: string, names: readonly string[]): { message: string; hint: string } {
   const similar = closestName(name, names);
   const known =
-    names.length === 0 ? 'To create one: ottla profile add' : `Known profiles and instances: ${names.join(', ')}.`;
+    names.length === 0
+      ? hintText`To create one: [[ottla profile add]]`
+      : `Known profiles and instances: ${names.join(', ')}.`;
   return { message: `unknown profile ${JSON.stringify(name)}`, hint: similar ? `Did you mean ${similar}?` : known };
 }
 
@@ -66,7 +69,7 @@ export function namedCluster(name: string, origin: string, io: ProcessContext, w
     if (origin === 'ottla profile use')
       throw new TargetError(
         `the selected profile ${JSON.stringify(name)} no longer exists`,
-        'To clear it, run: ottla profile use --none',
+        hintText`To clear it, run: [[ottla profile use --none]]`,
       );
     const { message, hint } = unknownProfile(name, clusterNamesOf(io.env));
     throw new ClusterNotRunningError(origin === '--profile' ? message : `${message} in ${origin}`, hint);

@@ -11,6 +11,7 @@ import { readOnlyError } from '../../client/read-only.ts';
 import { withTimeout } from '../../common/base/async/deadline.ts';
 import { attempt } from '../../common/base/errors.ts';
 import { isLocalhost, isOwnHost } from '../../common/base/hosts.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { Properties } from '../../common/configs/properties.ts';
 import type { Connection } from '../../common/network/connection.ts';
 import { hostPortText } from '../../common/network/tunnels.ts';
@@ -96,7 +97,7 @@ async function readOnlyHintFor(
   const { clusterId } = response;
   const hasId = clusterId !== undefined;
   const savedId = hasId ? profile.clusterId : undefined;
-  const deselect = 'To change it anyway, run ottla profile use --none, and unset OTTLA_PROFILE';
+  const deselect = hintText`To change it anyway, run [[ottla profile use --none]], and unset OTTLA_PROFILE`;
   const sameClusterHint = `${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
   if (hasId && clusterId === savedId) return sameClusterHint;
   if (hasId && clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;

@@ -1,5 +1,6 @@
 import type { GroupListing } from '../../client/admin/groups/list-groups.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { suggestOnTarget } from './suggested-command.ts';
 
@@ -30,8 +31,8 @@ export function printGroupToolHints(io: CommandContext, groups: readonly GroupLi
     const tool = siblingTool(io, `${kind}-groups`);
     io.stderr.write(
       more.length === 0
-        ? `${safeLine(first)} is a ${kind} group: ${suggestOnTarget(io, tool, ['--describe', '--group', first])}\n`
-        : `${safeLine(first)} and ${more.length} more are ${kind} groups: ${suggestOnTarget(io, tool, ['--describe', '--all-groups'])}\n`,
+        ? hintText`${safeLine(first)} is a ${kind} group: [[${suggestOnTarget(io, tool, ['--describe', '--group', first])}]]\n`
+        : hintText`${safeLine(first)} and ${more.length} more are ${kind} groups: [[${suggestOnTarget(io, tool, ['--describe', '--all-groups'])}]]\n`,
     );
   }
 }

@@ -1,8 +1,12 @@
 /** Commands that ottla suggests for pasting. They must reach the running command's cluster, with as few options as possible. */
 
 import type { CommandPrefix } from '../../admin/inspect/format.ts';
+import type { OptionalSuggestion } from '../../admin/inspect/suggestion.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import type { CommandContext } from '../framework/context.ts';
+import { messageText } from '../framework/render.ts';
 import type { Target } from '../framework/target-state.ts';
 import { credentialOptionsOf, isDefaultAddress, tunnelOptionsOf } from './target.ts';
 
@@ -43,4 +47,11 @@ export function commandPrefixFor(target: Target, io: CommandContext): CommandPre
   const isShort =
     io.output === 'text' && !needsAddress(target, io) && (args.length === 0 || target.origin === '--profile');
   return { ...prefix, shortOptions: isShort ? args : undefined };
+}
+
+/** The indented lines on stdout for the command that a finding or a group's status suggests. */
+export function suggestionText({ command, commandPurpose }: OptionalSuggestion, io: CommandContext): string {
+  if (command === null) return '';
+  const separator = io.terminal.stdout ? ' ' : '\n  ';
+  return messageText(io, hintText`  ${safeLine(commandPurpose)}:${separator}[[${safeLine(command)}]]\n`);
 }

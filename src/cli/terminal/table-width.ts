@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { groupBy } from '../../common/base/get-or-insert.ts';
+import { displayWidth, WIDE } from '../framework/display-width.ts';
 
 /** A column of a table, with the ways to save space when the window is too narrow. */
 export interface TableColumn {
@@ -22,21 +23,9 @@ const RESERVED_WIDTH = 28;
 /** The minimum width in the last step, which truncates names in the middle. */
 const MIN_WIDTH = 6;
 
-/** East Asian characters and emoji take two columns. */
-const WIDE =
-  /[\u1100-\u115F\u2E80-\uA4CF\uAC00-\uD7A3\uF900-\uFAFF\uFE30-\uFE6F\uFF00-\uFF60\uFFE0-\uFFE6\u{20000}-\u{3FFFD}\p{Emoji_Presentation}]/u;
 const COLOURED = new RegExp(
   `^((?:${String.fromCharCode(27)}\\[[\\d;]*m)+)(.*?)((?:${String.fromCharCode(27)}\\[[\\d;]*m)+)$`,
 );
-
-/** The width of a string in terminal columns. Colour codes have no width. */
-export function displayWidth(text: string): number {
-  const plain = stripVTControlCharacters(text);
-  if (/^[ -~]*$/.test(plain)) return plain.length;
-  let width = 0;
-  for (const character of plain) width += /\p{Mark}/u.test(character) ? 0 : WIDE.test(character) ? 2 : 1;
-  return width;
-}
 
 /** The longest prefix that fits into `width`. */
 function prefixThatFits(characters: readonly string[], width: number): string {
@@ -146,11 +135,6 @@ export function truncateToLines(text: string, lineCount: number, columns: number
   return undefined;
 }
 
-/** Wraps lines between words at the width of the window; a longer word stays whole. */
-export function wrapText(text: string, columns: number): string {
-  return text.replaceAll(new RegExp(`(?=.{${columns + 1}})(.{1,${columns}}) +`, 'g'), '$1\n');
-}
-
 /**
  * Narrows the widest columns first, until all fit into `availableWidth`. No column gets narrower than its minimum
  * width.
@@ -216,17 +200,6 @@ export function fitColumns<Column extends MeasuredColumn>(
   }
   visible = narrowed((column) => (column.shorten === undefined ? column.width : clampedWidth(column, SHORTENED_WIDTH)));
   return narrowed((column) => (column.isNumeric ? column.width : clampedWidth(column, MIN_WIDTH)));
-}
-
-/** Wraps text into lines of at most `width` characters; a longer word gets its own line. */
-export function wrappedLines(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines;
 }
 
 /** Formats rows for a pipe: each column is as wide as its longest cell. */

@@ -1,8 +1,11 @@
 import type { ChalkInstance } from 'chalk';
 import { safeColouredText, safeLine, safeText } from '../../common/base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
+import { displayWidth } from '../framework/display-width.ts';
 import { CommandError } from '../framework/error.ts';
-import { COLUMN_GAP, displayWidth, fitColumns, shortenDistinctly, type TableColumn } from './table-width.ts';
+import { wrapText } from '../framework/message-layout.ts';
+import { printMessage } from '../framework/render.ts';
+import { COLUMN_GAP, fitColumns, shortenDistinctly, type TableColumn } from './table-width.ts';
 
 /** True when prompts are possible: stdin and stdout are a terminal. */
 export function canPrompt(io: CommandContext): boolean {
@@ -39,9 +42,11 @@ async function prompt<T>(question: Record<string, unknown> & { readonly message:
   };
   process.stdin.on('keypress', onKey);
   try {
+    // The question follows `? `, and `(y/N)` may follow it.
+    const width = (process.stdout.columns || 80) - 9;
     const ask = inquirer.createPromptModule({ signal: abort.signal });
     const answers: Record<string, T> = await ask([
-      { ...question, message: safeText(question.message), name: 'answer' },
+      { ...question, message: wrapText(safeText(question.message), width), name: 'answer' },
     ] as never);
     return answers['answer'] as T;
   } catch (error) {
@@ -96,7 +101,12 @@ export async function promptChoice(message: string, choices: readonly string[]):
  * Asks the user to choose one of the existing names; typing a part of a name finds it.
  * @param acceptsOthers true when a name that does not exist is a valid answer too
  */
-export async function promptName(message: string, names: readonly string[], acceptsOthers = false): Promise<string> {
+export async function promptName(
+  message: string,
+  names: readonly string[],
+  acceptsOthers = false,
+  problem = '',
+): Promise<string> {
   const matching = (input: string) => {
     const part = input.trim().toLowerCase();
     const found = names
@@ -107,10 +117,12 @@ export async function promptName(message: string, names: readonly string[], acce
     return isOther ? [...found, { name: `${input.trim()} (another one)`, value: input.trim() }] : found;
   };
   let found = matching('');
+  let typed = '';
   let isRendered = false;
   let isStaleChoice = false;
   const source = async (input = '') => {
     found = matching(input);
+    typed = input.trim();
     isRendered = false;
     queueMicrotask(() => {
       isRendered = true;
@@ -122,8 +134,16 @@ export async function promptName(message: string, names: readonly string[], acce
     isStaleChoice = !isRendered;
     return true;
   };
-  const chosen = await prompt<string>({ type: 'search', message, source, validate, pageSize: PAGE_SIZE });
-  return isStaleChoice ? (found[0]?.value ?? promptName(message, names, acceptsOthers)) : chosen;
+  const chosen = await prompt<string>({
+    type: 'search',
+    message: problem + message,
+    source,
+    validate,
+    pageSize: PAGE_SIZE,
+  });
+  return isStaleChoice
+    ? (found[0]?.value ?? promptName(message, names, acceptsOthers, `No name matches "${safeLine(typed)}". `))
+    : chosen;
 }
 
 /** Asks a yes-or-no question after all earlier output was printed. Enter alone means no. */
@@ -156,32 +176,42 @@ function isNumeric(texts: readonly string[]): boolean {
   return texts.some((text) => /\d/.test(text)) && texts.every((text) => /^[-~]?\d*$/.test(text));
 }
 
+/** Every header on a terminal has the style of kafka-consumer-groups: `LOG-END-OFFSET`. */
+function headerOf(title: string): string {
+  return title.replaceAll(/(?<=[a-z])(?=[A-Z])|[ _](?=\w)/g, '-').toUpperCase();
+}
+
 /**
  * Formats rows as a table for a terminal, with a bold heading. Numeric columns are right-aligned.
  * @param head titles, or columns that may be dropped or truncated when the terminal is too narrow
- * @param columns the terminal width, which no line exceeds; unlimited by default
+ * @param columns the terminal width, which no line exceeds. Without it the table is for a pipe, where titles and empty
+ * cells stay as they are.
  */
 export async function terminalTable(
   head: readonly (string | TableColumn)[],
   rows: readonly (readonly Cell[])[],
-  columns = Number.POSITIVE_INFINITY,
+  columns?: number,
 ): Promise<string> {
   const [{ default: Table }, chalk] = await Promise.all([import('cli-table3'), loadChalk()]);
   const measured = head.map((column, index) => {
-    const declared = typeof column === 'string' ? { title: column } : column;
-    const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text));
+    const declared = typeof column === 'string' ? { title: column } : { ...column };
+    if (columns !== undefined) declared.title = headerOf(declared.title);
+    const empty = columns === undefined ? '' : '-';
+    const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text) || empty);
     const width = texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), displayWidth(declared.title));
     return { ...declared, index, width, texts, isNumeric: isNumeric(texts) };
   });
-  const fitted = fitColumns(measured, columns).map(({ title, index, width, texts, isNumeric, shorten = 'middle' }) => {
-    const cells = shortenDistinctly(texts, width, shorten).map((text, row) => {
-      const cell = rows[row]?.[index];
-      return typeof cell === 'object' ? chalk[cell.colour](text) : text;
-    });
-    // Every chunk gets the heading, padded to the column width, so that all chunks align.
-    const padding = ' '.repeat(Math.max(0, width - displayWidth(title)));
-    return { cells, isNumeric, heading: isNumeric ? padding + chalk.bold(title) : chalk.bold(title) + padding };
-  });
+  const fitted = fitColumns(measured, columns ?? Infinity).map(
+    ({ title, index, width, texts, isNumeric, shorten = 'middle' }) => {
+      const cells = shortenDistinctly(texts, width, shorten).map((text, row) => {
+        const cell = rows[row]?.[index];
+        return typeof cell === 'object' ? chalk[cell.colour](text) : text;
+      });
+      // Every chunk gets the heading, padded to the column width, so that all chunks align.
+      const padding = ' '.repeat(Math.max(0, width - displayWidth(title)));
+      return { cells, isNumeric, heading: isNumeric ? padding + chalk.bold(title) : chalk.bold(title) + padding };
+    },
+  );
   // The last column needs no padding, which could be far longer than the rest of the table.
   const last = fitted.length > 1 && fitted.at(-1)?.isNumeric === false ? fitted.pop() : undefined;
   const gap = ' '.repeat(COLUMN_GAP);
@@ -210,12 +240,8 @@ export async function writeTable(
   rows: readonly (readonly Cell[])[],
   whenEmpty?: string,
 ): Promise<void> {
-  printColoured(
-    io,
-    rows.length === 0 && whenEmpty !== undefined
-      ? `${safeText(whenEmpty)}\n`
-      : await terminalTable(head, rows, io.columns),
-  );
+  if (rows.length === 0 && whenEmpty !== undefined) printMessage(io, `${whenEmpty}\n`);
+  else printColoured(io, await terminalTable(head, rows, io.columns));
 }
 
 /** Loads the colours for a terminal when they are first needed. NO_COLOR turns them off. */

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../common/configs/log-dirs.ts';
 import { listOf } from '../../common/configs/properties.ts';
@@ -102,8 +103,13 @@ function lostOptionsError(message: string, name: string, node: InstanceNode | un
   const dataArgs = node?.entry?.isEphemeral ? ['--ephemeral'] : ['--data-dir', node?.dataDirs.join(',') || 'DIR'];
   const command = suggestedCommand('ottla serve -d', ['--name', name, ...dataArgs]);
   const stop =
-    node && isAlive(node) ? `Run ottla stop ${name}${node.entry?.isEphemeral ? ', which deletes its data' : ''}. ` : '';
-  return rejectionError(message, `${stop}Add the options and variables that it had, if any, to: ${command}`);
+    node && isAlive(node)
+      ? hintText`Run [[ottla stop ${name}]]${node.entry?.isEphemeral ? ', which deletes its data' : ''}. `
+      : '';
+  return rejectionError(
+    message,
+    hintText`${stop}Add the options and variables that it had, if any, to: [[${command}]]`,
+  );
 }
 
 /** Throws InstanceError for a name or directory that cannot be used, and TextError for a file that cannot be read. */

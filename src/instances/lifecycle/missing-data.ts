@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { dataHome } from '../../common/base/system/files/runtime-directory.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { isZooKeeperNode } from '../../instances/classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
 import { rejectionError } from '../error.ts';
@@ -21,7 +22,7 @@ export function checkParentExists(instance: LocalInstance, { env }: LifecycleCon
   const parent = dirname(isInDataDir ? dirname(directory) : directory);
   if (!isMissing || isEphemeral(instance) || existsSync(parent) || (home && directory.startsWith(home + sep))) return;
   const message = `the data directory of ${instanceLabel(instance)} is missing: ${directory}`;
-  const hint = `Mount or restore ${parent}, or give its new place with --data-dir. If the data is gone for good, run: ottla purge ${name}`;
+  const hint = hintText`Mount or restore ${parent}, or give its new place with --data-dir. If the data is gone for good, run: [[ottla purge ${name}]]`;
   throw rejectionError(message, hint);
 }
 

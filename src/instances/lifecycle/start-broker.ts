@@ -7,6 +7,7 @@ import { attempt, messageOf } from '../../common/base/errors.ts';
 import { removeLog, rotateLogIfFull } from '../../common/base/system/files/log-file.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../common/base/system/files/temporary-directory.ts';
 import { findProcess } from '../../common/base/system/processes/process-identity.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { commandName } from '../../local/cluster/processes/command-name.ts';
 import { acquireLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../local/cluster/processes/liveness.ts';
@@ -63,14 +64,14 @@ async function findRunningBroker(plan: BrokerPlan): Promise<StartedBroker | unde
   if (liveness === 'hung')
     throw rejectionError(
       `broker "${name}" (process ${pid}) does not respond on ${bootstrapServers}`,
-      `It is paused or hung. Run: ottla restart ${name}`,
+      hintText`It is paused or hung. Run: [[ottla restart ${name}]]`,
     );
   const fromEntry = {
     ready: { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, pid, name },
   } as const;
   const startupInfo = lastStart?.announcement ?? fromEntry;
   const differing = await differingOptions(plan);
-  const hint = `for them to take effect, first run: ${commandName(context.env, context.cwd)} stop ${name}`;
+  const hint = hintText`for them to take effect, first run: [[${commandName(context.env, context.cwd)} stop ${name}]]`;
   if (differing.length > 0) context.report(`it runs with other options (${differing.join(', ')}); ${hint}`);
   return {
     name,
@@ -141,7 +142,7 @@ function waitingText({ name, node, context }: BrokerPlan): string {
     (peer) =>
       peer.clusterId === node?.clusterId && peer.roles.includes('controller') && !isAlive(peer) && peer.name !== name,
   );
-  const command = stopped.length > 0 ? ` (ottla start ${stopped.map((peer) => peer.name).join(' ')})` : '';
+  const command = stopped.length > 0 ? hintText`: [[ottla start ${stopped.map((peer) => peer.name).join(' ')}]]` : '';
   return `the node waits for its controllers; start them, too${command}. Ctrl-C stops it`;
 }
 

@@ -4,6 +4,7 @@ import { randomUuid } from '../../common/base/random.ts';
 import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { passwordResetText } from '../../common/security/setup/security-options.ts';
 import type { UserChanges } from '../../common/security/setup/user-changes.ts';
 import { Cluster } from '../../local/cluster/cluster.ts';
@@ -64,12 +65,12 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
   if (!isMissing)
     return rejectionError(
       `the options of ${instanceLabel(instance)} are lost with its cluster.json`,
-      `Restore that file in ${directory}, or run: ottla purge ${name}`,
+      hintText`Restore that file in ${directory}, or run: [[ottla purge ${name}]]`,
     );
   const hint =
     kind === 'compose'
-      ? 'To create it again, run this in the directory of its compose file: ottla compose up -d'
-      : `To create it again, add its options to: ottla cluster up -d --name ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}`;
+      ? hintText`To create it again, run this in the directory of its compose file: [[ottla compose up -d]]`
+      : hintText`To create it again, add its options to: [[ottla cluster up -d --name ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}]]`;
   return rejectionError(`the data of ${instanceLabel(instance)} is missing, and its options with it`, hint);
 }
 
@@ -101,7 +102,9 @@ function optionsToReuse(
     (hasOnlyName && existing.directory === realDirectory(directory));
   if (!existing.isMissing || (hasOnlyName && isReused && last.spec === undefined)) throw lostClusterError(existing);
   if (last.spec && !last.composeNotes && isReused) {
-    report(`${existing.name} starts with the options of its last start; "ottla purge ${existing.name}" forgets them`);
+    report(
+      hintText`${existing.name} starts with the options of its last start; to forget them, run "[[ottla purge ${existing.name}]]"`,
+    );
     return last;
   }
   report(`${existing.name} starts without the options of its last start${options.users ? '' : ', and without SASL'}`);

@@ -1,5 +1,6 @@
 /** Starts the nodes of an instance of any kind with the options that it had. */
 import { settleAll } from '../../common/base/async/settle-all.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { isZooKeeperNode } from '../classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
@@ -103,10 +104,10 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
   )
     throw rejectionError(
       `${problem} the metadata log in ${first.directory} is gone`,
-      `Restore it, or run: ottla purge ${instance.name}`,
+      hintText`Restore it, or run: [[ottla purge ${instance.name}]]`,
     );
   if (first && isZooKeeperNode(first.entry) && !isAlive(first) && first.directory !== instance.directory)
-    throw rejectionError(`${problem} its controller is stopped`, `First run: ottla start ${first.name}`);
+    throw rejectionError(`${problem} its controller is stopped`, hintText`First run: [[ottla start ${first.name}]]`);
 }
 
 /** Restarts an instance. The start is validated before any working node is stopped. */

@@ -1,6 +1,7 @@
 /** The options of a broker's last start. A start by name reuses them, and a second start is compared with them. */
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { hintText } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import {
   brokerVariablesIn,
@@ -183,7 +184,8 @@ export function optionsNotice(
     .filter(([key]) => key !== 'KAFKA_OPTS' && context.env[key] === undefined)
     .map((entry) => entry.join('='));
   const before = values.length > 0 ? ` (it had ${values.join(', ')})` : '';
-  const hint = requested.name === undefined ? `. To keep its options in future, use "ottla start ${name}"` : '';
+  const hint =
+    requested.name === undefined ? hintText`. To keep its options in future, use "[[ottla start ${name}]]"` : '';
   if (dropped.length > 0)
     return `${name} starts without these options of its last start: ${dropped.join(', ')}${before}${hint}`;
   return flags.length === 0 || requested.extendsLastOptions

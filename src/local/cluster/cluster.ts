@@ -7,6 +7,8 @@ import type { Random } from '../../common/base/random.ts';
 import { preloadLockBinding } from '../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
+import { hintText } from '../../common/base/text/hint.ts';
+import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { propertiesText } from '../../common/configs/properties.ts';
 import type { UserChanges } from '../../common/security/setup/user-changes.ts';
 import { userChangesVariable } from '../../common/security/setup/user-changes.ts';
@@ -102,7 +104,10 @@ export class Cluster {
   /** Plans a new cluster in a directory and starts no process yet. Throws ClusterError when the directory holds a cluster already. */
   static async create(directory: string, plan: ClusterPlan, environment: ClusterEnvironment): Promise<Cluster> {
     const layout = new ClusterLayout(directory, environment.fileSystem);
-    if (layout.exists()) throw new ClusterError(`${directory} already has a cluster; ottla cluster purge removes it`);
+    if (layout.exists())
+      throw new ClusterError(
+        hintText`${directory} already has a cluster; to remove it: [[${suggestedCommand('ottla cluster purge --data-dir', [directory])}]]`,
+      );
     const spec = await planCluster(plan, environment.random);
     return Cluster.fromSpec(directory, spec, environment);
   }
@@ -309,7 +314,7 @@ export class Cluster {
     if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
       throw new ClusterError(
-        `the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: ${this.commandLine('stop')}; for a second cluster, use another --name`,
+        hintText`the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: [[${this.commandLine('stop')}]]; for a second cluster, use another --name`,
       );
     this.#writeSpec(spec);
     return changes;
@@ -400,7 +405,7 @@ export class Cluster {
     const { random } = this.#environment;
     if (this.runningIds().length === 0)
       throw new ClusterError(
-        `the cluster is not running, so no broker can join it; start it first: ${this.commandLine('start', '-d')}`,
+        hintText`the cluster is not running, so no broker can join it; start it first: [[${this.commandLine('start', '-d')}]]`,
       );
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
     const last = Math.max(...this.nodes.map((node) => node.port ?? 0));
@@ -434,7 +439,9 @@ export class Cluster {
       (node) => node.id !== id && node.port !== undefined && this.process(node.id).state() === 'running',
     );
     if (other === undefined)
-      throw new ClusterError(`no other broker is running; start the cluster first: ${this.commandLine('start', '-d')}`);
+      throw new ClusterError(
+        hintText`no other broker is running; start the cluster first: [[${this.commandLine('start', '-d')}]]`,
+      );
     const client = await nodeAdminClient(this, other, REMOVAL_TIMEOUT_MS);
     try {
       await moveReplicasAway(client, this, id, isCancelled);

@@ -16,6 +16,8 @@ import {
   TEST_API_FILES,
 } from '../../common/base/system/files/safe-removal.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
+import { hintText } from '../../common/base/text/hint.ts';
+import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { isUuid, type Uuid } from '../../common/base/uuid.ts';
 import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import type { SecurityFlags } from '../../common/security/setup/security-options.ts';
@@ -272,7 +274,9 @@ export class ClusterLayout {
   /** Throws ClusterError when there is no cluster. */
   checkExists(): void {
     if (this.exists()) return;
-    throw new NotFoundError(`there is no cluster in ${this.directory}; start one with: ottla cluster start`);
+    throw new NotFoundError(
+      hintText`there is no cluster in ${this.directory}; start one with: [[ottla cluster start]]`,
+    );
   }
 
   /** The ids of the nodes that have a directory. cluster.json need not be readable. */
@@ -294,13 +298,13 @@ export class ClusterLayout {
       // The parser's error is left out, because it may quote a password.
       this.checkIsOttlaCluster();
       throw new ClusterError(
-        `${this.specPath} is not valid JSON; ottla cluster purge removes the cluster, given its --name or --data-dir`,
+        hintText`${this.specPath} is not valid JSON; to remove the cluster: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
       );
     }
     if (isClusterSpec(value)) return migrateSpec(value);
     this.checkIsOttlaCluster();
     throw new ClusterError(
-      `${this.specPath} was not written by this version of ottla; ottla cluster purge removes the cluster, given its --name or --data-dir`,
+      hintText`${this.specPath} was not written by this version of ottla; to remove the cluster: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
     );
   }
 

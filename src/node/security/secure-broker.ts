@@ -8,6 +8,7 @@ import {
   SECURITY_FILE_NAMES,
 } from '../../common/base/system/files/safe-removal.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { dataDirsOf, hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../common/configs/properties.ts';
 import { ensureCertificates } from '../../common/security/certificates/generated-certificates.ts';
@@ -184,7 +185,7 @@ function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!isMultiNode) return;
-  const hint = "use ottla cluster start, or Kafka's own properties (docs/guides/security.md)";
+  const hint = hintText`use [[ottla cluster start]], or Kafka's own properties (docs/guides/security.md)`;
   throw configError(
     `--user and --tls protect a single broker, but this node has others; ${hint}`,
     'process.roles',

@@ -7,6 +7,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../common/base/system/files/safe-removal.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import type { BrokerView } from '../../server/broker/broker-view.ts';
 
 export interface SecurityFeatures {
@@ -89,7 +90,7 @@ export function readSecurityState(fileSystem: FileSystem, directory: string): Se
   } catch {
     // The parser's message would quote the password.
   }
-  const hint = 'Remove it; then check the users with: ottla users';
+  const hint = hintText`Remove it; then check the users with: [[ottla users]]`;
   throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${hint}`);
 }
 

@@ -1,4 +1,6 @@
 import { messageOf } from '../../common/base/errors.ts';
+import { hintText } from '../../common/base/text/hint.ts';
+import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { SchemaSourceError } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
 import {
@@ -72,7 +74,7 @@ export class TopicEncoder {
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
       const hint = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
-        ? `; register the file with ottla schemas create ${topic}-value ${schema}, or use --schema-file for records without a schema id`
+        ? hintText`; register the file with [[${suggestedCommand('ottla schemas create', [`${topic}-value`, String(schema)])}]], or use --schema-file for records without a schema id`
         : '';
       throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${hint}`);
     }

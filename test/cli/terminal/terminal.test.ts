@@ -1,6 +1,7 @@
 /** Goal: tables at a terminal are easy to read and to copy. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { plainTable, shortenDistinctly, shortenTo, wrapText } from '../../../src/cli/terminal/table-width.ts';
+import { wrapText } from '../../../src/cli/framework/message-layout.ts';
+import { plainTable, shortenDistinctly, shortenTo } from '../../../src/cli/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../../../src/cli/terminal/terminal.ts';
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');

@@ -1,5 +1,6 @@
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -20,7 +21,7 @@ export async function hiddenByAclsSuffix(client: KafkaClient): Promise<string> {
 async function previousTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
   const { previousTopicsHint } = await import('../../instances/resize-hints.ts');
   const text = previousTopicsHint(({ clusterId }) => clusterId === client.metadata.clusterId, env);
-  return text === undefined ? '' : ` ${text}`;
+  return text === undefined ? '' : `\n${text}`;
 }
 
 /** The message for an empty topic list. `command` is the command name as typed. */
@@ -28,5 +29,5 @@ export async function noTopicsMessage(client: KafkaClient, command: string, env:
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
   return (await aclsMayHideTopics(client))
     ? 'There are no topics, or none that you may see.'
-    : `There are no topics yet; ${command} ${create} NAME makes one.${await previousTopicsNote(client, env)}`;
+    : hintText`There are no topics yet. To create one: [[${command} ${create} NAME]]${await previousTopicsNote(client, env)}`;
 }

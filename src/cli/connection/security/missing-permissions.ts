@@ -3,6 +3,7 @@
 import type { ClientExchange } from '../../../client/environment.ts';
 import { REGISTRY_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
@@ -165,6 +166,6 @@ export function permissionHints(exchange: ClientExchange, io: CommandContext): s
     const mapping = isCertificatePrincipal
       ? " (The broker's ssl.principal.mapping.rules may give this user another name.)"
       : '';
-    return `${message}${mapping} ${grant}\n  ${command}`;
+    return hintText`${message}${mapping} ${grant}\n  [[${command}]]`;
   });
 }

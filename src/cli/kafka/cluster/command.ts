@@ -4,13 +4,16 @@ import {
   unregisterBroker,
   unregisterController,
 } from '../../../client/admin/cluster/cluster.ts';
+import { hostAndPort } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { illegalArgument, javaMessageOf } from '../../java/errors.ts';
 import { logErrorUnlessTerminal } from '../../java/log-line.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
-import { writeTable } from '../../terminal/terminal.ts';
+import { nodeTable } from '../../terminal/node-table.ts';
+import { printColoured } from '../../terminal/terminal.ts';
 import { addressOf, type SubcommandContext, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { errorWithStackTrace, javaFailure, printFailure } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
@@ -41,7 +44,7 @@ const SPEC: ArgparseSpec = {
 async function clusterId({ admin, parsed, io }: SubcommandContext): Promise<void> {
   const { clusterId: id } = await withExecutionException(describeCluster(admin));
   if (parsed.output === 'json') printJson(io, { clusterId: id });
-  else if (id === '') io.stdout.write('No cluster ID found. The Kafka version is probably too old.\n');
+  else if (id === '') printMessage(io, 'No cluster ID found. The Kafka version is probably too old.\n');
   else io.stdout.write(`Cluster ID: ${id}\n`);
 }
 
@@ -69,10 +72,6 @@ async function unregister({ admin, parsed, io }: SubcommandContext, kind: 'broke
 }
 
 /** The columns that are dropped in a narrow terminal. */
-const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
-  ENDPOINT_TYPE: { dropOrder: 1 },
-  RACK: { dropOrder: 2 },
-};
 
 const WIDTH_WITHOUT_NODES = 100;
 const WIDTH_WITHOUT_RACKS = 10;
@@ -102,11 +101,14 @@ async function listEndpoints({ admin, parsed, io }: SubcommandContext): Promise<
     type,
   ]);
   if (io.terminal.stdout) {
-    await writeTable(
-      io,
-      headers.map((title) => ({ title, ...OPTIONAL_COLUMNS[title] })),
-      rows,
-    );
+    const nodeRows = nodes.map(({ id, host, port, rack, isFenced }) => ({
+      id,
+      address: hostAndPort(host, port),
+      rack,
+      roles: [type],
+      state: usesControllers ? 'registered' : isFenced ? 'fenced' : 'running',
+    }));
+    printColoured(io, await nodeTable(nodeRows, io.columns));
     return;
   }
   const longest = (texts: readonly string[], fallback: number) =>

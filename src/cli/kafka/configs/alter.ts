@@ -7,10 +7,11 @@ import {
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../../common/configs/client-metrics-configs.ts';
 import { scramNameWarning } from '../../../common/security/sasl/scram-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printLine } from '../../framework/render.ts';
+import { printLine, printMessage } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
@@ -221,7 +222,7 @@ function printLoggerHint(io: CommandContext, brokerId: string, added: Changes['a
   const levelsText = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
   io.stderr.write(
     `${levelsText} is now stored as a config, but it changes no log level. For that, run\n` +
-      `  ${suggestOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', levelsText])}\n`,
+      hintText`  [[${suggestOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', levelsText])}]]\n`,
   );
 }
 
@@ -248,7 +249,7 @@ async function printOtherMechanismHint(
       ? `${user} can still authenticate with ${name} and the password that it had. To remove that`
       : `${user} keeps ${name}, and authenticates with that from now on. Only to lock ${user} out`;
   const removal = ['--alter', '--entity-type', 'users', '--entity-name', user, '--delete-config', name];
-  io.stderr.write(`${safeLine(message)}, run\n  ${suggestOnTarget(io, io.calledAs, removal)}\n`);
+  io.stderr.write(hintText`${safeLine(message)}, run\n  [[${suggestOnTarget(io, io.calledAs, removal)}]]\n`);
 }
 
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
@@ -270,7 +271,7 @@ export async function alter(line: ConfigsCommandLine, entities: Entities, io: Co
         added: Object.fromEntries(added),
         deleted,
       });
-    } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
+    } else if (name === '') printMessage(io, `Completed updating default config for ${type} in the cluster.\n`);
     else printLine(io, `Completed updating config for ${singularOf(type)} ${name}.`);
     if (type === 'brokers' && io.terminal.stderr) printLoggerHint(io, name ?? '', added);
     const warning = type === 'users' && [...added.keys()].some(isScram) && scramNameWarning(name ?? '');

@@ -15,7 +15,7 @@ import { javaDouble } from '../../../common/base/java/numbers.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printLine } from '../../framework/render.ts';
+import { printLine, printMessage } from '../../framework/render.ts';
 import { javaClassOf, javaMessageOf } from '../../java/errors.ts';
 import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
@@ -192,7 +192,8 @@ async function describeCredentials(
       // A user without credentials is skipped; other errors are printed.
       if (infos.errorName === 'RESOURCE_NOT_FOUND') continue;
       const className = javaClassOf(infos).split('.').at(-1);
-      io.stdout.write(
+      printMessage(
+        io,
         `Error retrieving SCRAM credential configs for user-principal '${user}': ${className}: ${javaMessageOf(infos)}\n`,
       );
       continue;

@@ -1,5 +1,6 @@
 import { type Properties, parseKeyValues } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { clientSettings, readSettingsFile } from '../../targeting/command-config.ts';
 import { addressOf } from '../admin/admin-session.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
@@ -32,7 +33,7 @@ export function checkArgs(line: ProducerCommandLine, io: CommandContext): void {
   }
   const warn = (old: OptionName, when: string, current: OptionName) => {
     if (!line.has(old)) return;
-    io.stdout.write(`Warning: --${old} is deprecated and will be removed in ${when}. Use --${current} instead.\n`);
+    printMessage(io, `Warning: --${old} is deprecated and will be removed in ${when}. Use --${current} instead.\n`);
   };
   warn('producer-property', 'a future version', 'command-property');
   warn('producer.config', 'a future version', 'command-config');

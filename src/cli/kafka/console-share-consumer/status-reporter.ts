@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { fetchLogRanges } from '../../records/offset-ranges.ts';
@@ -141,7 +142,7 @@ export class ShareStatusReporter {
     return (
       'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ' +
       'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n' +
-      `  ${suggestOnTarget(this.#io, siblingTool(this.#io, 'share-groups'), reset)}`
+      hintText`  [[${suggestOnTarget(this.#io, siblingTool(this.#io, 'share-groups'), reset)}]]`
     );
   }
 }

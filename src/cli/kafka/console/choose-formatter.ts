@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { logLine } from '../../java/log-line.ts';
 import {
@@ -48,7 +49,7 @@ async function missingFormatterText(className: string): Promise<string> {
   const problem = `there is no formatter ${JSON.stringify(className)}.`;
   if (name === 'DefaultMessageFormatter') return `${problem}\nLeave --formatter out: this one is the default.`;
   if ((await formatterNamed(name)) !== undefined) return `${problem}\nToday it is: --formatter ${PACKAGE}${name}`;
-  return `${problem}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter\nout, or use ottla consume, which also decodes records with a schema.`;
+  return hintText`${problem}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter out. To decode records with a schema, use [[ottla consume TOPIC]]`;
 }
 
 /** Creates the formatter that a command line asks for. */

@@ -1,5 +1,6 @@
 import { type Properties, parseKeyValues } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printLine } from '../../framework/render.ts';
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import { javaMessageOf } from '../../java/errors.ts';
 import { clientSettings, readSettingsFile } from '../../targeting/command-config.ts';
@@ -15,9 +16,10 @@ function resolveDeprecatedOption(
   newName: string,
 ): string {
   if (!line.has(oldName)) return newName;
-  const stream = line.output === 'json' ? io.stderr : io.stdout;
-  stream.write(
-    `Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.\n`,
+  printLine(
+    io,
+    `Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.`,
+    line.output === 'json' ? 'stderr' : 'stdout',
   );
   return oldName;
 }

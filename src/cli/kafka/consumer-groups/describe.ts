@@ -11,7 +11,7 @@ import { printParagraph } from '../../framework/render.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { printColoured } from '../../terminal/terminal.ts';
-import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
+import { type Column, fullWidthOf, printColumns, printGroupTable } from '../group-tools/columns.ts';
 import { type GroupsContext, MISSING, printError } from '../group-tools/context.ts';
 import { describeGroups, statesAsJson } from '../group-tools/describe.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../group-tools/offsets.ts';
@@ -98,24 +98,27 @@ function asJson(row: OffsetRow): unknown {
 }
 
 const OFFSET_COLUMNS: readonly Column<OffsetRow>[] = [
-  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
-  { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
+  { piped: ['TOPIC', 15], terminal: {}, cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], terminal: {}, cell: (row) => row.partition },
   {
     piped: ['LEADER-EPOCH', 15],
-    terminal: { title: 'Epoch', dropOrder: 3 },
+    terminal: { dropOrder: 3 },
     isVerbose: true,
     cell: (row) => row.leaderEpoch,
   },
-  { piped: ['CURRENT-OFFSET', 15, 'fixed'], terminal: 'Committed', cell: (row) => row.currentOffset },
-  { piped: ['LOG-END-OFFSET', 15, 'fixed'], terminal: 'Log end', cell: (row) => row.logEndOffset },
-  { piped: ['LAG', 15, 'fixed'], terminal: 'Lag', cell: lagOf, isHighlighted: (row) => (lagOf(row) ?? 0) !== 0 },
+  { piped: ['CURRENT-OFFSET', 15, 'fixed'], terminal: {}, cell: (row) => row.currentOffset },
+  { piped: ['LOG-END-OFFSET', 15, 'fixed'], terminal: {}, cell: (row) => row.logEndOffset },
+  { piped: ['LAG', 15, 'fixed'], terminal: {}, cell: lagOf, isHighlighted: (row) => (lagOf(row) ?? 0) !== 0 },
+];
+
+const MEMBER_COLUMNS: readonly Column<OffsetRow>[] = [
   {
     piped: ['CONSUMER-ID', 15],
-    terminal: { title: 'Consumer', dropOrder: 4, shorten: 'middle' },
+    terminal: { dropOrder: 4, shorten: 'middle' },
     cell: (row) => row.consumerId,
   },
-  { piped: ['HOST', 15], terminal: { title: 'Host', dropOrder: 1 }, cell: (row) => row.host },
-  { piped: ['CLIENT-ID', 0], terminal: { title: 'Client', dropOrder: 2 }, cell: (row) => row.clientId },
+  { piped: ['HOST', 15], terminal: { dropOrder: 1 }, cell: (row) => row.host },
+  { piped: ['CLIENT-ID', 0], terminal: { dropOrder: 2 }, cell: (row) => row.clientId },
 ];
 
 /** Runs `--describe` and `--describe --offsets`. */
@@ -148,17 +151,35 @@ export async function describeOffsets(
     return;
   }
   for (const { group, rows } of described) {
-    if (!printStateNotice(context, group) || rows.length === 0) continue;
-    const isTerminal = context.io.terminal.stdout;
-    await printGroupTable(
-      context.io,
-      group,
-      OFFSET_COLUMNS,
-      isTerminal ? rows.toSorted(comparePartitions) : rows,
-      verbose,
-    );
-    if (isTerminal && described.length <= MAX_DIAGNOSED_GROUPS) await printTopFinding(context, group.groupId);
+    if (context.io.terminal.stdout && rows.length > 0) {
+      await printOffsetsAtTerminal(context, group, rows.toSorted(comparePartitions), verbose);
+      if (described.length <= MAX_DIAGNOSED_GROUPS) await printTopFinding(context, group.groupId);
+    } else if (printStateNotice(context, group) && rows.length > 0)
+      await printGroupTable(context.io, group, [...OFFSET_COLUMNS, ...MEMBER_COLUMNS], rows, verbose);
   }
+}
+
+/** Kafka's row is too wide for most windows, so the hosts and client ids then follow in a table of the members. */
+async function printOffsetsAtTerminal(
+  context: GroupsContext,
+  group: GroupDescription,
+  rows: readonly OffsetRow[],
+  verbose: boolean,
+): Promise<void> {
+  const { io } = context;
+  const all = [...OFFSET_COLUMNS, ...MEMBER_COLUMNS];
+  const members = [
+    ...new Map(rows.filter((row) => row.consumerId !== MISSING).map((row) => [row.consumerId, row])).values(),
+  ];
+  const isSplit = members.length > 0 && fullWidthOf(all, rows, verbose) > io.columns;
+  await printGroupTable(io, group, isSplit ? all.slice(0, -2) : all, rows, verbose);
+  if (!isSplit) return;
+  io.stdout.write('\n');
+  await printColumns(
+    io,
+    MEMBER_COLUMNS.map((column) => ({ ...column, terminal: {} })),
+    members,
+  );
 }
 
 /** Diagnosing a group takes extra requests, which would delay a long list. */
@@ -200,7 +221,10 @@ async function printTopFinding({ client, io }: GroupsContext, groupId: string): 
     .flatMap((it) => it?.findings ?? [])
     .filter(({ rule }) => BROKER_ONLY_RULES.has(rule));
   const [finding] = sortBySeverity([...brokerFindings, ...(clientFindings ?? [])]);
-  if (finding !== undefined && finding.severity !== 'note') printColoured(io, `\n${await findingText(finding, io)}`);
+  if (finding === undefined || finding.severity === 'note') return;
+  // The table already shows which partitions have lag.
+  const evidence = finding.evidence.filter((text) => !text.startsWith('in '));
+  printColoured(io, `\n${await findingText({ ...finding, evidence }, io)}`);
 }
 
 /** Runs `--describe --state`. */
@@ -212,7 +236,9 @@ export async function describeStates(
   const groups = await describeGroups(context, groupIds);
   const { io } = context;
   if (context.json) return printJson(io, statesAsJson(groups));
-  const existingGroups = groups.filter((group) => printStateNotice(context, group));
+  const existingGroups = groups.filter(
+    (group) => (io.terminal.stdout && group.state !== 'Dead') || printStateNotice(context, group),
+  );
   if (!io.terminal.stdout)
     for (const group of existingGroups) await printColumns(io, stateColumns('  '), [group], verbose);
   else if (existingGroups.length > 0) await printColumns(io, stateColumns(' '), existingGroups, verbose);
@@ -221,25 +247,25 @@ export async function describeStates(
 /** @param gap the spaces between the coordinator's address and its id */
 function stateColumns(gap: string): Column<GroupDescription>[] {
   return [
-    { piped: ['GROUP', 15], terminal: 'Group', cell: (group) => group.groupId },
+    { piped: ['GROUP', 15], terminal: {}, cell: (group) => group.groupId },
     {
       piped: ['COORDINATOR (ID)', 25],
-      terminal: { title: 'Coordinator', dropOrder: 1 },
+      terminal: { dropOrder: 1 },
       cell: ({ coordinator: { host, port, id } }) => `${host}:${port}${gap}(${id})`,
     },
     {
       piped: ['ASSIGNMENT-STRATEGY', 20, 'fixed'],
-      terminal: { title: 'Assignor', dropOrder: 2 },
+      terminal: { dropOrder: 2 },
       cell: (group) => group.partitionAssignor || MISSING,
     },
-    { piped: ['STATE', 20], terminal: 'State', cell: (group) => group.state },
-    { piped: ['GROUP-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+    { piped: ['STATE', 20], terminal: {}, cell: (group) => group.state },
+    { piped: ['GROUP-EPOCH', 15], terminal: {}, isVerbose: true, cell: (group) => group.groupEpoch },
     {
       piped: ['TARGET-ASSIGNMENT-EPOCH', 25],
-      terminal: { title: 'Target epoch', dropOrder: 3 },
+      terminal: { dropOrder: 3 },
       isVerbose: true,
       cell: (group) => group.targetAssignmentEpoch,
     },
-    { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
+    { piped: ['#MEMBERS', 0], terminal: {}, cell: (group) => group.members.length },
   ];
 }

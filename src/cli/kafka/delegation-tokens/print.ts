@@ -2,6 +2,7 @@ import type { DelegationToken } from '../../../client/admin/security/delegation-
 import type { ClientConfig } from '../../../client/client-config.ts';
 import { logDate } from '../../../common/base/java/log-date.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 
 const KAFKA_TITLES = ['TOKENID', 'HMAC', 'OWNER', 'REQUESTER', 'RENEWERS', 'ISSUEDATE', 'EXPIRYDATE', 'MAXDATE'];
@@ -92,5 +93,5 @@ export async function printTokens(tokens: readonly DelegationToken[], io: Comman
       ...[token.issueTimestamp, token.expiryTimestamp, token.maxTimestamp].map(formatLocalDate),
     ]);
   await writeTable(io, COLUMNS, rows, 'There are no such tokens, or you may not see them.');
-  if (rows.length > 0) io.stdout.write('\n--output json shows the HMACs, too.\n');
+  if (rows.length > 0) printMessage(io, '\n--output json shows the HMACs, too.\n');
 }

@@ -1,4 +1,5 @@
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { errorWithStackTrace, terseError } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
@@ -46,7 +47,7 @@ function convertPositionalArgs(line: TokenizedCommandLine, io: CommandContext): 
     args.length > POSITIONAL_OPTIONS.length
   )
     return undefined;
-  io.stdout.write(POSITIONAL_WARNING);
+  printMessage(io, POSITIONAL_WARNING);
   const options = args.map((value, i) => ({ name: POSITIONAL_OPTIONS[i] ?? '', value }));
   return {
     ...line,

@@ -6,6 +6,7 @@ import { type Random, seededRandom } from '../../../common/base/random.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 
 const POLL_TIMEOUT_MS = 60_000;
 const PROGRESS_RECORDS = 1000;
@@ -84,7 +85,7 @@ export class LatencyRun {
     let count = await fetchPartitionCount();
     if (count === 0) {
       const creationNotice = 'Will create topic with 1 partition(s) and replication factor = 1';
-      this.#io.stdout.write(`Topic "${topic}" does not exist. ${creationNotice}\n`);
+      printMessage(this.#io, `Topic "${topic}" does not exist. ${creationNotice}\n`);
       const [result] = (await createTopics(client, [{ name: topic, numPartitions: 1, replicationFactor: 1 }])).values();
       if (result instanceof KafkaError) {
         this.#io.stdout.write(`Creation of topic ${topic} failed\n`);

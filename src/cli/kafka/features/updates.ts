@@ -1,6 +1,7 @@
 import { type FeatureUpdate, FeatureUpgradeType } from '../../../client/admin/cluster/features.ts';
 import { defaultLevel, FEATURES, METADATA_VERSION } from '../../../common/configs/features.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { terseError } from '../output/failures.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 import { parseLevel, releaseLevel } from '../versions/feature-commands.ts';
@@ -38,7 +39,7 @@ export function requestedUpdates(
     return updates;
   }
   if (metadata !== undefined) {
-    io.stdout.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
+    printMessage(io, ' `metadata` flag is deprecated and may be removed in a future release.\n');
     add(METADATA_VERSION, releaseLevel(metadata));
   }
   for (const text of features) add(...parseLevel(text, terseError));

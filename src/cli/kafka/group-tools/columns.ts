@@ -2,6 +2,7 @@ import type { GroupDescription } from '../../../client/admin/groups/describe-gro
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { TableColumn } from '../../terminal/table-width.ts';
+import { COLUMN_GAP } from '../../terminal/table-width.ts';
 import { type Cell, loadChalk, printColoured, writeTable } from '../../terminal/terminal.ts';
 import { columnWidth, MISSING } from './context.ts';
 
@@ -9,11 +10,19 @@ import { columnWidth, MISSING } from './context.ts';
 export interface Column<T> {
   /** Kafka's header, and the least width that Kafka gives the column. A fixed column does not grow with its cells. */
   readonly piped: readonly [header: string, width: number, growth?: 'fixed'];
-  /** The header at a terminal; undefined hides the column there. */
-  readonly terminal?: string | TableColumn;
+  /** How it saves space on a terminal, where it also has Kafka's header; undefined hides the column there. */
+  readonly terminal?: Omit<TableColumn, 'title'>;
   readonly isVerbose?: true;
   readonly cell: (row: T) => string | number | undefined;
   readonly isHighlighted?: (row: T) => boolean;
+}
+
+/** The width of a terminal's table in which nothing is dropped or truncated. */
+export function fullWidthOf<T>(columns: readonly Column<T>[], rows: readonly T[], verbose: boolean): number {
+  return columns
+    .filter(({ isVerbose }) => verbose || !isVerbose)
+    .map(({ piped: [header], cell }) => columnWidth(header.length, rows, (row) => String(cell(row) ?? MISSING)))
+    .reduce((sum, width) => sum + COLUMN_GAP + width);
 }
 
 /** Prints Kafka's padded table to a pipe, after `prefix`. A terminal gets a table that fits its width. */
@@ -29,7 +38,7 @@ export async function printColumns<T>(
   );
   const textOf = ({ cell }: Column<T>, row: T) => String(cell(row) ?? MISSING);
   if (io.terminal.stdout) {
-    const headers = columns.map(({ terminal }) => terminal ?? '');
+    const headers = columns.map(({ piped: [title], terminal }) => ({ title, ...terminal }));
     const cells = rows.map((row) =>
       columns.map(
         (column): Cell =>
@@ -60,6 +69,7 @@ export async function printGroupTable<T>(
   rows: readonly T[],
   verbose: boolean,
 ): Promise<void> {
-  if (io.terminal.stdout) printColoured(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
+  if (io.terminal.stdout)
+    printColoured(io, `\nGROUP: ${(await loadChalk()).bold(safeLine(groupId))}  STATE: ${state}\n`);
   await printColumns(io, [{ piped: ['GROUP', 15], cell: () => groupId }, ...columns], rows, verbose);
 }

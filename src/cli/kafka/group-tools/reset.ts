@@ -18,6 +18,7 @@ import {
 } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { CommandError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { logLine } from '../../java/log-line.ts';
@@ -264,7 +265,7 @@ async function offsetsForTimestamp(context: GroupsContext, partitions: readonly 
   const found = await offsetsAt(context, partitions, { kind: 'to-time', timeMs });
   for (const { topic, partition } of found.filter(({ requestedOffset }) => requestedOffset < 0)) {
     const message = `Partition ${partition} from topic ${topic} is empty.`;
-    context.io.stdout.write(`\nWarn: ${message} Falling back to latest known offset.\n`);
+    printMessage(context.io, `\nWarn: ${message} Falling back to latest known offset.\n`);
   }
   return found;
 }

@@ -3,6 +3,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { adminCommandFailed, executionException, JavaException, javaToString } from '../../java/errors.ts';
 import { clientSettings, printDeprecation } from '../../targeting/command-config.ts';
 import { withProgress } from '../../terminal/progress.ts';
@@ -101,11 +102,11 @@ function report(type: string, results: ReadonlyMap<string, KafkaError | undefine
   const notNeeded = [...results].filter(([, result]) => isNoop(result)).map(([name]) => name);
   const failed = [...results].filter(([, result]) => result !== undefined && !isNoop(result));
   if (elected.length > 0) {
-    io.stdout.write(`Successfully completed leader election (${type}) for partitions ${elected.join(', ')}\n`);
+    printMessage(io, `Successfully completed leader election (${type}) for partitions ${elected.join(', ')}\n`);
   }
-  if (notNeeded.length > 0) io.stdout.write(`Valid replica already elected for partitions ${notNeeded.join(', ')}\n`);
+  if (notNeeded.length > 0) printMessage(io, `Valid replica already elected for partitions ${notNeeded.join(', ')}\n`);
   for (const [name, error] of failed) {
-    io.stdout.write(`Error completing leader election (${type}) for partition: ${name}: ${javaToString(error)}\n`);
+    printMessage(io, `Error completing leader election (${type}) for partition: ${name}: ${javaToString(error)}\n`);
   }
   if (failed.length > 0) throw adminCommandFailed(`${failed.length} replica(s) could not be elected`);
 }
@@ -121,7 +122,7 @@ function topLevelFailure(error: unknown, io: CommandContext): unknown {
   if (message === undefined) {
     return new JavaException('java.lang.RuntimeException', javaToString(executionException(error)), { cause: error });
   }
-  io.stdout.write(`${message}\n`);
+  printMessage(io, `${message}\n`);
   const { details } = errorWithStackTrace(adminCommandFailed(message));
   return new CommandError(error.errorName as ErrorCode, message, details);
 }

@@ -1,7 +1,9 @@
 /** The tools whose command line follows jopt-simple. */
 
+import { hintText } from '../../../common/base/text/hint.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
+import { messageText } from '../../framework/render.ts';
 import type { ParsingTool, ToolDeclaration } from '../../framework/tool.ts';
 import { type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import type { OptionToken } from '../../framework/tool-options/tokens.ts';
@@ -81,7 +83,7 @@ async function maybePrintHelpOrVersion(
     if (!io.terminal.stdout || !io.terminal.stderr)
       return printHelp(spec, spec.noArgumentsMessage ?? spec.helpMessage, io);
     io.stdout.write(
-      `${(await import('./terminal-help.ts')).shortHelp(spec, io)}${io.calledAs} --help lists every option.\n`,
+      `${(await import('./terminal-help.ts')).shortHelp(spec, io)}${messageText(io, hintText`Run [[${io.calledAs} --help]] for every option.\n`)}`,
     );
     return 0;
   }

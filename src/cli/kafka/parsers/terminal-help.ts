@@ -1,9 +1,9 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { examplesText } from '../../framework/examples.ts';
+import { wrapText } from '../../framework/message-layout.ts';
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import { describeTool } from '../../runner/describe-tool.ts';
 import { WRAPPED_HELP_CONFIG } from '../../runner/help.ts';
-import { wrapText } from '../../terminal/table-width.ts';
 import type { CommandLineSpec } from './jopt-tool.ts';
 
 /** The examples and the tool's description, printed for a command without arguments. */

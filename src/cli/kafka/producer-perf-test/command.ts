@@ -5,6 +5,7 @@ import { exceptionName } from '../../../common/network/errors.ts';
 import { bootstrapServersIn } from '../../../common/security/client-settings/addresses.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import type { TargetOptions } from '../../framework/target-state.ts';
 import { metricsTable } from '../../java/padded-table.ts';
 import { ThroughputThrottler } from '../../records/throttle.ts';
@@ -165,7 +166,7 @@ export const tool = argparseTool(SPEC, async (args, io) => {
   const { warmupRecords } = settings;
   if (warmupRecords > 0) {
     const text = `Warmup first ${warmupRecords} records. Steady state results will print after the complete test summary.`;
-    io.stdout.write(`${text}\n`);
+    printMessage(io, `${text}\n`);
   }
   let run: PerfRun;
   const producer = await Producer.create(settings.properties, {

@@ -14,6 +14,7 @@ import {
   type TopicPartition,
 } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { adminCommandFailed, javaMessageOf } from '../../java/errors.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
@@ -110,7 +111,7 @@ async function execute(context: ReassignContext): Promise<void> {
   const before = assignmentJson(await logDirsOf(admin, current));
   if (line.output === 'text') {
     io.stdout.write(`Current partition replica assignment\n\n${before}\n\n`);
-    io.stdout.write('Save this to use as the --reassignment-json-file option during rollback\n');
+    printMessage(io, 'Save this to use as the --reassignment-json-file option during rollback\n');
   }
   const directoryMoves = directoryMovesOf(plan);
   await throttleMoves(context, plan, current, running, directoryMoves);
@@ -120,7 +121,8 @@ async function execute(context: ReassignContext): Promise<void> {
   );
   throwFailures('Error reassigning partition(s):', plan, results);
   if (line.output === 'text')
-    io.stdout.write(
+    printMessage(
+      io,
       `Successfully started partition ${plural(plan.length, 'reassignment')} for ${partitionList(plan)}\n`,
     );
   await startDirectoryMoves(context, directoryMoves);
@@ -155,11 +157,11 @@ async function verify(context: ReassignContext): Promise<void> {
     const isDone = !isRunning && current.join(',') === target;
     documents.push({ partition: name, replicas: current, isRunning, isDone });
     if (line.output === 'json') continue;
-    if (isRunning) io.stdout.write(`Reassignment of partition ${name} is still in progress.\n`);
+    if (isRunning) printMessage(io, `Reassignment of partition ${name} is still in progress.\n`);
     else if (isDone) io.stdout.write(`Reassignment of partition ${name} is completed.\n`);
     else {
       const text = `replica set is ${current.join(',')} rather than ${target}.`;
-      io.stdout.write(`There is no active reassignment of partition ${name}, but ${text}\n`);
+      printMessage(io, `There is no active reassignment of partition ${name}, but ${text}\n`);
     }
   }
   const moves = await directoryMoveStates(admin, plan);
@@ -198,7 +200,7 @@ async function cancel(context: ReassignContext): Promise<void> {
   );
   if (active.length > 0) await startDirectoryMoves(context, active);
   // Kafka's tool prints no line end here.
-  else if (line.output === 'text') io.stdout.write('None of the specified partition moves are active.');
+  else if (line.output === 'text') printMessage(io, 'None of the specified partition moves are active.');
   if (line.output === 'json') printJson(io, { cancelled, directoryMoves: active });
   if (!line.has('preserve-throttles')) await clearThrottles(context, plan);
 }
@@ -219,7 +221,7 @@ async function list({ admin, line, io }: ReassignContext): Promise<void> {
   const running = (await withExecutionException(listPartitionReassignments(admin))).toSorted(comparePartitions);
   if (line.output === 'json') printJson(io, running);
   else if (running.length === 0) io.stdout.write('No partition reassignments found.\n');
-  else io.stdout.write(`Current partition reassignments:\n${running.map(reassignmentLine).join('')}`);
+  else printMessage(io, `Current partition reassignments:\n${running.map(reassignmentLine).join('')}`);
 }
 
 /** The actions by their options. */

@@ -5,6 +5,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
 import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { adminCommandFailed, executionException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
@@ -140,7 +141,7 @@ export async function startDirectoryMoves(
       } else if (line.output === 'text') {
         const { topic, partition, brokerId, logDir } = move;
         const text = `Successfully started moving log directory to ${logDir} for replica ${topic}-${partition}`;
-        io.stdout.write(`${text} with broker ${brokerId} \n`);
+        printMessage(io, `${text} with broker ${brokerId} \n`);
       }
     }
     pending = waiting;

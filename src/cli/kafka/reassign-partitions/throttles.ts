@@ -4,6 +4,7 @@ import type { PartitionReassignment } from '../../../client/admin/topics/partiti
 import type { KafkaClient } from '../../../client/index.ts';
 import { plural } from '../../../common/base/text/counts.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
+import { printMessage } from '../../framework/render.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import type { CurrentPartition } from './assignments.ts';
 import type { DirectoryMove } from './directory-moves.ts';
@@ -99,7 +100,8 @@ export async function throttleMoves(
   const logDirRate = line.longOf('replica-alter-log-dirs-throttle') ?? -1;
   if (rate < 0 && logDirRate < 0) return;
   if (line.output === 'text') {
-    io.stdout.write(
+    printMessage(
+      io,
       'Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.\n',
     );
   }
@@ -107,7 +109,7 @@ export async function throttleMoves(
   if (logDirRate < 0) return;
   const brokers = [...new Set(directoryMoves.map(({ brokerId }) => brokerId))];
   await alterConfigs(admin, 'BROKER', brokers, () => ({ [LOG_DIRS_RATE]: String(logDirRate) }));
-  if (line.output === 'text') io.stdout.write(`The replica-alter-dir throttle limit was set to ${logDirRate} B/s\n`);
+  if (line.output === 'text') printMessage(io, `The replica-alter-dir throttle limit was set to ${logDirRate} B/s\n`);
 }
 
 async function throttleBetweenBrokers(
@@ -130,5 +132,5 @@ async function throttleBetweenBrokers(
   }));
   const brokers = [...new Set(moves.flatMap(({ sources, destinations }) => [...sources, ...destinations]))];
   await alterConfigs(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: String(rate), [FOLLOWER_RATE]: String(rate) }));
-  if (line.output === 'text') io.stdout.write(`The inter-broker throttle limit was set to ${rate} B/s\n`);
+  if (line.output === 'text') printMessage(io, `The inter-broker throttle limit was set to ${rate} B/s\n`);
 }

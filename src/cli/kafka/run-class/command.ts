@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
@@ -25,7 +26,7 @@ function missingClass(className: string, args: readonly string[]): CommandError 
   if (removed === undefined)
     return usageError(
       `ottla has no tool for the class ${JSON.stringify(className)}, and runs no Java`,
-      'ottla help --all lists its tools.',
+      hintText`Run [[ottla help --all]] for a list of its tools.`,
     );
   const tokens = args.flatMap((arg) => arg.split('='));
   const optionValue = (option: string) => tokens.find((_, i) => tokens[i - 1] === option);
@@ -38,7 +39,7 @@ function missingClass(className: string, args: readonly string[]): CommandError 
     optionValue('--broker-list') ?? LOCAL_BROKER,
     ...suggestedArgs,
   ]);
-  return usageError(`Kafka has removed ${className}. Use:\n  ${suggestion}`);
+  return usageError(hintText`Kafka has removed ${className}. Use:\n  [[${suggestion}]]`);
 }
 
 /** Converts the arguments of a class where they differ from those of its script. */

@@ -2,6 +2,8 @@
  * Maps the legacy `--zookeeper` option to a local cluster. ottla has no ZooKeeper: `zookeeper-server-start` runs a
  * KRaft controller, and instances are matched by its port or by their brokers' `zookeeper.connect`.
  */
+
+import { hintText } from '../../../common/base/text/hint.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
@@ -144,7 +146,7 @@ export function resolveZooKeeperInstance(zkConnect: string, all: readonly ZooKee
   if (!candidate.isBrokerRunning)
     throw new TargetError(
       `--zookeeper ${zkConnect} belongs to "${name}", which has no running broker`,
-      `For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start this one, run: ottla start ${name}`,
+      hintText`For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start this one, run: [[ottla start ${name}]]`,
     );
   if (second !== undefined && rankOf(second) === rankOf(candidate))
     throw new TargetError(
@@ -204,6 +206,6 @@ export async function checkLocalBroker(): Promise<void> {
   if (await hasLocalBroker()) return;
   throw new TargetError(
     `a ZooKeeper address stands for a local cluster, but no broker runs at ${LOCAL_BROKER}`,
-    `For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start a broker, run: ottla start`,
+    hintText`For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start a broker, run: [[ottla start]]`,
   );
 }

@@ -1,6 +1,7 @@
 /** Starts the node of `kafka-server-start`, which also takes the options of `ottla serve`. */
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { launchDaemon } from '../../../instances/lifecycle/start-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
@@ -38,8 +39,8 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
     const subject = options.isZooKeeper ? ZOOKEEPER_REPLACEMENT_TEXT : `node ${ready?.nodeId} is`;
     const text = ready === undefined ? notReady : `${subject} ready on ${ready.bootstrapServers}`;
     const stopHint = options.isZooKeeper
-      ? `${ZOOKEEPER_NOTE}\nzookeeper-server-stop stops it (process ${launch.pid}).`
-      : `kafka-server-stop stops it (process ${launch.pid}) and all other nodes; "ottla stop ${name}" stops only it.`;
+      ? hintText`${ZOOKEEPER_NOTE}\nTo stop it (process ${launch.pid}): [[zookeeper-server-stop]]`
+      : hintText`To stop it (process ${launch.pid}), run "[[ottla stop ${name}]]". To stop all nodes: [[kafka-server-stop]]`;
     io.stderr.write(`${io.name}: ${text}\n${stopHint}\n`);
   }
   io.stderr.write(`Its log: ${launch.logPath}\n`);

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { messageOf } from '../../../common/base/errors.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
@@ -104,7 +105,7 @@ function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalI
     );
   }
   if (new Set(nodeInstances).size > 1)
-    io.stderr.write('ottla stop NAME stops only one of them; ottla ps lists the names.\n');
+    io.stderr.write(hintText`To stop only one of them: [[ottla stop NAME]]. Run [[ottla ps]] for the names.\n`);
 }
 
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */

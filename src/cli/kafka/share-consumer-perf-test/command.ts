@@ -1,4 +1,5 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
@@ -40,8 +41,7 @@ const SPEC: CommandLineSpec<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS> = {
 };
 
 const HEADER = 'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms\n';
-const NO_RECORDS_HINT =
-  'A new share group reads only records that arrive after it has joined. kafka-share-groups --reset-offsets changes that.\n';
+const NO_RECORDS_HINT = hintText`A new share group reads only records that arrive after it has joined. To change that: [[kafka-share-groups --reset-offsets --group GROUP --topic TOPIC --to-earliest --execute]]\n`;
 
 /** One of the consumers. Kafka's tool has a thread for each; here they share the event loop. */
 interface Member extends Totals {

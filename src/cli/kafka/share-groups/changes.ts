@@ -45,8 +45,8 @@ export async function deleteShareGroups(
 
 const TOPIC_ERRORS = ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'];
 const STATUS_COLUMNS: readonly Column<{ topic: string; status: string }>[] = [
-  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
-  { piped: ['STATUS', 0], terminal: 'Status', cell: (row) => row.status },
+  { piped: ['TOPIC', 15], terminal: {}, cell: (row) => row.topic },
+  { piped: ['STATUS', 0], terminal: {}, cell: (row) => row.status },
 ];
 
 /** Runs `--delete-offsets`. */

@@ -8,6 +8,7 @@ import type { GroupDescription } from '../../../client/admin/groups/describe-gro
 import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 
@@ -51,6 +52,6 @@ export async function printDeliveries(
     await writeTable(io, ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }], lines);
   }
   if (rows.length > MAX_ROWS)
-    io.stdout.write(`--output json shows ${pluralize(rows.length - MAX_ROWS, 'more range')}.\n`);
-  for (const note of notes) io.stdout.write(`${note}\n`);
+    printMessage(io, `--output json shows ${pluralize(rows.length - MAX_ROWS, 'more range')}.\n`);
+  for (const note of notes) printMessage(io, `${note}\n`);
 }

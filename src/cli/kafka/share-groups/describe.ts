@@ -9,7 +9,7 @@ import {
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printParagraph } from '../../framework/render.ts';
+import { printMessage, printParagraph } from '../../framework/render.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';
 import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
 import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
@@ -19,42 +19,42 @@ import { printJson } from '../output/json-output.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
-  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
-  { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
-  { piped: ['LEADER-EPOCH', 13], terminal: 'Epoch', isVerbose: true, cell: (row) => row.leaderEpoch },
-  { piped: ['START-OFFSET', 13], terminal: 'Start offset', cell: (row) => row.startOffset },
-  { piped: ['LAG', 0], terminal: 'Lag', cell: (row) => row.lag },
+  { piped: ['TOPIC', 15], terminal: {}, cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], terminal: {}, cell: (row) => row.partition },
+  { piped: ['LEADER-EPOCH', 13], terminal: {}, isVerbose: true, cell: (row) => row.leaderEpoch },
+  { piped: ['START-OFFSET', 13], terminal: {}, cell: (row) => row.startOffset },
+  { piped: ['LAG', 0], terminal: {}, cell: (row) => row.lag },
 ];
 
 const MEMBER_COLUMNS: readonly Column<MemberDescription>[] = [
-  { piped: ['CONSUMER-ID', 15], terminal: { title: 'Consumer', shorten: 'middle' }, cell: (member) => member.memberId },
-  { piped: ['HOST', 15], terminal: { title: 'Host', dropOrder: 1 }, cell: (member) => member.host },
-  { piped: ['CLIENT-ID', 15], terminal: { title: 'Client', dropOrder: 2 }, cell: (member) => member.clientId },
+  { piped: ['CONSUMER-ID', 15], terminal: { shorten: 'middle' }, cell: (member) => member.memberId },
+  { piped: ['HOST', 15], terminal: { dropOrder: 1 }, cell: (member) => member.host },
+  { piped: ['CLIENT-ID', 15], terminal: { dropOrder: 2 }, cell: (member) => member.clientId },
   { piped: ['#PARTITIONS', 12], cell: (member) => member.assignment.length },
-  { piped: ['MEMBER-EPOCH', 13], terminal: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
+  { piped: ['MEMBER-EPOCH', 13], terminal: {}, isVerbose: true, cell: (member) => member.memberEpoch },
   {
     piped: ['ASSIGNMENT', 0],
-    terminal: { title: 'Partitions', shorten: 'end' },
+    terminal: { shorten: 'end' },
     cell: ({ assignment }) => (assignment.length === 0 ? '' : assignmentText(assignment)),
   },
 ];
 
 const STATE_COLUMNS: readonly Column<GroupDescription>[] = [
-  { piped: ['GROUP', 15], terminal: 'Group', cell: (group) => group.groupId },
+  { piped: ['GROUP', 15], terminal: {}, cell: (group) => group.groupId },
   {
     piped: ['COORDINATOR (ID)', 25],
-    terminal: { title: 'Coordinator', dropOrder: 1 },
+    terminal: { dropOrder: 1 },
     cell: ({ coordinator: { host, port, id } }) => `${host}:${port}  (${id})`,
   },
-  { piped: ['STATE', 15], terminal: 'State', cell: (group) => group.state },
-  { piped: ['GROUP-EPOCH', 12], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+  { piped: ['STATE', 15], terminal: {}, cell: (group) => group.state },
+  { piped: ['GROUP-EPOCH', 12], terminal: {}, isVerbose: true, cell: (group) => group.groupEpoch },
   {
     piped: ['ASSIGNMENT-EPOCH', 17],
-    terminal: { title: 'Target epoch', dropOrder: 2 },
+    terminal: { dropOrder: 2 },
     isVerbose: true,
     cell: (group) => group.targetAssignmentEpoch,
   },
-  { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
+  { piped: ['#MEMBERS', 0], terminal: {}, cell: (group) => group.members.length },
 ];
 
 function printStateNotice(io: CommandContext, { groupId, state }: GroupDescription): void {
@@ -128,8 +128,8 @@ export async function describeOffsets(
     // The offsets are worth showing without this explanation, too.
     const blockedReason = await blockingTransactionText(context, group, offsets).catch(() => undefined);
     if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
-    else if (blockedReason === undefined) io.stdout.write(`\n${safeLine(progressText(group, offsets))}\n`);
-    if (blockedReason !== undefined) io.stdout.write(`\n${safeLine(group.groupId)}: ${safeLine(blockedReason)}\n`);
+    else if (blockedReason === undefined) printMessage(io, `\n${safeLine(progressText(group, offsets))}\n`);
+    if (blockedReason !== undefined) printMessage(io, `\n${safeLine(group.groupId)}: ${safeLine(blockedReason)}\n`);
   }
 }
 

@@ -13,6 +13,7 @@ import { METADATA_DIRECTORY, writeMetaProperties } from '../../../server/broker/
 import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../../../server/metadata/metadata-record.ts';
 import { writeBootstrapCheckpoint } from '../../../server/raft/storage/bootstrap-checkpoint.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import { JavaException } from '../../java/errors.ts';
 import { terseError } from '../output/failures.ts';
 import { printJson } from '../output/json-output.ts';
@@ -201,7 +202,8 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
     if (unformatted.length === 0) io.stdout.write('All of the log directories are already formatted.\n');
     else {
       const printed = records.map(recordToString).join(', ');
-      io.stdout.write(
+      printMessage(
+        io,
         `Bootstrap metadata: BootstrapMetadata(records=[${printed}], metadataVersionLevel=${metadataVersion}, ` +
           'source=format command)\n',
       );

@@ -2,6 +2,7 @@
 
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import { printMessage } from '../../framework/render.ts';
 import { illegalArgument, JavaException, numberFormatException } from '../../java/errors.ts';
 import { readToolFile } from '../admin/json-file.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
@@ -47,7 +48,7 @@ async function offsetResolver(
     const [side, limit] = offset >= end ? ['higher than latest', end] : ['lower than earliest', start];
     // Kafka's tool also reports an offset that equals the limit.
     if (offset !== limit || !io.terminal.stdout)
-      io.stdout.write(`New offset (${offset}) is ${side} offset. Value will be set to ${limit}\n`);
+      printMessage(io, `New offset (${offset}) is ${side} offset. Value will be set to ${limit}\n`);
     return limit;
   };
   switch (scenario.kind) {
@@ -77,7 +78,7 @@ async function offsetResolver(
         const offset = found.get(name) ?? -1;
         if (offset >= 0) return offset;
         const message = `Partition ${partition} from topic ${topic} is empty, without a committed record.`;
-        io.stdout.write(`${message} Falling back to latest known offset.\n`);
+        printMessage(io, `${message} Falling back to latest known offset.\n`);
         return end;
       };
     }

@@ -6,7 +6,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
-import { printLine } from '../../framework/render.ts';
+import { printLine, printMessage } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroupText } from '../admin/not-found-messages.ts';
@@ -109,7 +109,7 @@ export async function deleteStreamsGroups(
     return illegalArgument(`Group '${group}' does not exist or is not a streams group.`);
   };
   await printDeletions(context, 'streams', new Map(requested.map((group) => [group, resultOf(group)])));
-  if (failuresText !== '') io.stdout.write(`Deletion of some associated internal topics failed:\n${failuresText}`);
+  if (failuresText !== '') printMessage(io, `Deletion of some associated internal topics failed:\n${failuresText}`);
   else if (topicsOfDeletedGroups.length > 0) {
     const groups = quoteGroupIds(topicsOfDeletedGroups.map(([group]) => group));
     printLine(io, `Deletion of associated internal topics of the streams groups (${groups}) was successful.`);

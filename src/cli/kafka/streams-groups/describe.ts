@@ -89,7 +89,7 @@ async function printView(context: GroupsContext, group: Group, view: View, verbo
   const { groupId, members } = group;
   const groupColumn: Column<unknown> = {
     piped: ['GROUP', 15],
-    terminal: { title: 'Group', dropOrder: 3 },
+    terminal: { dropOrder: 3 },
     cell: () => groupId,
   };
   const print = async <T>(columns: readonly Column<T>[], rows: readonly T[]) => {
@@ -128,19 +128,19 @@ async function explainState({ client, io, timeoutMs }: GroupsContext, group: Gro
 const STATE_COLUMNS: readonly Column<Group>[] = [
   {
     piped: ['COORDINATOR (ID)', 25],
-    terminal: { title: 'Coordinator', dropOrder: 2 },
+    terminal: { dropOrder: 2 },
     cell: ({ coordinator: { host, port, id } }) => `${host}:${port} (${id})`,
   },
-  { piped: ['ASSIGNOR', 15], terminal: { title: 'Assignor', dropOrder: 1 }, cell: (group) => group.assignorName ?? '' },
-  { piped: ['STATE', 25], terminal: 'State', cell: (group) => group.groupState },
-  { piped: ['GROUP-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+  { piped: ['ASSIGNOR', 15], terminal: { dropOrder: 1 }, cell: (group) => group.assignorName ?? '' },
+  { piped: ['STATE', 25], terminal: {}, cell: (group) => group.groupState },
+  { piped: ['GROUP-EPOCH', 15], terminal: {}, isVerbose: true, cell: (group) => group.groupEpoch },
   {
     piped: ['TARGET-ASSIGNMENT-EPOCH', 25],
-    terminal: 'Target epoch',
+    terminal: {},
     isVerbose: true,
     cell: (group) => group.assignmentEpoch,
   },
-  { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
+  { piped: ['#MEMBERS', 0], terminal: {}, cell: (group) => group.members.length },
 ];
 
 function memberColumns(group: Group, verbose: boolean, isTerminal: boolean): Column<Member>[] {
@@ -149,14 +149,14 @@ function memberColumns(group: Group, verbose: boolean, isTerminal: boolean): Col
   return [
     { piped: ['TARGET-ASSIGNMENT-EPOCH', 25], isVerbose: true, cell: () => group.assignmentEpoch },
     { piped: ['TOPOLOGY-EPOCH', 14], isVerbose: true, cell: () => group.topology?.epoch },
-    { piped: ['MEMBER', 15], terminal: 'Member', cell: (member) => member.memberId },
+    { piped: ['MEMBER', 15], terminal: {}, cell: (member) => member.memberId },
     { piped: ['MEMBER-PROTOCOL', 15], isVerbose: true, cell: (member) => (member.isClassic ? 'classic' : 'streams') },
-    { piped: ['MEMBER-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
-    { piped: ['PROCESS', 15], terminal: { title: 'Process', dropOrder: 2 }, cell: (member) => member.processId },
-    { piped: ['CLIENT-ID', 15], terminal: { title: 'Client', dropOrder: 1 }, cell: (member) => member.clientId },
+    { piped: ['MEMBER-EPOCH', 15], terminal: {}, isVerbose: true, cell: (member) => member.memberEpoch },
+    { piped: ['PROCESS', 15], terminal: { dropOrder: 2 }, cell: (member) => member.processId },
+    { piped: ['CLIENT-ID', 15], terminal: { dropOrder: 1 }, cell: (member) => member.clientId },
     {
       piped: ['ASSIGNMENTS', 0],
-      terminal: 'Tasks',
+      terminal: {},
       cell: (member) => (isTerminal ? tasksOf(member).replace(/; $/, '') || MISSING : tasksOf(member)),
     },
   ];
@@ -184,22 +184,22 @@ function offsetColumns(withOffsets: boolean, lagWidth: number): Column<OffsetRow
   const offsets: Column<OffsetRow>[] = [
     {
       piped: ['CURRENT-OFFSET', 15],
-      terminal: { title: 'Offset', dropOrder: 2 },
+      terminal: { dropOrder: 2 },
       cell: (row) => row.currentOffset ?? MISSING,
     },
     {
       piped: ['LEADER-EPOCH', 15],
-      terminal: 'Leader epoch',
+      terminal: {},
       isVerbose: true,
       cell: (row) => row.leaderEpoch ?? MISSING,
     },
-    { piped: ['LOG-END-OFFSET', 15], terminal: { title: 'Log end', dropOrder: 1 }, cell: (row) => row.logEndOffset },
+    { piped: ['LOG-END-OFFSET', 15], terminal: { dropOrder: 1 }, cell: (row) => row.logEndOffset },
   ];
   return [
-    { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
-    { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
+    { piped: ['TOPIC', 15], terminal: {}, cell: (row) => row.topic },
+    { piped: ['PARTITION', 10], terminal: {}, cell: (row) => row.partition },
     ...(withOffsets ? offsets : []),
-    { piped: ['OFFSET-LAG'.padEnd(lagWidth), 0], terminal: 'Lag', cell: (row) => String(row.lag).padEnd(lagWidth) },
+    { piped: ['OFFSET-LAG'.padEnd(lagWidth), 0], terminal: {}, cell: (row) => String(row.lag).padEnd(lagWidth) },
   ];
 }
 

@@ -17,6 +17,7 @@ import { closestName } from '../../../common/base/text/closest.ts';
 import { isUuid, ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { uuidFromJavaText } from '../../java/uuid.ts';
 import { withProgress } from '../../terminal/progress.ts';
@@ -87,7 +88,7 @@ async function create({ line, admin, io }: ActionContext): Promise<void> {
   const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
   const configs = parseTopicConfigs(line.explicitValuesOf('config'));
   checkTopicConfigs(configs);
-  if (/[._]/.test(name)) io.stdout.write(COLLISION_WARNING);
+  if (/[._]/.test(name)) printMessage(io, COLLISION_WARNING);
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32_767)) {
     throw illegalArgument('The replication factor must be between 1 and 32767 inclusive');
   }
@@ -118,9 +119,8 @@ async function list(context: ActionContext): Promise<void> {
   const topics = await matchingTopics(context);
   if (context.line.output === 'json') printJson(context.io, topics);
   else if (context.io.terminal.stdout) {
-    const rows = topics.map(({ name, topicId, isInternal }) => [name, topicId, isInternal ? 'yes' : '']);
-    const headers = ['Topic', { title: 'Id', dropOrder: 1 }, { title: 'Internal', dropOrder: 2 }];
-    await writeTable(context.io, headers, rows, rows.length === 0 ? await emptyListMessage(context) : '');
+    const rows = topics.map(({ name }) => [name]);
+    await writeTable(context.io, ['Topic'], rows, rows.length === 0 ? await emptyListMessage(context) : '');
   } else context.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
 }
 

@@ -1,5 +1,7 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
+import { printMessage } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
@@ -85,7 +87,8 @@ function checkArgs(line: TopicsCommandLine, io: CommandContext): TopicsAction {
       line.reject('--topic or --topic-id is required to describe a topic');
     }
     if (line.has('topic') && line.has('topic-id')) {
-      io.stdout.write(
+      printMessage(
+        io,
         'Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID\n',
       );
     }
@@ -107,7 +110,7 @@ function useKafkaConfigsError(line: TopicsCommandLine, io: CommandContext): Comm
     topic,
     ...args,
   ]);
-  return usageError(`the configs of a topic are changed by another tool:\n  ${command}`);
+  return usageError(hintText`the configs of a topic are changed by another tool:\n  [[${command}]]`);
 }
 
 export const tool = joptTool(SPEC, async (parsed, io) => {

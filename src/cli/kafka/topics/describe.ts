@@ -10,8 +10,9 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { displayWidth } from '../../terminal/table-width.ts';
-import { type Cell, loadChalk, printColoured, terminalTable } from '../../terminal/terminal.ts';
+import { wrappedLines } from '../../framework/message-layout.ts';
+import { plainTable } from '../../terminal/table-width.ts';
+import { loadChalk, printColoured } from '../../terminal/terminal.ts';
 import { printJson } from '../output/json-output.ts';
 import type { TopicsCommandLine } from './options.ts';
 
@@ -44,10 +45,10 @@ function overrides(topic: DescribedTopic): ConfigEntry[] {
   return topic.configs.filter(({ source }) => source !== ConfigSource.DEFAULT_CONFIG);
 }
 
-function topicLine(topic: DescribedTopic): string {
+function topicFields(topic: DescribedTopic): string[] {
   const { name, topicId, partitions } = topic.description;
   const first = topic.partitions[0];
-  const fields = [
+  return [
     `Topic: ${name}`,
     ...(topicId === ZERO_UUID ? [] : [`TopicId: ${topicId}`]),
     `PartitionCount: ${partitions.length}`,
@@ -56,13 +57,11 @@ function topicLine(topic: DescribedTopic): string {
       .map((config) => `${config.name}=${config.value}`)
       .join(',')}`,
   ];
-  return `${fields.join('\t')}\n`;
 }
 
-function partitionLine(topic: string, { info, reassignment }: DescribedPartition): string {
+function partitionFields({ info, reassignment }: DescribedPartition): string[] {
   const { eligibleLeaderReplicas, lastKnownElr } = info;
-  const fields = [
-    `Topic: ${topic}`,
+  return [
     `Partition: ${info.partition}`,
     `Leader: ${info.leader === null ? 'none' : info.leader.id}`,
     `Replicas: ${ids(info.replicas)}`,
@@ -76,7 +75,6 @@ function partitionLine(topic: string, { info, reassignment }: DescribedPartition
     `Elr: ${eligibleLeaderReplicas === undefined ? 'N/A' : ids(eligibleLeaderReplicas)}`,
     `LastKnownElr: ${lastKnownElr === undefined ? 'N/A' : ids(lastKnownElr)}`,
   ];
-  return `\t${fields.join('\t')}\n`;
 }
 
 /** The filter for options such as `--under-replicated-partitions`; undefined when none of them is set. */
@@ -171,29 +169,34 @@ interface SelectedTopic {
   readonly partitions: readonly DescribedPartition[];
 }
 
-async function asTable(selected: readonly SelectedTopic[], columns: number): Promise<string> {
+/** A label with its value; a line breaks only between two of them. */
+const FIELD = /\S+(?: \S+)*/g;
+
+/** Kafka's labels, which tutorials explain, aligned and within the window. */
+async function terminalText(selected: readonly SelectedTopic[], columns: number): Promise<string> {
   const chalk = await loadChalk();
-  let text = '';
-  for (const { topic, partitions } of selected.toSorted((a, b) =>
-    a.topic.description.name < b.topic.description.name ? -1 : 1,
-  )) {
-    const { name, topicId } = topic.description;
+  const sorted = selected.toSorted((a, b) => (a.topic.description.name < b.topic.description.name ? -1 : 1));
+  const blocks = sorted.map(({ topic, partitions }) => {
+    const [name = '', ...fields] = topicFields(topic).slice(0, -1).map(safeLine);
     const configs = overrides(topic).map((config) => safeLine(`${config.name}=${config.value}`));
-    const isNarrow = displayWidth(`${name}  (${topicId})`) > columns;
-    text += `${chalk.bold(safeLine(name))}${isNarrow ? '\n  ' : '  '}(${topicId})${configs.length === 0 ? '' : `\n  ${configs.join('\n  ')}`}\n`;
-    if (partitions.length === 0) continue;
-    const rows = partitions.map(({ info }): Cell[] => [
-      String(info.partition),
-      info.leader === null ? { text: 'none', colour: 'red' } : String(info.leader.id),
-      ids(info.replicas),
-      info.isr.length < info.replicas.length ? { text: ids(info.isr), colour: 'yellow' } : ids(info.isr),
-    ]);
-    text += await terminalTable(['Partition', 'Leader', 'Replicas', 'In sync'], rows, columns);
-  }
-  return text;
+    const rows = partitions.map((partition) =>
+      partitionFields(partition).filter((field) => !/Elr: (?:N\/A)?$/.test(field)),
+    );
+    const aligned = plainTable(rows).split('\n');
+    const lines = [
+      ...wrappedLines(fields.join('  '), columns - 2, FIELD),
+      ...(configs.length === 0 ? ['-'] : configs).map((config, i) => `${i === 0 ? 'Configs:' : '        '} ${config}`),
+      ...partitions.map(({ info: { leader, isr, replicas } }, i) => {
+        const line = wrappedLines(aligned[i] ?? '', columns - 4, FIELD).join('\n    ');
+        return leader === null ? chalk.red(line) : isr.length < replicas.length ? chalk.yellow(line) : line;
+      }),
+    ];
+    return `${chalk.bold(name)}\n${lines.map((line) => `  ${line}\n`).join('')}`;
+  });
+  return blocks.join('\n');
 }
 
-/** Prints topics for `--describe`: lines for a pipe, a table for a terminal, a document for JSON. */
+/** Prints topics for `--describe`: lines for a pipe, aligned for a terminal, a document for JSON. */
 export async function printDescriptions(
   { line, admin, io }: { readonly line: TopicsCommandLine; readonly admin: KafkaClient; readonly io: CommandContext },
   descriptions: readonly TopicDescription[],
@@ -215,11 +218,12 @@ export async function printDescriptions(
   } else if (io.terminal.stdout) {
     const found = filter === undefined ? selected : selected.filter(({ partitions }) => partitions.length > 0);
     const emptyMessage = filter === undefined ? 'There are no such topics.\n' : 'No partition matches.\n';
-    printColoured(io, found.length === 0 ? emptyMessage : await asTable(found, io.columns));
+    printColoured(io, found.length === 0 ? emptyMessage : await terminalText(found, io.columns));
   } else {
     for (const { topic, partitions } of selected) {
-      if (filter === undefined) io.stdout.write(topicLine(topic));
-      for (const partition of partitions) io.stdout.write(partitionLine(topic.description.name, partition));
+      if (filter === undefined) io.stdout.write(`${topicFields(topic).join('\t')}\n`);
+      for (const partition of partitions)
+        io.stdout.write(`\tTopic: ${topic.description.name}\t${partitionFields(partition).join('\t')}\n`);
     }
   }
 }

@@ -1,4 +1,6 @@
 /** Translates `kafka-topics create NAME` and `kafka-topics list` to Kafka's `--create` and `--list`. */
+
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { text } from '../../framework/tool-options/jopt.ts';
@@ -31,7 +33,9 @@ export function translateSubcommand(line: TokenizedCommandLine, io: CommandConte
     );
   if (names.length > (action === 'create' ? 1 : 0)) {
     const takes = action === 'create' ? 'one name' : 'no name';
-    throw usageError(`${action} takes ${takes} here, so nothing was done; ottla topics ${action} takes several`);
+    throw usageError(
+      hintText`${action} takes ${takes} here, so nothing was done; for several, use [[ottla topics ${action} NAME NAME]]`,
+    );
   }
   if (io.tool !== undefined) io.tool.hasOttlaSyntax = true;
   const otherOptions = options

@@ -6,6 +6,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
@@ -84,7 +85,7 @@ async function abortWarning(
     if (id === undefined) return undefined;
     return (
       `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
-      `To abort the whole transaction safely, run\n  ${suggestOnTarget(context.io, context.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
+      hintText`To abort the whole transaction safely, run\n  [[${suggestOnTarget(context.io, context.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}]]`
     );
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

@@ -9,8 +9,8 @@ import { type ExactInt64, toExactInt64 } from '../../../common/base/java/exact-i
 import { inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { comparePartitions, nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
+import { printMessage } from '../../framework/render.ts';
 import { paddedTable } from '../../java/padded-table.ts';
-import { wrapText } from '../../terminal/table-width.ts';
 import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
 import { terseError } from '../output/failures.ts';
@@ -62,7 +62,7 @@ async function printTable(
 
 /** Prints only at a terminal. Kafka's tool prints nothing. */
 function printSuccess({ io }: SubcommandContext, message: string): void {
-  if (io.terminal.stdout) io.stdout.write(`${message}\n`);
+  if (io.terminal.stdout) printMessage(io, `${message}\n`);
 }
 
 async function list(context: SubcommandContext): Promise<void> {
@@ -128,7 +128,7 @@ async function describe(context: SubcommandContext): Promise<void> {
     await writeTable(io, ['What', { title: 'Value', shorten: 'end' }], lines);
     // The partitions follow the table, because a cell would cut their list.
     const names = partitions.toSorted(comparePartitions).map(nameOfPartition);
-    io.stdout.write(`\n${wrapText(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);
+    printMessage(io, `\nPartitions: ${names.join(', ') || 'none'}\n`);
   } else await printTable(context, DESCRIBE_HEADERS, [row]);
 }
 

@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/examples.ts';
+import { printMessage } from '../../framework/render.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { warn } from '../../framework/warnings.ts';
 import { errorWithStackTrace, printFailure } from '../output/failures.ts';
@@ -52,7 +53,8 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   if (/^-|^(?:ls|get)$/.test(connect))
     throw usageError("the first argument must be ZooKeeper's address, such as localhost:2181");
   warn(io, "ottla runs no ZooKeeper; ls and get are answered from the cluster's metadata.");
-  if (!io.terminal.stdout) io.stdout.write(`Connecting to ${connect}\n${args.length === 0 ? WELCOME : ''}${CONNECTED}`);
+  if (!io.terminal.stdout)
+    printMessage(io, `Connecting to ${connect}\n${args.length === 0 ? WELCOME : ''}${CONNECTED}`);
   if (args.length === 0) return runLines(connect, io);
   return (await (await import('./shell.ts')).execute(connect, args, io)) ? 0 : 1;
 }

@@ -5,6 +5,7 @@ import { type AclScope, changeAcls } from '../../../admin/operations/change-acls
 import { type Acl, keyOfAcl, operationOption } from '../../../client/admin/security/acls.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { resourceText } from '../../acls/acl-table.ts';
 import { aclJson } from '../../acls/acl-text.ts';
 import { aclWarnings } from '../../acls/acl-warnings.ts';
@@ -109,7 +110,7 @@ async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope)
   const acls = selectAcls([...(await existingAcls(admin, scope, io)).values()], options, io);
   if (acls.length === 0) {
     if (options.ifExists || options.dryRun) return { json: [], text: 'No ACL matches.' };
-    const hint = `To list them: ${suggestOnTarget(io, 'ottla acls list', [])}`;
+    const hint = hintText`To list them: [[${suggestOnTarget(io, 'ottla acls list', [])}]]`;
     throw new CommandError('RESOURCE_NOT_FOUND', 'no ACL matches', { hint });
   }
   const matches = pluralize(acls.length, 'ACL');

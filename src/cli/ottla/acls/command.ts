@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
 import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
@@ -25,7 +26,12 @@ export const command = defineCommand({
   kafkaTools: { 'kafka-acls': ['list', 'add', 'remove', 'version', 'bootstrap-controller'] },
   configure: allowUnknownSubcommand,
   async run([word], options: AclOptions, io) {
-    rejectSubcommand(word, options, io, /^users?$/.test(word ?? '') ? 'Did you mean ottla users?' : undefined);
+    rejectSubcommand(
+      word,
+      options,
+      io,
+      /^users?$/.test(word ?? '') ? hintText`Did you mean [[ottla users]]?` : undefined,
+    );
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

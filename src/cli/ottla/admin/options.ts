@@ -25,7 +25,6 @@ export const CLUSTER_HINTS = {
 };
 export const ADMIN_HINTS = {
   ...CLUSTER_HINTS,
-  '-J -o': 'For JSON, use --json.',
   '-w --watch': 'It would repeat this change every second.',
 };
 

@@ -5,6 +5,7 @@ import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Target } from '../../framework/target-state.ts';
@@ -66,5 +67,5 @@ export function requireWritable({ admin }: AdminSession, change: string): void {
 /** The hint for a first argument that looks like a misspelt subcommand. */
 export function subcommandHint({ io, names: [first = ''], options }: AdminSession): string | undefined {
   const similar = options.subcommand === undefined ? similarWord(first, options.subcommands ?? []) : undefined;
-  return similar && `Did you mean ${io.name} ${similar}?`;
+  return similar && hintText`Did you mean [[${io.name} ${similar}]]?`;
 }

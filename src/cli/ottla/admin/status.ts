@@ -9,11 +9,11 @@ import type { Unavailable } from '../../../admin/inspect/unavailable.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
-import { wrappedLines } from '../../terminal/table-width.ts';
 import type { AdminSession } from './session.ts';
 
 const MAX_STATUS_NOTES = 5;
@@ -33,11 +33,8 @@ export async function observerFor({ admin, target, io, options }: AdminSession):
 /** The width for a table; a pipe has no limit. */
 export const widthOf = (io: CommandContext): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
-/** Formats a message with a trailing newline. On a terminal it is wrapped, because `--watch` truncates long lines. */
-export function paragraph(text: string, io: CommandContext): string {
-  const line = safeLine(text);
-  return `${io.terminal.stdout ? wrappedLines(line, io.columns).join('\n') : line}\n`;
-}
+/** A message as one line. */
+export const paragraph = (text: string): string => `${safeLine(text)}\n`;
 
 /** Describes the groups that have a problem, the worst first; empty when there is none. */
 export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext): string {
@@ -45,11 +42,11 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
   const relevant = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
   const problems = ['problem', 'warning'].flatMap((level) => relevant.filter(({ severity }) => severity === level));
   // `sentence` is the status message.
-  const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence, io));
+  const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence));
   const omittedCount = problems.length - lines.length;
   if (omittedCount > 0)
     lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
-  if (lines.length > 0) lines.push('Run "ottla doctor" for details and fixes.\n');
+  if (lines.length > 0) lines.push(hintText`Run "[[ottla doctor]]" for details and fixes.\n`);
   return lines.join('') + incompleteStatusNote(io);
 }
 
@@ -63,16 +60,13 @@ export function incompleteStatusNote(io: CommandContext): string {
   const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
   const timeoutNote =
     'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms, or the quota of this client.';
-  return (
-    (reason === undefined ? '' : paragraph(history, io)) + (observer?.hasTimedOut ? paragraph(timeoutNote, io) : '')
-  );
+  return (reason === undefined ? '' : paragraph(history)) + (observer?.hasTimedOut ? paragraph(timeoutNote) : '');
 }
 
 /** Reports which fields of topics or groups could not be read, one line per reason. */
 export function unavailableNotes<Field extends string>(
   items: readonly (readonly [name: string, unavailable: Unavailable<Field> | undefined])[],
   fieldLabels: Partial<Record<Field, string>>,
-  io: CommandContext,
 ): string {
   const lines = (Object.keys(fieldLabels) as Field[]).flatMap((field) => {
     const byReason = new Map<string, string[]>();
@@ -85,7 +79,7 @@ export function unavailableNotes<Field extends string>(
       ([reason, names]) => `Could not read ${fieldLabels[field]} of ${formatList(names, nameText)}: ${reason}.`,
     );
   });
-  return lines.map((line) => paragraph(line, io)).join('');
+  return lines.map((line) => paragraph(line)).join('');
 }
 
 /** A number in a table. An estimate has `~` before it. */
@@ -101,5 +95,5 @@ export function lagText({ lag, isLagPartial, isLagEstimate }: ConsumptionTotals)
 export function estimatesNote({ admin, io }: AdminSession): string {
   const text =
     '~ marks a count of offsets, which may include compacted or aborted records. --exact fetches the records to count them.';
-  return isMetadataOnly(admin) && io.terminal.stdout ? paragraph(text, io) : '';
+  return isMetadataOnly(admin) && io.terminal.stdout ? paragraph(text) : '';
 }

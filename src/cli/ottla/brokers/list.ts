@@ -1,6 +1,6 @@
 import { withPermissionHint } from '../../../admin/operations/outcome.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
+import { describeMetadataQuorum, type QuorumInfo } from '../../../client/admin/cluster/quorum.ts';
 import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
 import { hostAndPort } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
@@ -8,10 +8,11 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { warn } from '../../framework/warnings.ts';
-import { type Cell, terminalTable } from '../../terminal/terminal.ts';
+import { type NodeRow, nodeTable } from '../../terminal/node-table.ts';
+import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, formatOption } from '../admin/options.ts';
 import { type AdminSession, withSession } from '../admin/session.ts';
-import { paragraph, widthOf } from '../admin/status.ts';
+import { paragraph } from '../admin/status.ts';
 
 interface Broker {
   readonly id: number;
@@ -36,35 +37,42 @@ interface Broker {
  * The id of the active controller, or the reason why it is unknown. In KRaft, Metadata returns a random broker as the
  * controller (KIP-590), so that field is used only if the cluster does not support DescribeQuorum.
  */
-async function activeController({ admin, initialMetadata }: AdminSession): Promise<number | string> {
-  const quorum = await resultOf(describeMetadataQuorum(admin, { timeoutMs: initialMetadata.timeoutMs }));
+function activeController({ admin }: AdminSession, quorum: QuorumInfo | KafkaError): number | string {
   if (quorum instanceof KafkaError && quorum.errorName !== 'UNSUPPORTED_VERSION')
     return withPermissionHint(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
   const id = quorum instanceof KafkaError ? admin.metadata.controllerId : quorum.leaderId;
   return id < 0 ? 'none is elected' : id;
 }
 
-function rowOf({ id, address, rack, status, isController, leads, follows }: Broker): Cell[] {
+function pipedCells({ id, address, rack, status, isController, leads, follows }: Broker): string[] {
   return [
     String(id),
     address ?? 'unknown',
     rack ?? (address === null ? 'unknown' : '-'),
-    status === 'online' ? status : { text: status, colour: 'red' },
+    status,
     isController === null ? 'unknown' : isController ? 'yes' : 'no',
     String(leads ?? 'unknown'),
     String(follows ?? 'unknown'),
   ];
 }
 
+function nodeRow(broker: Broker, quorum: QuorumInfo | KafkaError): NodeRow {
+  const { id, status, isController } = broker;
+  const isVoter = !(quorum instanceof KafkaError) && quorum.voters.some(({ replicaId }) => replicaId === id);
+  const roles = isVoter || isController ? ['broker', 'controller'] : ['broker'];
+  return { ...broker, roles, isActiveController: isController, state: status === 'online' ? 'running' : status };
+}
+
 async function listBrokers(session: AdminSession) {
   const { admin, io, initialMetadata } = session;
   const online = admin.metadata.brokers;
-  const [controller, registered, isPartial, unresponsive] = await Promise.all([
-    activeController(session),
+  const [quorum, registered, isPartial, unresponsive] = await Promise.all([
+    resultOf(describeMetadataQuorum(admin, { timeoutMs: initialMetadata.timeoutMs })),
     ignoreKafkaError(describeCluster(admin, { includeFencedBrokers: true, timeoutMs: initialMetadata.timeoutMs })),
     aclsMayHideTopics(admin),
     initialMetadata.unresponsive,
   ]);
+  const controller = activeController(session, quorum);
   const nodes = new Map([...(registered?.nodes ?? []).map((node) => [node.id, node] as const), ...online]);
   const partitions = [...initialMetadata.topics.values()].flatMap((topic) => topic.partitions);
   const ids = [...new Set([...nodes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])].sort((a, b) => a - b);
@@ -96,8 +104,17 @@ async function listBrokers(session: AdminSession) {
   const head = ['ID', 'Address', 'Rack', 'Status', 'Controller', 'Leads', 'Follows'];
   return {
     json,
-    view: () => terminalTable(head, json.map(rowOf), widthOf(io)),
-    notes: () => notes.map((note) => paragraph(note, io)).join(''),
+    async view() {
+      if (!io.terminal.stdout) return terminalTable(head, json.map(pipedCells));
+      const table = await nodeTable(
+        json.map((broker) => nodeRow(broker, quorum)),
+        io.columns,
+      );
+      // A narrow window has no room for the roles.
+      const isDropped = json.some(({ isController }) => isController) && !table.includes('ROLES');
+      return isDropped ? `${table}The active controller is node ${controllerId}.\n` : table;
+    },
+    notes: () => notes.map((note) => paragraph(note)).join(''),
   };
 }
 

@@ -10,7 +10,7 @@ import { integerInRange } from '../../framework/options/values.ts';
 import { replacementHint } from '../../instances/resize-hints.ts';
 import { interruptible } from './interruption.ts';
 import { eventResult } from './print.ts';
-import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
+import { defineSubcommand, parseNodeId } from './subcommand.ts';
 
 export const addBroker = defineSubcommand({
   name: 'add-broker',
@@ -42,7 +42,7 @@ export const addBroker = defineSubcommand({
 export const removeBroker = defineSubcommand({
   name: 'remove-broker',
   summary: 'Reassign the replicas of a broker, and remove it',
-  arguments: NODE_ARGUMENT,
+  arguments: { '<node>': 'Node ID' },
   examples: { 'ottla cluster remove-broker 4': 'Decommission broker 4' },
   writes: true,
   allowsExecCluster: false,

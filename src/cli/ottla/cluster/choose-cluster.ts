@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { DEFAULT_CLUSTER, instanceLabel } from '../../../instances/instance.ts';
 import { directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
@@ -42,7 +43,7 @@ function wrongInstanceKindError(instance: LocalInstance): CommandError {
     cluster: ', which also take the names of its nodes',
     compose: ', or ottla compose for its services',
   };
-  const hint = `Use ottla start, stop, restart, status, logs or purge with ${name}${hintSuffix[kind]}.`;
+  const hint = hintText`Use ottla start, stop, restart, status, logs or purge with ${name}${hintSuffix[kind]}. For example: [[ottla status ${name}]]`;
   return usageError(`${instanceLabel(instance)} was not created by ottla cluster`, hint);
 }
 
@@ -68,7 +69,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
     return defaultDir;
   }
   if (effect === 'create' && preferred === undefined) {
-    const hint = `Name the one that you mean: ${commandFor(selected?.name ?? '')}, or ${commandFor(DEFAULT_CLUSTER)}`;
+    const hint = hintText`Name the one that you mean: [[${commandFor(selected?.name ?? '')}]], or [[${commandFor(DEFAULT_CLUSTER)}]]`;
     throw usageError(
       `cluster "${selected?.name}" is selected, but this command would create the default cluster`,
       hint,
@@ -93,7 +94,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   const unmanagedCluster = all.find(({ kind }) => kind === 'cluster');
   if (only === undefined && unmanagedCluster !== undefined) throw wrongInstanceKindError(unmanagedCluster);
   if (chosen !== undefined || only === undefined) return defaultDir;
-  const hint = `For ${instanceLabel(only)}, run: ${commandFor(only.name)}`;
+  const hint = hintText`For ${instanceLabel(only)}, run: [[${commandFor(only.name)}]]`;
   throw new CommandError('NOT_FOUND', `there is no cluster in ${safeLine(defaultDir)}`, { hint, outcome: 'refused' });
 }
 

@@ -1,6 +1,7 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 
-const didYouMean = (commandLine: string): string => `Did you mean ottla ${commandLine}?`;
+const didYouMean = (commandLine: string): string => hintText`Did you mean [[ottla ${commandLine}]]?`;
 
 export const command = defineCommand({
   name: 'cluster',
@@ -11,20 +12,12 @@ export const command = defineCommand({
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
   hints: {
-    'info describe metadata nodes brokers ps show':
-      'For the local cluster, run ottla cluster status. For any other, run ottla brokers -b HOST:PORT',
-    'health check': 'For the nodes and their replicas, run ottla cluster status. For problems, run ottla doctor',
     'create new run': didYouMean('cluster up'),
     'delete destroy remove rm reset': didYouMean('cluster purge'),
     ARGUMENT: 'To name a cluster, use --name NAME.',
-    ls: didYouMean('cluster list'),
     unpause: didYouMean('cluster resume'),
-    'config configs':
-      'To read, use ottla configs get --broker ID. To change the whole cluster, use ottla configs set NAME=VALUE --broker default',
-    logdirs: didYouMean('log-dirs --describe'),
+    'config configs': hintText`To read, use [[ottla configs get --broker ID]]. To change the whole cluster, use [[ottla configs set NAME=VALUE --broker default]]`,
     partitions: didYouMean('topics describe'),
-    'id cluster-id': didYouMean('kafka-cluster cluster-id'),
-    'list-endpoints': didYouMean('kafka-cluster list-endpoints'),
     unregister: didYouMean('kafka-cluster unregister'),
   },
   subcommands: [

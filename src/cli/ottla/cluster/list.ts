@@ -1,6 +1,7 @@
 import { dirname, sep } from 'node:path';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { defaultDirectory, homeDirectory } from '../../../common/base/system/files/user-directories.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { clusterEnvironment } from '../../../instances/context.ts';
 import { clustersOf } from '../../../instances/instance.ts';
 import { syncInstances } from '../../../instances/registry.ts';
@@ -43,10 +44,10 @@ export const list = defineCommand({
     // Scripts depend on the "no cluster" message. On a terminal it would be misleading next to the names of other
     // instances.
     if (json.length === 0 && (others.length === 0 || !io.terminal.stdout))
-      text.push('there is no cluster; start one with: ottla cluster start');
+      text.push(hintText`there is no cluster; start one with: [[ottla cluster start]]`);
     const hasNote =
       others.length > 0 && (io.terminal.stderr || (json.length === 0 && homeDirectory(io.env) !== undefined));
-    const note = `ottla ps also lists single brokers, and clusters in other directories: ${others.join(', ')}\n`;
+    const note = hintText`Single brokers, and clusters in other directories: ${others.join(', ')}. Run [[ottla ps]] for all instances.\n`;
     return { json, text, notes: () => (hasNote ? note : '') };
   },
 });

@@ -1,9 +1,11 @@
 import { diskProblemText, majorityOf, quorumText } from '../../../admin/inspect/problems/cluster-health.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine, safeText } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { ClientAccess } from '../../../instances/client-access.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
+import { instanceIn } from '../../../instances/registry.ts';
 import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import { countControllers } from '../../../local/cluster/faults/unavailable-nodes.ts';
@@ -12,8 +14,11 @@ import { clientSecurityOf } from '../../../local/cluster/security/access.ts';
 import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../local/cluster/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
+import { messageText } from '../../framework/render.ts';
 import { containersText } from '../../instances/container-access.ts';
-import { plainTable, shortenTo, type TableColumn, wrapText } from '../../terminal/table-width.ts';
+import { readyView } from '../../instances/ready-view.ts';
+import { type NodeRow, nodeTable, rolesText } from '../../terminal/node-table.ts';
+import { plainTable, shortenTo, type TableColumn } from '../../terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';
 
 export interface EventJson {
@@ -55,7 +60,7 @@ export function clientConfigText(cluster: Cluster): string {
   const clientAccess = clientAccessOf(cluster);
   return clientAccess === undefined
     ? ''
-    : `\nFor ottla's tools:\n  ${exportLine(clientAccess)}\n\n${otherClientsText(clientAccess)}\n`;
+    : hintText`\nFor ottla's tools:\n  [[${exportLine(clientAccess)}]]\n\n${otherClientsText(clientAccess)}\n`;
 }
 
 export type ReadyJson = ReturnType<typeof readyJson>;
@@ -81,7 +86,25 @@ export function readyJson(cluster: Cluster, containers = containerAddressesOf(cl
   };
 }
 
-export function readyText(cluster: Cluster, wasRunning: boolean): string {
+function terminalReadyText(cluster: Cluster, wasRunning: boolean, io: CommandContext): string {
+  const { spec, nodes, bootstrapServers, layout } = cluster;
+  const access = clientAccessOf(cluster);
+  const view = readyView(
+    {
+      servers: [['cluster', bootstrapServers]],
+      wasRunning,
+      name: instanceIn(layout.directory, io.env).name,
+      url: webUiUrlOf(spec, nodes),
+      security: access && securityText(access),
+      dataDir: layout.directory,
+    },
+    io.columns,
+  );
+  return view + messageText(io, containersText(containerAddressesOf(spec)));
+}
+
+export function readyText(cluster: Cluster, wasRunning: boolean, io: CommandContext): string {
+  if (io.terminal.stdout) return terminalReadyText(cluster, wasRunning, io);
   const count = cluster.nodes.filter((node) => node.port !== undefined).length;
   const state = wasRunning ? 'is running already' : 'ready';
   const details = `${state} on ${cluster.bootstrapServers} (data in ${safeLine(cluster.layout.directory)})`;
@@ -115,20 +138,39 @@ export function statusJson(status: ClusterStatus): StatusJson {
 }
 
 /** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
-function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): Cell {
+function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): string {
   const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
-  if (state !== 'running') return { text: `${state}${isolationText}`, colour: state === 'stopped' ? 'red' : 'yellow' };
-  const text = `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
-  return { text, colour: isFenced || diskTrouble ? 'yellow' : 'green' };
+  if (state !== 'running') return state + isolationText;
+  return `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
 }
 
-function row(status: NodeStatus): Cell[] {
-  const { node, pid = '-', metadataLag = '-', isActiveController } = status;
-  const roles = node.roles.map((role) => (role === 'controller' && isActiveController ? 'active controller' : role));
+function nodeRow(status: NodeStatus): NodeRow {
+  const { node, pid, metadataLag, isActiveController } = status;
+  const { id, roles, rack } = node;
   const address = `${node.host}:${node.port ?? node.controllerPort}`;
-  const partitions = [status.partitionsLed, status.partitionsFollowed, status.partitionsOutOfSync];
-  const counts = [...partitions.map((count) => (isBroker(node) ? count : '-')), metadataLag].map(String);
-  return [String(node.id), roles.join(', '), address, node.rack ?? '-', String(pid), stateOf(status), ...counts];
+  const counts = {
+    leads: status.partitionsLed,
+    follows: status.partitionsFollowed,
+    outOfSync: status.partitionsOutOfSync,
+  };
+  return {
+    id,
+    roles,
+    isActiveController,
+    address,
+    rack,
+    pid,
+    state: stateOf(status),
+    metadataLag,
+    ...(isBroker(node) && counts),
+  };
+}
+
+function pipedCells(row: NodeRow): string[] {
+  const { id, address, rack, pid, state, leads, follows, outOfSync, metadataLag } = row;
+  return [id, rolesText(row), address, rack, pid, state, leads, follows, outOfSync, metadataLag].map((cell) =>
+    String(cell ?? '-'),
+  );
 }
 
 /** A line for each running broker whose disk cannot store records. */
@@ -136,7 +178,7 @@ function diskLines({ nodes }: ClusterStatus): string {
   const problems = nodes.flatMap(({ node: { id }, state, diskTrouble }) =>
     state === 'running' && diskTrouble !== undefined ? diskProblemText(id, diskTrouble) : [],
   );
-  return problems.map((text) => `${text}; for details, run ottla doctor\n`).join('');
+  return problems.map((text) => hintText`${text}; for details, run [[ottla doctor]]\n`).join('');
 }
 
 function summary(status: ClusterStatus): string {
@@ -150,26 +192,27 @@ function summary(status: ClusterStatus): string {
   );
 }
 
-const COLUMNS: readonly (string | TableColumn)[] = [
+const PIPED_TITLES = [
   'Node',
-  { title: 'Roles', dropOrder: 5 },
+  'Roles',
   'Address',
-  { title: 'Rack', dropOrder: 1 },
-  { title: 'PID', dropOrder: 2 },
+  'Rack',
+  'PID',
   'State',
-  { title: 'Leads', dropOrder: 6 },
-  { title: 'Follows', dropOrder: 4 },
+  'Leads',
+  'Follows',
   'Out of sync',
-  { title: 'Metadata lag', dropOrder: 3 },
+  'Metadata lag',
 ];
 
 export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
-  const table = await tableText(COLUMNS, status.nodes.map(row), io);
+  const rows = status.nodes.map(nodeRow);
   const footer = summary(status) + diskLines(status);
-  if (!io.terminal.stdout) return table + footer;
+  if (!io.terminal.stdout) return (await tableText(PIPED_TITLES, rows.map(pipedCells), io)) + footer;
+  const table = await nodeTable(rows, io.columns);
   const counts = status.unaware.length + status.underReplicated + status.withoutLeader;
   const isHealthy = problemOf(status) === undefined && diskLines(status) === '' && counts === 0;
-  const wrappedFooter = wrapText(safeText(footer), io.columns);
+  const wrappedFooter = messageText(io, safeText(footer));
   return `${table}\n${isHealthy ? wrappedFooter : (await loadChalk()).yellow(wrappedFooter)}`;
 }
 
@@ -179,17 +222,17 @@ export async function liveText(status: ClusterStatus, cluster: Cluster, io: Comm
     clusterCommand(cluster.layout.directory, args.map(String), io.env);
   const problems = status.nodes.flatMap(({ node: { id }, state }) => {
     if (state === 'running') return [];
-    if (state === 'paused') return `node ${id} is paused; to resume it: ${command('resume', id)}`;
+    if (state === 'paused') return hintText`node ${id} is paused; to resume it: [[${command('resume', id)}]]`;
     const [exitReason = ''] = safeText(cluster.process(id).exitReason()).split('\n');
-    return `${shortenTo(`node ${id} ended: ${exitReason}`, io.columns, 'end')}\n  to start it again: ${command('start', id)}`;
+    return hintText`${shortenTo(`node ${id} ended: ${exitReason}`, io.columns, 'end')}\n  to start it again: [[${command('start', id)}]]`;
   });
   if (status.nodes.some(({ cutOffFrom }) => cutOffFrom.length > 0))
-    problems.push(`to end the network partition: ${command('heal')}`);
+    problems.push(hintText`to end the network partition: [[${command('heal')}]]`);
   const running = status.nodes.filter(({ state }) => state === 'running').map(({ node }) => node);
   const [, victim] = running.filter(isBroker);
-  const suggestion = victim === undefined ? [] : [`to see a failover, try: ${command('kill', victim.id)}`];
+  const suggestion = victim === undefined ? [] : [hintText`to see a failover, try: [[${command('kill', victim.id)}]]`];
   const lines = (problems.length > 0 ? problems : suggestion).map((line) => `${line}\n`);
-  return `${await statusTable(status, io)}${webUiText(cluster, running)}${lines.join('')}`;
+  return `${await statusTable(status, io)}${webUiText(cluster, running)}${messageText(io, lines.join(''))}`;
 }
 
 /** The message for a node that exited unexpectedly, with the last lines of its log. */

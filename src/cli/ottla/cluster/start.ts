@@ -1,5 +1,6 @@
 import { sleep } from '../../../common/base/clock.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
 import { restartInstance } from '../../../instances/lifecycle/start.ts';
 import { SHUTDOWN_WAIT_REASON, startCluster } from '../../../instances/lifecycle/start-cluster.ts';
@@ -37,7 +38,7 @@ type Flags = StartFlags & { readonly detach?: true };
 async function printReady(cluster: Cluster, wasRunning: boolean, io: CommandContext): Promise<undefined> {
   // Flush earlier notices first. Otherwise later stderr lines would be batched with them and precede the ready line.
   await sleep(io.clock, 0);
-  await printResult(io, { json: readyJson(cluster), view: () => readyText(cluster, wasRunning) });
+  await printResult(io, { json: readyJson(cluster), view: () => readyText(cluster, wasRunning, io) });
   if (io.output === 'text') io.stderr.write(clientConfigText(cluster));
 }
 
@@ -132,7 +133,9 @@ function checkSingleNodeOptions(flags: StartFlags, io: CommandContext): void {
   for (const [name, spec] of optionsAcceptedBy('cluster')) {
     if (flags[name] === undefined) continue;
     const flag = flagOf(spec).replace('--', flags[name] === false ? '--no-' : '--');
-    const extraHint = { faults: ', or use ottla fault add', users: ', and write --user NAME:PASSWORD' }[name as string];
+    const extraHint = { faults: hintText`, or use [[ottla fault add]]`, users: ', and write --user NAME:PASSWORD' }[
+      name as string
+    ];
     if (REJECTED_FOR_ONE_NODE.includes(name))
       throw usageError(`${flag} applies to the whole cluster`, `Leave out the node ID${extraHint ?? ''}.`);
     warn(io, `${flag} has no effect on one node; it applies when the whole cluster starts`);
@@ -152,7 +155,9 @@ async function restartNode(
   if (next !== undefined && 2 * stopped.length >= controllers.length) {
     const reason = `${stopped.length} of ${pluralize(controllers.length, 'controller')} ${plural(stopped.length, 'is', 'are')} stopped`;
     printNotes(io, `node ${id} waits for a quorum, because ${reason}.`);
-    io.stderr.write(`In another terminal, run: ${clusterCommand(directory, ['start', String(next.id)], io.env)}\n`);
+    io.stderr.write(
+      hintText`In another terminal, run: [[${clusterCommand(directory, ['start', String(next.id)], io.env)}]]\n`,
+    );
   }
   // Under `ottla exec` a failed seed is not resumed, because the tests have already seen the failure.
   if (isExecCluster) return restartByExec(io, id);

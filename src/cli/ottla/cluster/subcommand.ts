@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
 import { clusterEnvironment } from '../../../instances/context.ts';
 import { rethrowWithPortOwner } from '../../../instances/ports.ts';
@@ -10,6 +11,7 @@ import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { canPrompt, promptChoice } from '../../terminal/terminal.ts';
 import { type ClusterSelector, chooseCluster, type SelectedCluster } from './choose-cluster.ts';
 
 export interface ClusterContext extends SelectedCluster {
@@ -50,7 +52,13 @@ export function defineSubcommand<Options = object, Json = never>(
       ...(declaration.options?.(io) ?? []),
     ],
     async run(args, options, io) {
-      const { allowsExecCluster = args.length > 0 } = declaration;
+      const lacksNode = declaration.arguments === NODE_ARGUMENT && args.length === 0;
+      if (lacksNode && !(canPrompt(io) && io.output === 'text'))
+        throw usageError(
+          "missing required argument 'node'",
+          hintText`Run [[ottla cluster ${declaration.name} --help]] for examples.`,
+        );
+      const { allowsExecCluster = lacksNode || args.length > 0 } = declaration;
       const { name, dataDir } = options;
       const effect = declaration.effect?.(args, options) ?? 'change';
       // A stray argument may be a password, so hints repeat only node IDs.
@@ -61,15 +69,24 @@ export function defineSubcommand<Options = object, Json = never>(
       // itself.
       if (effect !== 'create') syncInstances(io.env);
       const open = (): Cluster => Cluster.open(selected.directory, environment);
+      const allArgs = lacksNode ? [await promptForNode(open(), declaration.name)] : args;
       return declaration
-        .run({ ...selected, io, environment, lifecycle: createLifecycleContext(io, io.name), open }, args, options)
+        .run({ ...selected, io, environment, lifecycle: createLifecycleContext(io, io.name), open }, allArgs, options)
         .catch((error: unknown) => rethrowWithPortOwner(error, allowsExecCluster, io.env))
         .finally(() => effect === 'change' && syncInstances(io.env));
     },
   };
 }
 
-export const NODE_ARGUMENT = { '<node>': 'Node ID' };
+export const NODE_ARGUMENT = { '[node]': 'Node ID; without it, a terminal prompts' };
+
+async function promptForNode(cluster: Cluster, subcommand: string): Promise<string> {
+  const choices = cluster.nodes.map(
+    ({ id, host, port, controllerPort }) => `${id}  ${host}:${port ?? controllerPort}  ${cluster.process(id).state()}`,
+  );
+  const chosen = await promptChoice(subcommand === 'logs' ? 'Node:' : `Node to ${subcommand}:`, choices);
+  return String(cluster.nodes[choices.indexOf(chosen)]?.id);
+}
 
 export function parseNodeId(text = ''): number {
   if (!/^\d+$/.test(text))

@@ -1,6 +1,7 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
@@ -116,7 +117,7 @@ export function startedNodes(context: ComposeContext, names: readonly string[]):
   if (nodes.length > 0) return nodes;
   const services = (context.file?.services ?? []).filter(({ name }) => names.includes(name));
   if (services.length === 0 || services.some((service) => ['broker', 'registry'].includes(serviceKindOf(service))))
-    throw new CommandError('INSTANCE_ERROR', 'no service was started', { hint: 'Run ottla compose up -d' });
+    throw new CommandError('INSTANCE_ERROR', 'no service was started', { hint: hintText`Run [[ottla compose up -d]]` });
   throw new CommandError('INSTANCE_ERROR', `${names.join(', ')}: not run by ottla, which runs only the Kafka brokers`);
 }
 

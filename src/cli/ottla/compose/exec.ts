@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { startCommand } from '../../../common/base/system/processes/user-command.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
 import { commandsOf } from '../../../local/compose/shell/shell.ts';
@@ -89,17 +90,17 @@ async function runCommand(
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   // A piped script is written for a container, and must not run on this machine.
   if (tool === undefined && !(isShell && io.terminal.stdin && io.terminal.stdout)) {
-    const hint = `${isShell ? 'A shell needs a terminal. ' : ''}Run one Kafka tool at a time: ottla compose exec ${shellWord(service)} ${example}`;
+    const hint = hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run one Kafka tool at a time: [[ottla compose exec ${shellWord(service)} ${example}]]`;
     throw usageError(`there is no container to run ${JSON.stringify(command.join(' '))} in`, hint);
   }
   if (tool?.name.endsWith('console-producer') && redirectsInput(command))
     throw usageError(
       'there is no container to run the pipe or redirection of this script in',
-      `Pipe from outside: seq 3 | ottla compose exec -T ${shellWord(service)} ${tool.name} ...`,
+      hintText`Pipe from outside: [[seq 3 | ottla compose exec -T ${shellWord(service)} ${tool.name} ...]]`,
     );
   const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
   if (running === undefined)
-    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: 'Run ottla compose up -d' });
+    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: hintText`Run [[ottla compose up -d]]` });
   const local = toHostAddress('localhost', clusters, service);
   const argv = splitOptions(tool?.args ?? []);
   const address = firstBrokerIn(argv);

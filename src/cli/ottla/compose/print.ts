@@ -1,7 +1,11 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { CONTAINER_HOST } from '../../../common/configs/container-listener.ts';
+import { webUiUrlOf } from '../../../local/cluster/layout.ts';
 import type { NodeState } from '../../../local/cluster/processes/node-process.ts';
+import type { CommandContext } from '../../framework/context.ts';
 import { LogTail, labelledLogs } from '../../instances/follow-logs.ts';
+import { readyView } from '../../instances/ready-view.ts';
 import { webUiText } from '../cluster/print.ts';
 import {
   allNodes,
@@ -20,17 +24,18 @@ function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
   return [port, ...extraPorts].flatMap((listenerPort) => (listenerPort === undefined ? [] : addressOf(listenerPort)));
 }
 
-function authenticationText(registry: ServedRegistry): string {
+function authenticationText(registry: ServedRegistry, io: CommandContext): string {
   const protocol = registryProtocol(registry);
   if (!protocol.startsWith('SASL')) return '';
   const example = `curl -u USER:PASSWORD${protocol === 'SASL_SSL' ? ' --cacert CA.pem' : ''} ${registryUrl(registry)}/subjects`;
-  return ` with the credentials of the ${protocol} listener of ${registry.broker.service} (${example})`;
+  const text = ` with the credentials of the ${protocol} listener of ${registry.broker.service}`;
+  return io.terminal.stdout ? hintText`${text}: [[${example}]]` : `${text} (${example})`;
 }
 
 /** One line for each running broker and each schema registry, with its addresses. */
-export function startedLines(projectCluster: ProjectCluster, wasRunning: boolean): string {
+export function startedLines(projectCluster: ProjectCluster, wasRunning: boolean, io: CommandContext): string {
   const state = wasRunning ? 'is running already' : 'ready';
-  const lines = [...projectCluster.serviceNames].flatMap(([id, service]) => {
+  const brokers = [...projectCluster.serviceNames].flatMap(([id, service]) => {
     const { inFile = [] } = projectCluster.metadata.addresses?.[service] ?? {};
     const { listeners = [] } = projectCluster.cluster.node(id);
     const addresses = addressesOf(projectCluster, id).map((address, i) => {
@@ -41,13 +46,20 @@ export function startedLines(projectCluster: ProjectCluster, wasRunning: boolean
     });
     if (addresses.length === 0) return [];
     const composeAddresses = inFile.length === 0 ? '' : ` (${inFile.join(', ')} in the file)`;
-    return [`${service} ${state} on ${addresses.join(', ')}${composeAddresses}`];
+    return [[service, addresses.join(', ') + composeAddresses] as const];
   });
   const registries = registriesOf(allNodes([projectCluster])).map(
-    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}${authenticationText(registry)}`,
+    (registry) => [registry.service, registryUrl(registry) + authenticationText(registry, io)] as const,
   );
-  const text = [...lines, ...registries].map((line) => `${safeLine(line)}\n`).join('');
-  return text + (lines.length > 0 ? webUiText(projectCluster.cluster) : '');
+  const servers = [...brokers, ...registries];
+  const { cluster, directory } = projectCluster;
+  if (io.terminal.stdout && servers.length > 0)
+    return readyView(
+      { servers, wasRunning, url: webUiUrlOf(cluster.spec, cluster.nodes), dataDir: directory },
+      io.columns,
+    );
+  const text = servers.map(([service, addresses]) => `${safeLine(`${service} ${state} on ${addresses}`)}\n`).join('');
+  return text + (brokers.length > 0 ? webUiText(projectCluster.cluster) : '');
 }
 
 /** A service in the output of `ps`. */

@@ -4,6 +4,7 @@ import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
@@ -214,8 +215,7 @@ export async function removeClusters(
       );
   }
   // Docker never deletes bind mounts and external volumes, not even with `down -v`.
-  const reason =
-    ', because the file keeps it outside of its own volumes; to delete it: ottla cluster purge --data-dir DIR';
+  const reason = hintText`, because the file keeps it outside of its own volumes; to delete it: [[ottla cluster purge --data-dir DIR]]`;
   const retainedText =
     retainedDirs.length > 0 &&
     `${retainedDataLabel} stays in ${retainedDirs.join(', ')}${removesVolumes ? reason : ''}`;

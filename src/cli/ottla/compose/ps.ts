@@ -1,11 +1,13 @@
 /** The subcommands that show projects, services and their addresses. */
 import { basename } from 'node:path';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { clusterStatus } from '../../../local/cluster/status.ts';
 import { registryPort } from '../../../local/compose/planning/schema-registry.ts';
 import { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { printResult } from '../../framework/render.ts';
+import { nodeTable } from '../../terminal/node-table.ts';
 import { type EventJson, eventResult, type StatusJson, statusJson, tableText } from '../cluster/print.ts';
 import { allNodes, type ComposeContext, nodesOf, registriesOf, startedNodes } from './context.ts';
 import { registryRow, type ServiceRow, serviceRow } from './print.ts';
@@ -34,7 +36,9 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
       const nodes = names.length === 0 ? allNodes(project.clusters()) : nodesOf(context, names);
       for (const { cluster } of new Set(nodes.map(({ projectCluster }) => projectCluster)))
         await printResult(io, { json: statusJson(await clusterStatus(cluster)) });
-      return nodes.length > 0 ? {} : eventResult('no service of this file was started; run: ottla compose up -d');
+      return nodes.length > 0
+        ? {}
+        : eventResult(hintText`no service of this file was started; run: [[ottla compose up -d]]`);
     }
     const registries = registriesOf(nodesOf(context, []), names);
     const json = [...nodesOf(context, names).map(serviceRow), ...registries.map(registryRow)];
@@ -44,7 +48,20 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
         json,
         text: [...new Set(json.flatMap(({ service, pid }) => (services ? service : (pid?.toString() ?? []))))],
       };
-    if (json.length === 0) return { json, text: 'no service of this file was started; run: ottla compose up -d' };
+    if (json.length === 0)
+      return { json, text: hintText`no service of this file was started; run: [[ottla compose up -d]]` };
+    if (io.terminal.stdout) {
+      const nodes = nodesOf(context, names).map(({ id, projectCluster }) => projectCluster.cluster.node(id));
+      const rows = json.map(({ node, service, state, addresses, pid }, i) => ({
+        id: node,
+        name: service,
+        state,
+        address: addresses.join(','),
+        roles: nodes[i]?.roles ?? ['schema registry'],
+        pid,
+      }));
+      return { json, view: () => nodeTable(rows, io.columns) };
+    }
     const rows = json.map(({ service, state, addresses }) => [service, state, addresses.join(', ') || 'controller']);
     return { json, view: () => tableText(['Service', 'State', 'Address'], rows, io) };
   },

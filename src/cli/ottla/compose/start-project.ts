@@ -7,6 +7,7 @@ import { isLocalhost } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
 import { checkNodes } from '../../../instances/lifecycle/cluster-nodes.ts';
 import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
@@ -28,7 +29,7 @@ import { selectServices } from '../../../local/compose/project/selection.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { CommandError } from '../../framework/error.ts';
-import { printResult } from '../../framework/render.ts';
+import { messageText, printResult } from '../../framework/render.ts';
 import { interruptible } from '../cluster/interruption.ts';
 import { printNotes, readyJson } from '../cluster/print.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
@@ -99,7 +100,10 @@ async function superviseInForeground({ io }: ComposeContext, clusters: readonly 
       running = nodes.filter(isRunning);
       if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
       for (const { service } of before.filter((node) => !running.includes(node)))
-        printNotes(io, `${service} has ended; ottla compose start ${shellWord(service)} starts it again`);
+        printNotes(
+          io,
+          hintText`${service} has ended; to start it again: [[ottla compose start ${shellWord(service)}]]`,
+        );
       if (running.length === 0) throw new CommandError('INSTANCE_ERROR', 'all brokers have stopped');
     }
   });
@@ -223,7 +227,7 @@ async function startAll(
     const containers = composeContainers(projectCluster, file, plan.skippedServices);
     const json = readyJson(projectCluster.cluster, containers?.addresses);
     const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
-    const view = (): string => startedLines(projectCluster, wasRunning) + (containers?.text ?? '');
+    const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, containers?.text ?? '');
     await printResult(io, options.start === false && !wasRunning ? { json, text } : { json, view });
   }
   if (topics.created.length > 0) await printResult(io, { text: `topics created: ${topics.created.join(', ')}` });
@@ -244,7 +248,7 @@ function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedC
       const name = basename(directory);
       const hint =
         name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
-      return `${data} and is not used; to open it, run down and then: ${hint}`;
+      return hintText`${data} and is not used; to open it, run down and then: [[${hint}]]`;
     }),
   ];
 }
@@ -281,7 +285,7 @@ async function startOne(
   const paused = running.filter((id) => !restarting.includes(id) && existing?.cluster.process(id).state() === 'paused');
   if (paused.length > 0) {
     const names = paused.map((id) => shellWord(existing?.serviceNames.get(id) ?? '')).join(' ');
-    const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
+    const hint = hintText`Resume them with: [[ottla compose unpause ${safeLine(names)}]]`;
     throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
   }
   const securityDowngradeFlags = [

@@ -7,6 +7,7 @@ import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
 import { validateConfigValue } from '../../../common/base/text/config-values.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { splitList } from '../../../common/base/text/lists.ts';
 import { isSecretProperty } from '../../../common/base/text/secret-names.ts';
 import { BROKER_TABLE, withoutListenerPrefix } from '../../../common/configs/config-tables.ts';
@@ -69,7 +70,7 @@ function resourceToChange(session: Session, subcommand: string): ConfigEntity {
   const suggestion = suggestOnTarget(io, `ottla configs ${subcommand}`, ['--topic', first, ...configArgs]);
   throw usageError(
     'the topic, broker or group is missing',
-    initialMetadata.topics.has(first) ? `For that topic: ${suggestion}` : RESOURCE_HINT,
+    initialMetadata.topics.has(first) ? hintText`For that topic: [[${suggestion}]]` : RESOURCE_HINT,
   );
 }
 

@@ -2,6 +2,7 @@ import { isPattern, wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { overrideSourceOf } from '../../../admin/operations/change-configs.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { explainConfigValue } from '../../../common/base/text/config-values.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
@@ -77,7 +78,7 @@ function selection(session: AdminSession<ConfigsCommandOptions>): { resource: Co
 async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
   const { io, options } = session;
   if (session.names.some((arg) => arg.includes('=')))
-    throw usageError('the name of a config has no =', `To change a config: ${io.name} set NAME=VALUE`);
+    throw usageError('the name of a config has no =', hintText`To change a config: [[${io.name} set NAME=VALUE]]`);
   const { resource, names } = selection(session);
   const entries = (await existingConfigs(session, resource)).toSorted(
     (a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1),
@@ -107,11 +108,11 @@ async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
     ...(isClusterDefault(resource) && io.terminal.stdout ? ['--broker ID shows all values that a broker uses.'] : []),
   ];
   // A value requested by name is not truncated.
-  const width = names.length > 0 && !names.some(isPattern) ? undefined : widthOf(io);
+  const width = io.terminal.stdout && names.length > 0 && !names.some(isPattern) ? Infinity : widthOf(io);
   return {
     json,
     view: () => (rows.length === 0 ? '' : terminalTable(head, rows, width)),
-    notes: () => notes.map((note) => paragraph(note, io)).join(''),
+    notes: () => notes.map((note) => paragraph(note)).join(''),
   };
 }
 

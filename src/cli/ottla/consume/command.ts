@@ -19,7 +19,12 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
   options: (io) => [
     option('-g, --group <group>', 'Join this consumer group, and commit offsets', notEmpty),
     option('-e, --exit', 'Exit after the last existing record'),
-    withAliases(option('-n, --max <n>', 'Exit after n records', integerInRange(1, Number.MAX_SAFE_INTEGER)), '--num'),
+    withAliases(
+      option('-n, --max <n>', 'Exit after n records', integerInRange(1, Number.MAX_SAFE_INTEGER)),
+      '--num',
+      '-c, --count',
+      '--max-messages',
+    ),
     option('-f, --format <pattern>', `Print each record as: ${TOKENS_TEXT}, \\n newline`, parseFormat),
     option('--full', 'Do not truncate large records on a terminal'),
     option('-t, --topic <topic>', 'Same as the argument; repeatable', collect),
@@ -59,9 +64,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
     ...CLIENT_HINTS,
     ...SCHEMA_HINTS,
     '--from-follower --follower --from-replica': 'To fetch from a follower, use --replica BROKER-ID or --rack NAME.',
-    '-c --max-messages --count': 'To exit after N records, use -n N.',
     '-G': 'To join a consumer group, use -g GROUP.',
-    '-J': 'For JSON, use --output json.',
     '-K': "To print keys, use -f '%k:%s\\n'.",
     '-H --header': 'To search for a header, use --where header:trace=abc.',
     '-q': 'It is not needed: in a pipe, ottla prints only records and warnings.',

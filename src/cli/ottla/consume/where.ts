@@ -4,10 +4,10 @@ import { type QueriedRecord, sizeOfHeaders, type TopicPartitionRef } from '../..
 import { parseQuery, type Query, QueryError } from '../../../admin/inspect/search/query.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { displayWidth } from '../../framework/display-width.ts';
 import { usageError } from '../../framework/error.ts';
 import { printNote } from '../../records/messages.ts';
 import type { DisplayRecord } from '../../records/record-source.ts';
-import { displayWidth } from '../../terminal/table-width.ts';
 
 export interface WhereFilter {
   readonly matches: (record: DisplayRecord) => boolean;

@@ -1,11 +1,12 @@
 import { findingsForDisplay } from '../../../admin/doctor/display.ts';
 import { groupsText } from '../../../admin/doctor/gaps.ts';
 import type { Diagnosis, Finding } from '../../../admin/doctor/types.ts';
-import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { wrappedLines } from '../../terminal/table-width.ts';
+import { wrappedLines } from '../../framework/message-layout.ts';
+import { messageText } from '../../framework/render.ts';
+import { suggestionText } from '../../targeting/suggested-command.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 
 const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Problem', warning: 'Warning', note: 'Note' };
@@ -19,14 +20,14 @@ export async function findingText(finding: Finding, io: CommandContext): Promise
   const chalk = await loadChalk();
   const isTerminal = io.terminal.stdout;
   const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
-  const indented = (text: string) => wrappedLines(safeLine(text), width).map((line) => INDENT + line);
+  // A pipe keeps its released line breaks.
+  const word = isTerminal ? undefined : /[^ ]+/g;
+  const indented = (text: string) => wrappedLines(safeLine(text), width, word).map((line) => INDENT + line);
   const lines = indented(sentence);
   if (evidence.length > 0) {
     lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));
   }
-  // A command stays on one line, so that it can be copied.
-  if (finding.command !== null) lines.push('', ...suggestionLines(finding).map((line) => INDENT + safeLine(line)));
-  return `${lines.join('\n')}\n`;
+  return `${lines.join('\n')}\n${finding.command === null ? '' : `\n${suggestionText(finding, io)}`}`;
 }
 
 const isSkippedCheck = ({ rule, severity }: Finding): boolean => severity === 'note' && rule.endsWith('not-examined');
@@ -39,12 +40,13 @@ export async function diagnosisText(diagnosis: Required<Diagnosis>, group: strin
   const { findings, checked, unchecked, headline, leftOutCount } = diagnosis;
   const chalk = await loadChalk();
   const bold = (text: string) => (io.terminal.stdout ? chalk.bold(text) : text);
-  const lines: string[] = [];
+  let text = '';
   for (const finding of findingsForDisplay(
     findings.filter((it) => !isSkippedCheck(it)),
     group !== undefined,
   ))
-    lines.push(`${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}`);
+    text += `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`;
+  const lines: string[] = [];
   const unknown = findings.flatMap(({ rule, about }) =>
     rule === 'group-unclear' && !group ? (about.group ?? []) : [],
   );
@@ -56,5 +58,5 @@ export async function diagnosisText(diagnosis: Required<Diagnosis>, group: strin
   lines.push(...findings.filter(isSkippedCheck).map(({ sentence }) => safeLine(sentence)));
   const more = `${formatCount(leftOutCount)} more ${plural(leftOutCount, 'problem or warning', 'problems or warnings')}`;
   if (leftOutCount > 0) lines.push(`Without --group and --topic, the doctor shows ${more}.`);
-  return lines.map((line) => `${line}\n`).join('');
+  return text + messageText(io, lines.map((line) => `${line}\n`).join(''));
 }

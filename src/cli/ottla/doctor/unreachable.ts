@@ -14,7 +14,7 @@ import { commandConfigExportLine } from '../../connection/security/local-setting
 import type { CommandContext } from '../../framework/context.ts';
 import { offlineNodeAt } from '../../instances/offline-nodes.ts';
 import { javaMessageOf } from '../../java/errors.ts';
-import { isListening, securityOptionsHint, serveCommand } from '../../targeting/local-broker.ts';
+import { isListening, securityOptionsHint, startCommandFor } from '../../targeting/local-broker.ts';
 import { type ConnectionRule, connectionProblemOf } from './connection-problems.ts';
 
 /** The doctor's attempt to connect. */
@@ -67,7 +67,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
     }
     const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
     const elsewhere = others.map(({ bootstrapServers }) => `another broker runs at ${bootstrapServers}`);
-    const command = connectsToLoopback(host) && others.length === 0 ? serveCommand(port) : null;
+    const command = connectsToLoopback(host) && others.length === 0 ? startCommandFor(port) : null;
     const evidence = command === null ? elsewhere : [securityOptionsHint(io.env) ?? []].flat();
     return nothingListens('the broker does not run', suggest('To start a broker', command), evidence);
   }

@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
@@ -37,7 +38,7 @@ export const command = defineCommand({
   configure: (parser) => parser.usage('[options] -- <command> [arguments]').passThroughOptions(),
   async run(args, options: StartFlags, io) {
     if (args.length === 0 && options.untilStdinEnds !== true)
-      throw usageError("missing required argument 'command'", 'For example: ottla exec -- npm test');
+      throw usageError("missing required argument 'command'", hintText`For example: [[ottla exec -- npm test]]`);
     if (args.length > 0 && options.untilStdinEnds === true) throw usageError('--until-stdin-ends takes no command');
     return { exitCode: await (await import('./execute.ts')).execute(args, options, io) };
   },

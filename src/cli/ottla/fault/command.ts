@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { ALLOW_CONTROL_HELP, TEST_API_WRITE } from '../test-api/options.ts';
 
@@ -13,9 +14,8 @@ export const command = defineCommand({
     'ottla fault remove --all': 'Remove all faults',
   },
   hints: {
-    'ls show': 'Did you mean ottla fault list?',
-    'create inject': 'Did you mean ottla fault add?',
-    'rm delete clear': 'Did you mean ottla fault remove?',
+    'create inject': hintText`Did you mean [[ottla fault add]]?`,
+    'rm delete clear': hintText`Did you mean [[ottla fault remove]]?`,
   },
   subcommands: [() => import('./subcommands.ts')],
 });

@@ -1,12 +1,12 @@
 import { nameText } from '../../../admin/inspect/format.ts';
 import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/group-overview.ts';
-import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
+import { messageText } from '../../framework/render.ts';
+import { suggestionText } from '../../targeting/suggested-command.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
 import { incompleteStatusNote, lagText, observerFor, paragraph, widthOf } from '../admin/status.ts';
@@ -30,7 +30,7 @@ export const describe = defineCommand({
       return {
         json: groups.map(groupOverviewJson),
         view,
-        notes: () => groupUnavailableNotes(groups, io) + incompleteStatusNote(io),
+        notes: () => groupUnavailableNotes(groups) + incompleteStatusNote(io),
       };
     }),
 });
@@ -57,12 +57,10 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
   const headline = `Group ${nameText(group)}: ${summary.join(', ')}`;
   // `sentence` is the status message.
-  const parts = [paragraph(headline, io) + (status === null ? '' : paragraph(status.sentence, io))];
+  const parts = [messageText(io, paragraph(headline) + (status === null ? '' : paragraph(status.sentence)))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
   if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))
-    parts[0] += suggestionLines(status)
-      .map((line) => `  ${safeLine(line)}\n`)
-      .join('');
+    parts[0] += suggestionText(status, io);
   const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
   const missed = MISSED_COLUMNS.filter(({ field }) => overview.records[field] > 0);
   const partitionRows = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>

@@ -2,6 +2,7 @@ import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../
 import { groupStateLabel } from '../../../admin/inspect/state-labels.ts';
 import { STATUS_LABELS } from '../../../admin/inspect/status/kinds.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -49,8 +50,9 @@ function statusCell({ status, state }: GroupOverview, io: CommandContext): Cell 
 
 async function rejectionNote(session: GroupsSession): Promise<string> {
   const [first, ...others] = (await rejectedGroups(session)).values();
-  const more = others.length === 0 ? '' : ` "ottla doctor" reports ${pluralize(others.length, 'more such group')}.`;
-  return first === undefined ? '' : paragraph(first + more, session.io);
+  const more =
+    others.length === 0 ? '' : hintText` For ${pluralize(others.length, 'more such group')}, run: [[ottla doctor]]`;
+  return first === undefined ? '' : paragraph(first + more);
 }
 
 async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnType<typeof groupOverviewJson>[]>> {
@@ -58,14 +60,16 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
   const listings = names.length === 0 ? session.listings : await requireGroups(session, names);
   const groups = await groupOverviews(admin, listings, initialMetadata, await observerFor(session));
   const incompleteNote =
-    incompleteReason === undefined ? '' : paragraph(`${incompleteReason}, so groups and numbers may be missing.`, io);
+    incompleteReason === undefined ? '' : paragraph(`${incompleteReason}, so groups and numbers may be missing.`);
   if (io.output === 'json') {
     io.stderr.write(incompleteNote + incompleteStatusNote(io));
     return { json: groups.map(groupOverviewJson) };
   }
   if (groups.length === 0 && incompleteReason === undefined) {
     const isLimited = await aclsMayHideTopics(admin);
-    const end = isLimited ? ', or none that you may see.' : ' yet. To create one: ottla consume TOPIC -g NAME';
+    const end = isLimited
+      ? ', or none that you may see.'
+      : hintText` yet. To create one: [[ottla consume TOPIC -g NAME]]`;
     io.stderr.write(`There are no groups${end}\n`);
   }
   const rows = groups.map((it) => {
@@ -78,7 +82,6 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
   const rejections = names.length === 0 && incompleteReason === undefined ? await rejectionNote(session) : '';
   return {
     view: () => (rows.length === 0 ? '' : terminalTable(COLUMNS, rows, widthOf(io))),
-    notes: () =>
-      incompleteNote + groupUnavailableNotes(groups, io) + estimates + statusNotes(statuses, io) + rejections,
+    notes: () => incompleteNote + groupUnavailableNotes(groups) + estimates + statusNotes(statuses, io) + rejections,
   };
 }

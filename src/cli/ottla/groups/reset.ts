@@ -12,6 +12,7 @@ import {
   readGroup,
 } from '../../../admin/operations/reset-plan.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { splitList } from '../../../common/base/text/lists.ts';
 import type { DefaultZone } from '../../../common/base/text/timestamps.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
@@ -89,7 +90,10 @@ function resetOptions({ clock }: CommandContext): (Option | Option[])[] {
     option('-y, --yes', 'Do not confirm; a script needs this or --dry-run'),
     // This is Kafka's option, so a time without a zone is UTC.
     storedAs('to', option('--to-datetime <time>', undefined, position('utc'))),
-    unsupportedOption('--to-file', 'For a CSV file, use: ottla groups --reset-offsets --group GROUP --from-file FILE'),
+    unsupportedOption(
+      '--to-file',
+      hintText`For a CSV file, use: [[ottla groups --reset-offsets --group GROUP --from-file FILE]]`,
+    ),
     [option('--to-earliest'), option('--to-latest'), ...groupOptions()],
     ['--execute', '--noconfirm'].map((flag) => option(flag).implies({ yes: true })),
     // Accepted for compatibility with other tools; they describe the default behaviour.
@@ -199,7 +203,7 @@ async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
     ...warnings,
     isDenied ? `This reset would be refused: ${rejection.message}.` : undefined,
   ]
-    .map((note) => (note === undefined ? '' : paragraph(note, io)))
+    .map((note) => (note === undefined ? '' : paragraph(note)))
     .join('');
   await printResult(io, { view: () => terminalTable(head, moves.map(previewRow), widthOf(io)), notes: () => notes });
   if (!options.dryRun && !options.yes && !canPrompt(io))

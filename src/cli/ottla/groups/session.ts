@@ -12,6 +12,7 @@ import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
@@ -63,7 +64,7 @@ export function rejectedGroups({ admin, io, listings }: GroupsSession): Promise<
 export async function requireGroups(
   session: GroupsSession,
   names: readonly string[],
-  fallbackHint = subcommandHint(session) ?? `Run ${session.io.name} for a list.`,
+  fallbackHint = subcommandHint(session) ?? hintText`Run [[${session.io.name}]] for a list.`,
 ): Promise<GroupListing[]> {
   const { admin, incompleteReason, listings, initialMetadata } = session;
   const byName = new Map(listings.map((listing) => [listing.groupId, listing]));
@@ -75,7 +76,7 @@ export async function requireGroups(
     const awaited = awaitedBrokers(initialMetadata.topics.get(OFFSETS_TOPIC)?.partitions ?? [], unresponsive);
     const cause = await explainUnavailableBrokers(admin, [...unresponsive, ...awaited]);
     const message = `${group} cannot be found now${cause === undefined ? `. ${incompleteReason}` : `, because ${cause}`}`;
-    throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, { hint: 'Run ottla doctor for details.' });
+    throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, { hint: hintText`Run [[ottla doctor]] for details.` });
   }
   const rejection = (await rejectedGroups(session)).get(missing);
   const similar = similarName(missing, byName.keys());
@@ -95,14 +96,14 @@ export async function selectGroups(
   subcommand: string,
 ): Promise<readonly string[]> {
   if (names.length > 0) return names;
-  if (!canPrompt(io)) throw usageError('the group is missing', `Name it: ${io.name} ${subcommand} NAME`);
+  if (!canPrompt(io)) throw usageError('the group is missing', hintText`Name it: [[${io.name} ${subcommand} NAME]]`);
   if (listings.length === 0) throw new CommandError('GROUP_ID_NOT_FOUND', `there is no group to ${subcommand}`);
   const existing = listings.map(({ groupId }) => groupId);
   return [await promptName(`Group to ${subcommand}:`, existing)];
 }
 
 /** Reports which fields of the groups could not be read. */
-export function groupUnavailableNotes(groups: readonly GroupOverview[], io: CommandContext): string {
+export function groupUnavailableNotes(groups: readonly GroupOverview[]): string {
   const reasons = groups.map(({ group, unavailable }) => [group, unavailable] as const);
-  return unavailableNotes(reasons, { members: 'the members', offsets: 'the offsets', lag: 'the whole lag' }, io);
+  return unavailableNotes(reasons, { members: 'the members', offsets: 'the offsets', lag: 'the whole lag' });
 }

@@ -1,4 +1,6 @@
 /** The group subcommands of rpk and kaf that ottla has elsewhere. Each fails with the command to use. */
+
+import { hintText } from '../../../common/base/text/hint.ts';
 import { openTarget } from '../../connection/ottla-session.ts';
 import { type CommandDeclaration, defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
@@ -17,7 +19,7 @@ function unsupported(name: string, purpose: string, command: string, exampleArgs
       await openTarget(io);
       throw usageError(
         `unknown command "${name}"`,
-        `${purpose}: ${suggestOnTarget(io, command, exampleArgs.split(' '))}`,
+        hintText`${purpose}: [[${suggestOnTarget(io, command, exampleArgs.split(' '))}]]`,
       );
     },
   });

@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange, tailCount } from '../../framework/options/values.ts';
@@ -18,6 +19,6 @@ export const command = defineCommand<LogOptions, LogLine>({
     'ottla logs shop -f': 'Follow the log of the instance named shop',
   },
   json: 'lines',
-  hints: { '--name': 'Give the name as an argument: ottla logs NAME' },
+  hints: { '--name': hintText`Give the name as an argument: [[ottla logs NAME]]` },
   run: async (names, options, io) => (await import('./logs.ts')).logs(names, options, io),
 });

@@ -4,6 +4,7 @@ import { InvalidArgumentError } from 'commander';
 import { attempt } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
@@ -30,7 +31,7 @@ function extraArgumentError(arg: string, io: CommandContext): CommandError {
   const isFile = arg === '-' || attempt(() => statSync(resolve(io.cwd, arg)).isFile());
   const hint = isFile
     ? `To send the file as one record, use --file ${shellWord(arg)}; to send its lines, use < FILE`
-    : 'To send a text, use echo TEXT | ottla produce TOPIC; to send a file as one record, use --file PATH';
+    : hintText`To send a text, use [[echo TEXT | ottla produce TOPIC]]; to send a file as one record, use --file PATH`;
   return usageError('too many arguments: expected one topic', safeLine(hint));
 }
 

@@ -1,6 +1,7 @@
 import { RecordFormatError } from '../../../client/record-json.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { printMessage } from '../../framework/render.ts';
 import { InteractiveLineReader } from '../../records/interactive-lines.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 import type { RecordSender } from './record-sender.ts';
@@ -17,7 +18,7 @@ export async function sendInteractive(sender: RecordSender): Promise<void> {
     const form = options.schema === undefined ? '' : ' is JSON and';
     // Warn before the first line is typed: one plain record is enough to break consumers that expect the schema.
     if (options.schema === undefined) await sender.suggestSchema(topic);
-    io.stdout.write(`Each line${form} becomes a record of ${topic} (${size}). Ctrl-D ends.\n`);
+    printMessage(io, `Each line${form} becomes a record of ${topic} (${size}). Ctrl-D ends.\n`);
   }
   // A warning that is still buffered would appear behind the prompt.
   await io.stderr.drained();

@@ -3,6 +3,7 @@ import { throwIfReadOnly } from '../../../client/read-only.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
 import type { TargetWithSettings } from '../../connection/ottla-session.ts';
@@ -37,7 +38,7 @@ function checkOptions(topic: string | undefined, options: ProduceOptions): void 
   if (options.hasOnlyFiles && message !== undefined && options.schemaFile === undefined)
     throw usageError('--message needs --schema or --schema-file');
   if (topic === undefined && typeof schema === 'string' && input === 'text')
-    throw usageError('missing topic', 'Put it before the options: ottla produce TOPIC --schema');
+    throw usageError('missing topic', hintText`Put it before the options: [[ottla produce TOPIC --schema]]`);
 }
 
 /** Describes the options that may not do what the user expects. */

@@ -11,6 +11,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { stripBom } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { isUnfinishedJson } from '../../../common/base/text/json-reader.ts';
 import { isImplausibleTimestamp, timestampUnitWarning } from '../../../common/base/text/time-units.ts';
 import { hasSchema, type KeyOrValue, mayHaveSchema } from '../../../schema-registry/serde/wire-format.ts';
@@ -204,7 +205,10 @@ export class RecordSender {
       isCreated = create !== undefined;
       this.hasCreatedTopic ||= isCreated;
       if (!isCreated && io.terminal.stderr)
-        deferHint(io, `To create it, add --create, or run: ${topicCommand('ottla topics create', topic, io)}`);
+        deferHint(
+          io,
+          hintText`To create it, add --create, or run: [[${topicCommand('ottla topics create', topic, io)}]]`,
+        );
     });
     // These requests are pipelined behind Metadata, so they add no round trip.
     this.producer.prefetchProducerId();
@@ -233,7 +237,8 @@ export class RecordSender {
       if (unitWarning !== undefined) this.warnOnce('unit', unitWarning);
     }
     const topic = this.topic ?? record.topic;
-    if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
+    if (topic === undefined)
+      throw new RecordFormatError(hintText`it names no topic; give one: [[ottla produce TOPIC]]`);
     const count = this.partitionCounts.get(topic);
     if (count === undefined || this.options.schema !== undefined || hadSchema(record))
       return this.#sendAsync(topic, record);

@@ -7,6 +7,7 @@ import { messageOf } from '../../../common/base/errors.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { isSecretProperty, quotedAddress } from '../../../common/base/text/secret-names.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { type Properties, propertiesText } from '../../../common/configs/properties.ts';
@@ -148,7 +149,7 @@ function checkNotAmended(
   const hasOthers = (options.commandProperty ?? options.schemaRegistry ?? options.readOnly) !== undefined;
   throw usageError(
     `the profile ${name} exists, and a new one needs -b HOST:PORT`,
-    `To change it and keep its settings${hasOthers ? ', add your other options to' : ''}: ${suggestion}`,
+    hintText`To change it and keep its settings${hasOthers ? ', add your other options to' : ''}: [[${suggestion}]]`,
   );
 }
 
@@ -201,6 +202,9 @@ function addProfile(name: string, options: AddOptions, io: CommandContext) {
   for (const warning of profileWarnings(layers, properties)) warn(io, safeLine(warning));
   const summary = profileSummary(name, io);
   const added = `Added the ${summary.readOnly ? 'read-only ' : ''}profile ${name} for ${address}, in ${path}.`;
-  const next = [`To try it: ottla topics --profile ${name}`, `To keep using it: ottla profile use ${name}`];
+  const next = [
+    hintText`To try it: [[ottla topics --profile ${name}]]`,
+    hintText`To keep using it: [[ottla profile use ${name}]]`,
+  ];
   return { json: summary, text: [added, ...(io.terminal.stdout ? next : [])] };
 }

@@ -1,13 +1,15 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { profileNames, savedProfile } from '../../../instances/profile-directory.ts';
 import { defineCommand } from '../../framework/declaration.ts';
+import { displayWidth } from '../../framework/display-width.ts';
+import { messageText } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { displayWidth } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { profileSummary, warnOfEnvOverride } from './profiles.ts';
 
 const COLUMNS = ['Name', 'Brokers', 'Security', 'Access', 'Schema registry'];
-const NO_PROFILES = 'There are no profiles. To create one: ottla profile add NAME -b HOST:PORT\n';
+const NO_PROFILES = hintText`There are no profiles. To create one: [[ottla profile add NAME -b HOST:PORT]]\n`;
 
 /** Formats a profile with one line per value, for a terminal too narrow for the table. */
 function sectionOf([, ...titles]: readonly string[], [name = '', ...values]: readonly string[]): string {
@@ -38,10 +40,11 @@ export const list = defineCommand({
       ...(hasTunnels ? [profile.connectTo?.join(', ') || '-'] : []),
     ]);
     const titles = hasTunnels ? [...COLUMNS, 'Tunnels'] : COLUMNS;
-    const wide = await terminalTable(titles, rows);
+    const wide = await terminalTable(titles, rows, io.terminal.stdout ? Infinity : undefined);
     const fits = !io.terminal.stdout || wide.split('\n').every((line) => displayWidth(line) <= io.columns);
     const table = fits ? wide : rows.map((row) => sectionOf(titles, row)).join('\n');
-    const inUse = current === null ? '' : `In use: ${safeLine(current)}. To use none: ottla profile use --none\n`;
-    return { view: () => (rows.length > 0 ? table : current === null ? NO_PROFILES : '') + inUse };
+    const inUse =
+      current === null ? '' : hintText`In use: ${safeLine(current)}. To use none: [[ottla profile use --none]]\n`;
+    return { view: () => (rows.length > 0 ? table + messageText(io, inUse) : messageText(io, inUse || NO_PROFILES)) };
   },
 });

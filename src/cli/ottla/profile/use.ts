@@ -1,6 +1,7 @@
 /** `ottla profile use` and `ottla profile remove`. Both change which cluster a command without an address gets. */
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import {
   profileDirectory,
   profileNames,
@@ -50,7 +51,8 @@ export const use = defineCommand({
     if (name === undefined) clearSelection(io);
     else nodeFileSystem.writeFileAtomically(savedProfilePath(makeProfileDirectory(io)), `${name}\n`, OWNER_ONLY);
     await warnOfEnvOverride(io);
-    const text = name === undefined ? NONE_IN_USE : `Commands now use ${name}. To go back: ottla profile use --none`;
+    const text =
+      name === undefined ? NONE_IN_USE : hintText`Commands now use ${name}. To go back: [[ottla profile use --none]]`;
     return { json: { current: name ?? null }, text };
   },
 });
@@ -66,7 +68,7 @@ export const remove = defineCommand({
     const names = profileNames(io.env);
     if (!names.includes(name)) {
       if (!clusterNamesOf(io.env).includes(name)) throw notFound(name, names);
-      const hint = `To delete its data: ottla purge ${name}`;
+      const hint = hintText`To delete its data: [[ottla purge ${name}]]`;
       throw new CommandError('NOT_FOUND', `${name} is a local instance, not a profile`, { hint });
     }
     const wasCurrent = savedProfile(io.env) === name;

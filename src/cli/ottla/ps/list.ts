@@ -4,6 +4,7 @@ import { packageVersion } from '../../../common/base/package-version.ts';
 import { DATA_DIR_FILES, diskUsageBytes } from '../../../common/base/system/files/safe-removal.ts';
 import { homeDirectory } from '../../../common/base/system/files/user-directories.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
@@ -90,15 +91,25 @@ function tableAtTerminal(rows: readonly Row[], io: CommandContext): Promise<stri
 
 /** The lines below the table about one instance. */
 function noticesOf(row: Row, io: CommandContext): string[] {
-  const { name, version, dataDir } = row;
-  const hint = row.startCommand === null ? 'Start it again to upgrade.' : `To upgrade: ottla restart ${name}`;
+  const { name, version } = row;
+  const hint =
+    row.startCommand === null ? 'Start it again to upgrade.' : hintText`To upgrade: [[ottla restart ${name}]]`;
   return [
     row.isSelected && io.terminal.stdout ? '* Selected: commands without an address use it.' : [],
-    row.isMissing
-      ? [`The data of ${name} is missing from ${dataDir}`, `  Restore it, or run: ottla purge ${name}`]
-      : [],
     row.isOlderVersion ? `${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}` : [],
   ].flat();
+}
+
+/** One notice for all instances whose data is gone. */
+function missingNotice(rows: readonly Row[]): string[] {
+  const missing = rows.filter(({ isMissing }) => isMissing);
+  const names = missing.map(({ name }) => name);
+  const place = missing.length === 1 ? ` from ${missing[0]?.dataDir}` : '';
+  return names.length === 0
+    ? []
+    : [
+        hintText`The data of ${names.join(', ')} is missing${place}. Restore it, or run: [[ottla purge ${names.join(' ')}]]`,
+      ];
 }
 
 export function list(io: CommandContext): CommandResult<Row[]> {
@@ -107,7 +118,7 @@ export function list(io: CommandContext): CommandResult<Row[]> {
   const selected = attempt(() => selectedProfile(io.env));
   const json = instances.map((instance) => rowOf(instance, selected));
   for (const text of corruptRecordWarnings(io.env)) warn(io, text);
-  if (json.length === 0) return { json, text: 'No local instances. Start a broker with: ottla start' };
+  if (json.length === 0) return { json, text: hintText`No local instances. Start a broker with: [[ottla start]]` };
   const head = COLUMNS.map(({ title }) => title);
   return {
     json,
@@ -115,6 +126,7 @@ export function list(io: CommandContext): CommandResult<Row[]> {
     notes: () =>
       json
         .flatMap((row) => noticesOf(row, io))
+        .concat(missingNotice(json))
         .map((line) => `${safeLine(line)}\n`)
         .join(''),
   };

@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import type { RemovedEvent } from './purge.ts';
@@ -14,6 +15,6 @@ export const command = defineCommand<{ readonly yes?: true }, RemovedEvent>({
   },
   writes: true,
   json: 'lines',
-  hints: { '--name': 'Give the name as an argument: ottla purge NAME' },
+  hints: { '--name': hintText`Give the name as an argument: [[ottla purge NAME]]` },
   run: async (names, { yes }, io) => (await import('./purge.ts')).purge(names, yes === true, io),
 });

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { instanceLabel } from '../../../instances/instance.ts';
+import { instanceLabel, kindAndName } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { savedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
@@ -31,10 +32,10 @@ async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<Co
       ? [`its directory ${safeLine(instance.directory)} is missing, so no data was deleted there`]
       : [];
   const text = [
-    `Removed ${instanceLabel(instance)}`,
+    `Removed ${io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance)}`,
     ...missing,
     ...(attempt(() => savedProfile(io.env)) === name
-      ? ['its name is still selected, until you run "ottla profile use --none"']
+      ? [hintText`its name is still selected, until you run "[[ottla profile use --none]]"`]
       : []),
     ...retained.flatMap(([path, files]) => remainingFilesMessage(path, files) ?? []),
   ];
@@ -50,13 +51,15 @@ export async function purge(names: readonly string[], yes: boolean, io: CommandC
   );
   if (chosen.length === 0) throw noInstanceError();
   // A script whose variable for the name is empty must not remove whatever is there.
-  if (names.length === 0 && yes) throw usageError('--yes needs a name', `Run ${io.name} ${chosen[0]?.name} --yes`);
+  if (names.length === 0 && yes)
+    throw usageError('--yes needs a name', hintText`Run [[${io.name} ${chosen[0]?.name} --yes]]`);
   if (yes) return forEachInstance(chosen, io, purgeOne);
   const texts = chosen.map(
     (instance) =>
       `${instanceLabel(instance)}${instance.isMissing ? ', whose data is missing from' : ' with all its data in'} ${instance.dataDirs.join(', ')}`,
   );
-  const description = safeLine(texts.join(', and '));
+  const count = chosen.length > 1 ? `${chosen.length} instances: ` : '';
+  const description = count + safeLine(texts.join(', and '));
   if (!canPrompt(io)) throw usageError(`this removes ${description}`, 'Confirm with --yes.');
   await confirmDeletion(
     io,

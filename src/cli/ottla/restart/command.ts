@@ -1,6 +1,13 @@
+import { hintText } from '../../../common/base/text/hint.ts';
+import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
+
+const START_FLAGS = START_OPTIONS.map(([, spec]) => flagOf(spec)).flatMap((flag) => [
+  flag,
+  flag.replace('--', '--no-'),
+]);
 
 export const command = defineCommand<{ readonly yes?: true }, StartedEvent>({
   name: 'restart',
@@ -14,8 +21,9 @@ export const command = defineCommand<{ readonly yes?: true }, StartedEvent>({
   },
   json: 'lines',
   hints: {
-    '--name': 'Give the name as an argument: ottla restart NAME',
-    '--override --port --user --tls': 'To change options, run ottla stop NAME, and give them to ottla start NAME.',
+    '--name': hintText`Give the name as an argument: [[ottla restart NAME]]`,
+    [START_FLAGS.join(' ')]:
+      hintText`A restart keeps the options. To change them, run: [[ottla stop NAME && ottla start NAME OPTIONS]]`,
   },
   run: async (names, { yes }, io) => (await import('./restart.ts')).restart(names, yes === true, io),
 });

@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
@@ -5,14 +6,13 @@ import { type RegistryUrlOptions, registryOptions } from './options.ts';
 
 const HINTS = {
   ...ADMIN_HINTS,
-  'subject subjects': 'To list the subjects, run ottla schemas list',
+  'subject subjects': hintText`To list the subjects, run [[ottla schemas list]]`,
   'compatibility-level compatibility config mode':
     "Set it with the registry's REST API: PUT /config/SUBJECT or /mode/SUBJECT.",
-  'references --references --reference':
-    'Imported files are registered as references; --import-path names their directory. ottla schemas get SUBJECT --json lists them.',
+  'references --references --reference': hintText`Imported files are registered as references; --import-path names their directory. To list them: [[ottla schemas get SUBJECT --json]]`,
   '--registry --url --registry-url --schema-registry-url': 'To name a registry, use --schema-registry URL.',
-  '--subject --file --schema-file': 'The subject and the file are arguments: ottla schemas create SUBJECT FILE',
-  '--id': 'Name the subject, and its version with --version N. ottla schemas list shows the latest ids.',
+  '--subject --file --schema-file': hintText`The subject and the file are arguments: [[ottla schemas create SUBJECT FILE]]`,
+  '--id': hintText`Name the subject, and its version with --version N. Run [[ottla schemas list]] for the latest ids.`,
   '--print-schema': 'The schema is printed without an option.',
   '--hard --force': 'For a permanent deletion, use --permanent.',
 };
@@ -38,7 +38,8 @@ export const command = defineCommand({
   async run([arg], options: RegistryUrlOptions, io) {
     if (arg === undefined) return (await import('./read.ts')).list.run?.([], options, io);
     const hint =
-      hintFor(HINTS, arg) ?? (/[-.]/.test(arg) ? 'To print a schema, use ottla schemas get SUBJECT' : undefined);
+      hintFor(HINTS, arg) ??
+      (/[-.]/.test(arg) ? hintText`To print a schema, use [[ottla schemas get SUBJECT]]` : undefined);
     throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], hint);
   },
 });

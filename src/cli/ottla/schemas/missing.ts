@@ -1,6 +1,7 @@
 import { formatList } from '../../../admin/inspect/format.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { ignoreNotFound, type SubjectsClient } from '../../../schema-registry/subjects/subjects-client.ts';
 import { CommandError } from '../../framework/error.ts';
 
@@ -28,6 +29,6 @@ export async function missingError(
   const similar = await similarSubject(client, subject);
   return notFound(
     `there is no subject ${subject}`,
-    similar ? `Did you mean ${similar}?` : 'Run ottla schemas for a list.',
+    similar ? `Did you mean ${similar}?` : hintText`Run [[ottla schemas]] for a list.`,
   );
 }

@@ -1,6 +1,7 @@
 import { formatList } from '../../../admin/inspect/format.ts';
 import { isPattern, wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { RegistryError } from '../../../schema-registry/errors.ts';
 import { tryParseJson } from '../../../schema-registry/formats/json-text.ts';
 import {
@@ -33,7 +34,7 @@ interface SubjectRow {
   readonly error?: string;
 }
 
-const NO_SUBJECTS = 'There are no subjects. To register a schema: ottla schemas create SUBJECT FILE\n';
+const NO_SUBJECTS = hintText`There are no subjects. To register a schema: [[ottla schemas create SUBJECT FILE]]\n`;
 /** The width at which a schema in JSON is wrapped, also in a pipe. */
 const SCHEMA_COLUMNS = 100;
 

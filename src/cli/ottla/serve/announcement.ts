@@ -1,11 +1,14 @@
 import { basename, dirname } from 'node:path';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { ReadyEvent, StartupInfo } from '../../../instances/startup-info.ts';
 import { commandName } from '../../../local/cluster/processes/command-name.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { messageText } from '../../framework/render.ts';
+import { readyView } from '../../instances/ready-view.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
 import { findTarget } from '../../targeting/target.ts';
 
@@ -39,7 +42,7 @@ async function exampleCommands(
     `${ottla} produce${server} first-topic`,
     `${ottla} consume${server} first-topic`,
   ]
-    .map((line) => `  ${line}\n`)
+    .map((line) => hintText`  [[${line}]]\n`)
     .join('');
 }
 
@@ -101,8 +104,30 @@ export async function startupInfoOf(
   };
 }
 
-/** The lines on stdout about a broker that runs. */
-export function readyText({ ready, clientAccess, details = '' }: StartupInfo, subject: string): string {
+function terminalReadyText(
+  { ready, clientAccess, details = '' }: StartupInfo,
+  subject: string,
+  io: CommandContext,
+): string {
+  const { bootstrapServers, name, url, registryUrl, dataDir, wasRunning = false } = ready;
+  const fields = { name, url, registry: registryUrl, security: clientAccess && securityText(clientAccess), dataDir };
+  const shown = [`ottla: web UI on ${url}`, `ottla: schema registry on ${registryUrl}`];
+  const others = details.split('\n').filter((line) => !shown.includes(line));
+  return (
+    readyView({ servers: [[subject, bootstrapServers]], wasRunning, ...fields }, io.columns) +
+    messageText(io, others.join('\n'))
+  );
+}
+
+/** Prints the lines on stdout about a broker that runs. */
+export function printReady(info: StartupInfo, subject: string, io: CommandContext): void {
+  const piped = pipedReadyText(info, `${subject} ${info.ready.wasRunning ? 'is already running' : 'ready'}`);
+  const text = io.terminal.stdout ? terminalReadyText(info, subject, io) : piped;
+  if (io.stdout.writeAndLog) io.stdout.writeAndLog(text, piped);
+  else io.stdout.write(text);
+}
+
+function pipedReadyText({ ready, clientAccess, details = '' }: StartupInfo, subject: string): string {
   const securitySummary = clientAccess === undefined ? '' : `ottla: ${securityText(clientAccess)}\n`;
   return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${safeLine(ready.dataDir)})\n${securitySummary}${details}`;
 }
@@ -127,12 +152,12 @@ export async function announce(
     return;
   }
   if (isZooKeeper === true) {
-    io.stdout.write(readyText(startupInfo, `${ZOOKEEPER_REPLACEMENT_TEXT} ready`));
+    printReady(startupInfo, ZOOKEEPER_REPLACEMENT_TEXT, io);
     await io.stdout.drained();
     io.stderr.write(`${ZOOKEEPER_NOTE}\n${lastLine.replace('the broker', 'the controller')}\n`);
     return;
   }
-  io.stdout.write(readyText(startupInfo, `broker ${ready.nodeId} ready`));
+  printReady(startupInfo, `broker ${ready.nodeId}`, io);
   if (wrongAddress !== undefined) {
     await io.stdout.drained();
     io.stderr.write(`ottla: ${wrongAddress}\n\n${lastLine}\n`);
@@ -148,7 +173,7 @@ export async function announce(
   const lines =
     clientAccess === undefined
       ? commands
-      : `  ${exportLine(clientAccess)}\n${commands}\n${otherClientsText(clientAccess)}`;
+      : hintText`  [[${exportLine(clientAccess)}]]\n${commands}\n${otherClientsText(clientAccess)}`;
   const settingsNote =
     settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
   // The ready lines must be out before stderr continues them.

@@ -68,6 +68,10 @@ export class BrokerLog {
         this.append(data);
         output.write(data);
       },
+      writeAndLog: (text, logText) => {
+        this.append(logText);
+        output.write(text);
+      },
       drained: () => output.drained(),
       get needsDrain() {
         return output.needsDrain;

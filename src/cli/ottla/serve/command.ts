@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { ReadyEvent } from '../../../instances/startup-info.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -30,7 +31,7 @@ other options.`,
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
-    '--brokers': 'For several brokers, use ottla start --brokers N, or ottla cluster up --brokers N',
+    '--brokers': hintText`For several brokers, use [[ottla start --brokers N]], or [[ottla cluster up --brokers N]]`,
     ARGUMENT: 'To name a broker, use --name NAME. For a properties file, use --config FILE.',
   },
   run: async (_args, options, io) => ({ exitCode: await (await import('./start.ts')).start(options, io) }),

@@ -4,6 +4,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { FileInUseError } from '../../../common/base/system/files/file-lock.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../../common/base/system/files/temporary-directory.ts';
 import { bindFailureReason } from '../../../common/base/system/listen.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -57,7 +58,8 @@ export async function brokerError(error: unknown, options: ServeOptions, io: Com
   // Before a temporary directory is created, its parent is searched for abandoned ones.
   if (syscall === 'mkdtemp' || path === tmpdir()) return temporaryDirectoryError(error);
   // The conflicting broker may be running unnoticed in the background.
-  const psHint = io.terminal.stderr && runningNodes(io.env).length > 0 ? ' ottla ps lists the running brokers.' : '';
+  const psHint =
+    io.terminal.stderr && runningNodes(io.env).length > 0 ? hintText` Run [[ottla ps]] for the running brokers.` : '';
   const portInUse = await portError(error, options, io);
   if (portInUse !== undefined) return portInUse;
   if (cause instanceof FileInUseError)

@@ -114,7 +114,7 @@ export class LocalNodeRegistration {
     if (isWritten && !this.#options.ephemeral) unregisterMissing(record.name, env);
     if (!isWritten && findInstanceRecord(record.directory, env) !== undefined)
       this.#log.report(
-        `cannot write ${recordPath(record.directory, env)}, so "ottla start ${record.name}" will repeat earlier options`,
+        `cannot write ${recordPath(record.directory, env)}, so the next start of ${record.name} will repeat earlier options`,
       );
   }
 

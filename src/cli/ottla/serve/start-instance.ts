@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { InstanceError } from '../../../instances/error.ts';
 import type { BrokerPlan } from '../../../instances/lifecycle/broker-plan.ts';
 import { launchUnlessRunning, startBroker } from '../../../instances/lifecycle/start-broker.ts';
@@ -6,7 +7,7 @@ import { commandName } from '../../../local/cluster/processes/command-name.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { ioWith } from '../../framework/context.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { announce, readyText } from './announcement.ts';
+import { announce, printReady } from './announcement.ts';
 /** `ottla serve` with `--name` or `--detach`. Returns the exit code. */
 export async function startAsInstance(options: ServeOptions, io: CommandContext): Promise<number> {
   const inForeground = async (
@@ -33,9 +34,9 @@ export async function startAsInstance(options: ServeOptions, io: CommandContext)
       announcement,
       { ...options, isZooKeeper },
       io,
-      `Running in the background. "${commandFor('stop')}" stops it, and "${commandFor('logs')}" shows its log.`,
+      hintText`Running in the background. To stop it, run "[[${commandFor('stop')}]]". For its log, run "[[${commandFor('logs')}]]".`,
     );
   else if (io.output === 'json') io.stdout.write(`${JSON.stringify(announcement.ready)}\n`);
-  else io.stdout.write(readyText(announcement, `broker "${name}" is already running`));
+  else printReady(announcement, `broker ${io.terminal.stdout ? announcement.ready.nodeId : `"${name}"`}`, io);
   return 0;
 }

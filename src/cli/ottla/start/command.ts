@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
@@ -29,7 +30,7 @@ ottla serve -d --name NAME.`,
   hints: {
     '-p': 'Did you mean --port?',
     '--nodes -n': 'Did you mean --brokers?',
-    '--all -a': 'Name the instances; ottla ps lists them.',
+    '--all -a': hintText`Name the instances. Run [[ottla ps]] for a list.`,
   },
   run: async (names, options, io) => (await import('./start.ts')).start(names, options, io),
 });

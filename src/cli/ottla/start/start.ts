@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import {
@@ -53,7 +54,7 @@ async function startOne(
   if (flag !== undefined && kind !== 'broker') {
     const hint =
       kind === 'compose'
-        ? 'Edit its compose file, and run: ottla compose up -d'
+        ? hintText`Edit its compose file, and run: [[ottla compose up -d]]`
         : 'Edit the properties files of its nodes.';
     throw usageError(`${flag} is for a single broker, and not for ${instanceLabel(instance)}`, hint);
   }
@@ -71,7 +72,10 @@ async function startManagedCluster(
   const { dataDir, ...others } = flags;
   const flag = firstUnsupportedFlag('cluster', others);
   if (flag !== undefined)
-    throw usageError(`${flag} is for a single broker, and not for a cluster`, 'See ottla cluster up --help');
+    throw usageError(
+      `${flag} is for a single broker, and not for a cluster`,
+      hintText`See [[ottla cluster up --help]]`,
+    );
   const context = createLifecycleContext(io);
   const directory =
     name === undefined && dataDir
@@ -91,13 +95,15 @@ async function startManagedCluster(
 function creationHint(name: string, { env }: CommandContext): string | undefined {
   const [corruptRecordWarning] = corruptRecordWarnings(env);
   if (corruptRecordWarning !== undefined) return corruptRecordWarning;
-  if (name === DEFAULT_CLUSTER) return 'To create it, run: ottla cluster up -d';
+  if (name === DEFAULT_CLUSTER) return hintText`To create it, run: [[ottla cluster up -d]]`;
   if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
   if (/\.properties$/.test(name))
-    return `For a properties file, run: ${suggestedCommand('ottla serve -d --config', [name])}`;
+    return hintText`For a properties file, run: [[${suggestedCommand('ottla serve -d --config', [name])}]]`;
   if (/\.ya?ml$/.test(name))
-    return `For a compose file, run: ${suggestedCommand('ottla compose -f', [name, 'up', '-d'])}`;
-  return INSTANCE_NAME.test(name) ? `To create a broker with this name, run: ottla serve -d --name ${name}` : undefined;
+    return hintText`For a compose file, run: [[${suggestedCommand('ottla compose -f', [name, 'up', '-d'])}]]`;
+  return INSTANCE_NAME.test(name)
+    ? hintText`To create a broker with this name, run: [[ottla serve -d --name ${name}]]`
+    : undefined;
 }
 
 export async function start(

@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 
@@ -13,6 +14,6 @@ export const command = defineCommand<object, InstanceStatus>({
   exitCodes: { 0: 'At least one node runs', 1: 'The instance does not exist', 3: 'The instance is stopped' },
   json: 'document',
   watch: true,
-  hints: { '--name': 'Give the name as an argument: ottla status NAME' },
+  hints: { '--name': hintText`Give the name as an argument: [[ottla status NAME]]` },
   run: async (names, _options, io) => (await import('./status.ts')).status(names, io),
 });

@@ -1,12 +1,13 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
+import { nodeTable } from '../../terminal/node-table.ts';
 import { plainTable } from '../../terminal/table-width.ts';
-import { terminalTable } from '../../terminal/terminal.ts';
 
 /** The exit code of `systemctl status` and of init scripts for a service that does not run. */
 const STOPPED_EXIT_CODE = 3;
@@ -28,16 +29,18 @@ function summaryLines(status: InstanceStatus): string[] {
   return Object.entries(fields).flatMap(([label, value]) => (value ? `${`${label}:`.padEnd(13)}${value}` : []));
 }
 
-async function nodeTable({ kind, nodes }: InstanceStatus, io: CommandContext): Promise<string> {
+async function nodesText({ kind, nodes }: InstanceStatus, io: CommandContext): Promise<string> {
   if (nodes.length === 0) return '';
   const hasNames = kind !== 'broker' && nodes.some(({ name }) => name !== null);
+  if (io.terminal.stdout)
+    return `\n${await nodeTable(hasNames ? nodes : nodes.map((node) => ({ ...node, name: null })), io.columns)}`;
   const head = ['NODE', ...(hasNames ? ['NAME'] : []), 'ROLES', 'STATE', 'ADDRESS', 'PID'];
   const rows = nodes.map(({ id, name, roles, state, address, pid }) =>
     [id, ...(hasNames ? [name] : []), roles.join(','), state, address, pid].map((cell) =>
       safeLine(String(cell ?? '-')),
     ),
   );
-  return `\n${io.terminal.stdout ? await terminalTable(head, rows, io.columns) : plainTable([head, ...rows])}`;
+  return `\n${plainTable([head, ...rows])}`;
 }
 
 export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
@@ -48,8 +51,8 @@ export async function status(names: readonly string[], io: CommandContext): Prom
   return {
     json,
     text: summaryLines(json),
-    view: () => nodeTable(json, io),
-    notes: () => (hasStopped ? `\nTo start ${subject}: ${instance.startCommand}\n` : ''),
+    view: () => nodesText(json, io),
+    notes: () => (hasStopped ? hintText`\nTo start ${subject}: [[${instance.startCommand}]]\n` : ''),
     exitCode: json.state === 'stopped' ? STOPPED_EXIT_CODE : 0,
   };
 }

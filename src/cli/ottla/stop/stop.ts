@@ -1,5 +1,6 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { instanceLabel, isEphemeral } from '../../../instances/instance.ts';
+import { instanceLabel, isEphemeral, kindAndName } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { ClusterError } from '../../../local/cluster/layout.ts';
@@ -20,12 +21,14 @@ export interface StoppedEvent {
 
 async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
   const { name, kind, isRunning, nodes, startCommand } = instance;
-  const title = instanceLabel(instance);
+  const title = io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance);
   if (!(await stopInstance(instance, createLifecycleContext(io))))
-    throw new ClusterError(`${title} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
+    throw new ClusterError(`${instanceLabel(instance)} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
   const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
-  const restartHint = hasOptions ? `: ${startCommand}` : ', repeat its command line.';
-  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : `To start it again${restartHint}`;
+  const restartHint = hasOptions
+    ? hintText`To start it again: [[${startCommand}]]`
+    : 'To start it again, repeat its command line.';
+  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : restartHint;
   const text = isRunning ? `Stopped ${title}. ${next}` : `Already stopped: ${title}.`;
   return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text };
 }

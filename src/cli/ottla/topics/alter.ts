@@ -4,6 +4,7 @@ import { type AlterationReport, planAlteration } from '../../../admin/operations
 import { type AdjustedConfigs, adjustedConfigs } from '../../../admin/operations/change-configs.ts';
 import { ConfigResourceType } from '../../../client/admin/configs.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { TOPIC_CONFIGS } from '../../../common/configs/topic-configs.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
@@ -127,8 +128,8 @@ async function alterTopics(session: AdminSession<Options>) {
     addHints({
       'fewer-partitions': '-p takes the new total.',
       'too-many-replicas': tooManyReplicas,
-      'no-leader': 'Run ottla doctor for details.',
-      'unknown-config': configs.configSuggestion(resetConfigs) ?? `Run ${io.name} describe -c for a list.`,
+      'no-leader': hintText`Run [[ottla doctor]] for details.`,
+      'unknown-config': configs.configSuggestion(resetConfigs) ?? hintText`Run [[${io.name} describe -c]] for a list.`,
     }),
   );
   const withAdjusted = async (report: AlterationReport) => {

@@ -51,6 +51,12 @@ export const command = defineCommand({
   ],
   kafkaTools: { 'kafka-topics': KAFKA_ACTIONS },
   translateKafkaArgs: toSubcommandArgs,
-  configure: exposeSubcommands,
+  configure(parser) {
+    exposeSubcommands(parser);
+    // These forms came after the subcommands, so they never list a topic that is named like one (isLegacyListing).
+    for (const each of [parser, ...parser.commands])
+      for (const event of ['guessed', 'option:o', 'option:J'])
+        each.on(event, () => parser.setOptionValue('isNewSyntax', true));
+  },
   run: async (args, options: AdminOptions, io) => (await import('./list.ts')).list.run?.(args, options, io),
 });

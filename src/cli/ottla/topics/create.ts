@@ -2,6 +2,7 @@ import { nameText } from '../../../admin/inspect/format.ts';
 import { type CreationReport, isTopicExistsError, planTopicCreation } from '../../../admin/operations/create-topics.ts';
 import { requireLiveBrokers } from '../../../admin/operations/replicas.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
@@ -62,7 +63,8 @@ export const create = defineCommand({
 async function createTopics(session: AdminSession<Options>) {
   const { admin, io, initialMetadata, options } = session;
   const { names, rawConfigs } = splitConfigs(session.names, options.config);
-  if (names.length === 0 && !canPrompt(io)) throw usageError('the topic is missing', `Name it: ${io.name} create NAME`);
+  if (names.length === 0 && !canPrompt(io))
+    throw usageError('the topic is missing', hintText`Name it: [[${io.name} create NAME]]`);
   for (const name of names) {
     const hint = validateNewTopicName(name, []);
     if (hint) throw new CommandError('INVALID_TOPIC_EXCEPTION', `invalid topic name ${nameText(name)}`, { hint });

@@ -1,6 +1,7 @@
 import { nameText } from '../../../admin/inspect/format.ts';
 import { usesZooKeeper } from '../../../admin/operations/cluster-checks.ts';
 import { planTopicDeletion } from '../../../admin/operations/delete-topics.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -21,7 +22,7 @@ export const remove = defineCommand({
     option('-y, --yes', 'Do not confirm a topic selected from a list'),
     unsupportedOption(
       '-r, --regex',
-      'Names are exact here. For a regular expression, use ottla topics --delete --topic.',
+      hintText`Names are exact here. For a regular expression, use [[ottla topics --delete --topic REGEX]]`,
     ),
     topicOptions(),
   ],

@@ -14,6 +14,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
+import { messageText } from '../../framework/render.ts';
 import { type Cell, terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
@@ -104,7 +105,10 @@ async function topicText(
   if (groups.length === 0 && overview.unavailable?.groups !== undefined) groups.push('unknown');
   const head = ['Partition', 'Leader', 'Replicas', 'In sync', 'Start offset', 'End offset'];
   const parts = [
-    paragraph(headline(overview), io) + (groups.length > 0 ? paragraph(`Groups: ${groups.join(', ')}`, io) : ''),
+    messageText(
+      io,
+      paragraph(headline(overview)) + (groups.length > 0 ? paragraph(`Groups: ${groups.join(', ')}`) : ''),
+    ),
     await terminalTable(head, partitions.map(partitionRow), columns),
   ];
   const rows = configs.map((entry) => [entry.name, valueText(entry), isOverride(entry) ? 'topic' : 'default']);

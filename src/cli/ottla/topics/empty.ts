@@ -1,6 +1,7 @@
 import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
 import { planTopicPurge, type TopicPurge } from '../../../admin/operations/empty-topics.ts';
 import { approxPrefix, pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { addHints, adminContextOf, applyChange, changeResult, nullIfOutcomeUnknown } from '../admin/changes.ts';
@@ -27,7 +28,7 @@ const withoutSizes = (logs: TopicPurge['logs']) => logs.map((log) => ({ ...log, 
 async function emptyTopics(session: AdminSession) {
   const topics = await selectTopics(session, 'empty', (topic) => `Delete all records of topic ${topic}?`);
   const names = topics.map(({ name }) => name);
-  const hints = addHints({ 'no-leader': 'Run ottla doctor for details.' });
+  const hints = addHints({ 'no-leader': hintText`Run [[ottla doctor]] for details.` });
   const { items, apply } = await planTopicPurge(adminContextOf(session), names).catch(hints);
   const counter = new RecordCounter();
   if (items.every(({ validationError }) => validationError === undefined))

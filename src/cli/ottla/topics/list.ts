@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { type AdminOptions, exactOption, topicOptions, unsupportedOption } from '../admin/options.ts';
 import { regexOption } from './options.ts';
@@ -12,7 +13,7 @@ export const list = defineCommand({
   options: () => [
     exactOption(),
     regexOption(),
-    unsupportedOption('-d, --detailed', 'To see the partitions: ottla topics describe NAME'),
+    unsupportedOption('-d, --detailed', hintText`To see the partitions: [[ottla topics describe NAME]]`),
     topicOptions(),
   ],
   examples: {

@@ -21,13 +21,13 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
   const statuses = topics
     .flatMap(({ readBy }) => readBy.flatMap(({ status }) => status ?? []))
     .filter(({ kind }) => kind !== 'stopped');
-  const outageNote = outage === undefined ? '' : paragraph(`${outage}, so numbers and groups may be missing.`, io);
+  const outageNote = outage === undefined ? '' : paragraph(`${outage}, so numbers and groups may be missing.`);
   const hasEstimates = topics.some((it) => it.isEstimate || it.readBy.some((group) => group.isLagEstimate));
   const estimates = hasEstimates ? estimatesNote(session) : '';
   // The outage note already explains missing numbers and groups.
   const fieldLabels = outageNote === '' ? { records: 'the offsets', size: 'the size', groups: 'all groups' } : {};
   const reasons = topics.map(({ topic, unavailable }) => [topic, unavailable] as const);
-  const unavailable = unavailableNotes(reasons, { configs: 'the configs', ...fieldLabels }, io);
+  const unavailable = unavailableNotes(reasons, { configs: 'the configs', ...fieldLabels });
   return (
     outageNote + unavailable + estimates + transactionsNote(topics, !isMetadataOnly(admin)) + statusNotes(statuses, io)
   );

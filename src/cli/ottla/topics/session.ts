@@ -1,4 +1,5 @@
 import { isPattern } from '../../../admin/inspect/wildcard.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
@@ -22,7 +23,7 @@ function rejectPatterns({ names, io }: AdminSession): void {
   // An argument with `=` is a config, and its value may be `*`.
   const pattern = names.find((arg) => isPattern(arg) && !arg.includes('='));
   if (pattern === undefined) return;
-  const hint = `Name each topic. To list those that match: ${suggestOnTarget(io, io.name, [pattern])}`;
+  const hint = hintText`Name each topic. To list those that match: [[${suggestOnTarget(io, io.name, [pattern])}]]`;
   throw usageError(`a change takes no pattern, received ${JSON.stringify(pattern)}`, hint);
 }
 
@@ -37,7 +38,7 @@ export function withTopics<Options extends AdminOptions, T>(
     const { subcommand: arg = '' } = options;
     if (isLegacyListing([arg, ...args], session)) {
       await printResult(io, await listTopics({ ...session, names: [arg, ...args] }));
-      const hint = `To run the subcommand: ${io.name} ${arg} -t TOPIC`;
+      const hint = hintText`To run the subcommand: [[${io.name} ${arg} -t TOPIC]]`;
       warn(io, `a topic is named "${arg}", so topics were listed and nothing was changed.\n${hint}`);
       return undefined;
     }

@@ -1,5 +1,6 @@
 /** The topic subcommands of rpk and kaf that ottla has elsewhere. Each fails with the command to use. */
 
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
@@ -24,7 +25,7 @@ function unsupported(name: string, purpose: string, command: string, argsTemplat
         const suggestedArgs = /^\w[\w.-]*$/.test(first) ? argsTemplate.replace('TOPIC', first) : argsTemplate;
         throw usageError(
           `unknown command "${name}"`,
-          `${purpose}: ${suggestOnTarget(io, command, suggestedArgs.split(' '))}`,
+          hintText`${purpose}: [[${suggestOnTarget(io, command, suggestedArgs.split(' '))}]]`,
         );
       }),
   });
@@ -43,7 +44,11 @@ export const UNSUPPORTED = Object.fromEntries(
     unsupported('analyze', 'To see its records and size', 'ottla topics describe'),
     unsupported('add-config', 'To set a config', 'ottla topics alter', 'TOPIC -c NAME=VALUE'),
     unsupported('lag', 'To see the lag of its consumer groups', 'ottla topics'),
-    unsupported('trim-prefix', 'ottla delete-records deletes up to an offset. To delete all', 'ottla topics empty'),
+    unsupported(
+      'trim-prefix',
+      hintText`To delete up to an offset: [[ottla delete-records]]. To delete all`,
+      'ottla topics empty',
+    ),
     ...['truncate', 'purge', 'clear'].map((name) => unsupported(name, 'To delete all records', 'ottla topics empty')),
   ].map((declaration) => [declaration.name, declaration]),
 );

@@ -9,6 +9,7 @@ import {
   setPassword,
 } from '../../../admin/operations/change-users.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { scramNameWarning } from '../../../common/security/sasl/scram-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -122,7 +123,7 @@ async function createUser(session: AdminSession<Options>, user: string) {
   const existing = mechanismsOf(user, users).filter((it) => it === (options.mechanism ?? it));
   if (existing.length > 0) {
     const message = `user ${nameText(user)} already exists`;
-    const hint = `To change the password: ${suggestOnTarget(io, 'ottla users update', user.startsWith('-') ? ['--', user] : [user])}`;
+    const hint = hintText`To change the password: [[${suggestOnTarget(io, 'ottla users update', user.startsWith('-') ? ['--', user] : [user])}]]`;
     if (!options.ifNotExists) throw new CommandError('DUPLICATE_RESOURCE', message, { hint });
     const reports = [{ name: user, outcome: 'done' } as const];
     return changeResult(io, { reports, failureCode: 1 }, (report) => ({

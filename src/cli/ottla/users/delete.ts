@@ -3,6 +3,7 @@ import { readAcls } from '../../../admin/operations/change-acls.ts';
 import { deleteCredentials, type ScramMechanismName } from '../../../admin/operations/change-users.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -75,7 +76,7 @@ export const remove = defineCommand({
           const suggestion = suggestOnTarget(io, 'ottla acls delete', ['--principal', principal]);
           warn(
             io,
-            `${nameText(principal)} still has ${pluralize(aclCount, 'ACL')}. To review and delete them: ${suggestion}`,
+            hintText`${nameText(principal)} still has ${pluralize(aclCount, 'ACL')}. To review and delete them: [[${suggestion}]]`,
           );
         }
         return { json: { user: report.name, mechanisms: mechanismsToDelete(report.name), deleted }, text };

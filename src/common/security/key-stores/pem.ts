@@ -1,3 +1,4 @@
+import { hintText } from '../../base/text/hint.ts';
 import { corruptStoreError, Der, storeError } from './der-reader.ts';
 import { PasswordCiphers } from './password-ciphers.ts';
 import { certificateOf, type KeyEntry, privateKeyOf, type StoreContent } from './store-content.ts';
@@ -49,7 +50,9 @@ function keyDecryptor({ label, der }: PemBlock): KeyEntry['decrypt'] {
   }
   if (label !== 'PRIVATE KEY') {
     const command = 'openssl pkcs8 -topk8 -nocrypt -in OLD.key -out NEW.key';
-    throw storeError(`has a key that is not in PKCS #8, the only form that Kafka reads; convert it with: ${command}`);
+    throw storeError(
+      hintText`has a key that is not in PKCS #8, the only form that Kafka reads; convert it with: [[${command}]]`,
+    );
   }
   const key = privateKeyOf(der);
   if (key === undefined) throw storeError('has a private key that is damaged');

@@ -6,6 +6,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { tagErrorsWithSettings } from '../../base/setting-origins.ts';
 import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
+import { hintText } from '../../base/text/hint.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
 import { readPemKeyStore, readPemTrustStore } from './pem.ts';
@@ -148,7 +149,7 @@ function formatOf(file: Buffer): 'JKS' | 'PKCS12' | 'PEM' | undefined {
   if (magic === JKS_MAGIC) return 'JKS';
   if (magic === JCEKS_MAGIC) {
     const command = 'keytool -importkeystore -srcstoretype JCEKS -srckeystore OLD -destkeystore NEW.p12';
-    throw storeError(`is a JCEKS file; convert it with: ${command}`);
+    throw storeError(hintText`is a JCEKS file; convert it with: [[${command}]]`);
   }
   if (pemText(file) !== undefined) return 'PEM';
   if (file[0] !== SEQUENCE || (file[1] ?? 0) < 0x80) return undefined;

@@ -8,6 +8,7 @@ import { closeSync, fstatSync } from 'node:fs';
 import { readFrom } from '../../../common/base/system/files/log-file.ts';
 import { startDetached } from '../../../common/base/system/processes/detached.ts';
 import type { ProcessIdentity } from '../../../common/base/system/processes/process-identity.ts';
+import { hintsIn, type MarkedHint, rememberHint } from '../../../common/base/text/hint.ts';
 import type { OttlaCommand } from './ottla-command.ts';
 
 /** The subject of a warning that the launcher of a cluster passes on to its user. */
@@ -40,7 +41,8 @@ interface LaunchOptions {
 /** Called in the node's process. The launcher may have stopped waiting, which is not an error. */
 export function sendToLauncher(event: StartEvent): Promise<void> {
   return new Promise((resolve) => {
-    if (process.connected) process.send?.(event, () => resolve());
+    if (process.connected)
+      process.send?.({ ...event, hints: hintsIn(Object.values(event).join('\n')) }, () => resolve());
     else resolve();
   });
 }
@@ -76,9 +78,13 @@ export class Launch<Ready = unknown, Code = string> {
       closeSync(logFd);
     }
     if (input !== undefined) this.#child.stdin?.end(input);
-    this.#child.on('message', (event: StartEvent<Ready, Code>) => {
-      if (this.announcement === undefined && this.failure === undefined) this.#events.push(event);
-    });
+    this.#child.on(
+      'message',
+      ({ hints = [], ...event }: StartEvent<Ready, Code> & { readonly hints?: MarkedHint[] }) => {
+        for (const hint of hints) rememberHint(hint);
+        if (this.announcement === undefined && this.failure === undefined) this.#events.push(event);
+      },
+    );
     this.#child.on('error', ({ message }) => {
       this.exitDescription ??= `could not be started: ${message}`;
     });

@@ -1,4 +1,5 @@
 import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { serviceKindOf } from '../container/images.ts';
 import type { ComposeFile } from '../project/file.ts';
 import { isActive } from '../project/problems.ts';
@@ -37,7 +38,7 @@ export function classifyServices(
   if (withDynamicValues.length > 0) {
     notices.push(
       `some topics were not created, because their names are known only when the script runs: ${namesOf(withDynamicValues)}; ` +
-        'create them with: ottla topics create NAME',
+        hintText`create them with: [[ottla topics create NAME]]`,
     );
   }
   const inactiveBrokers = inactive.filter((service) => serviceKindOf(service) === 'broker');

@@ -1,6 +1,7 @@
 /** Plans the nodes of one cluster: their ids, roles, ports and properties. */
 import type { Random } from '../../../common/base/random.ts';
 import { randomUuid } from '../../../common/base/random.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { isUuid } from '../../../common/base/uuid.ts';
 import { internalReplicationFactor, internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { makeNodePassword } from '../../../common/security/setup/security-options.ts';
@@ -160,7 +161,7 @@ function checkSameVoters(before: readonly NodeSpec[], after: readonly NodeSpec[]
     nodes.flatMap(({ id, directoryId, isInitialVoter }) => (isInitialVoter ? [`${id} ${directoryId}`] : [])).join();
   if (voters(before) === voters(after)) return;
   throw new ClusterError(
-    'the existing data belongs to different controllers than those in the file; undo that change, or remove the data first: ottla compose down -v',
+    hintText`the existing data belongs to different controllers than those in the file; undo that change, or remove the data first: [[ottla compose down -v]]`,
   );
 }
 

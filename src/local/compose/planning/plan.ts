@@ -1,6 +1,7 @@
 import type { Random } from '../../../common/base/random.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
 import { Container } from '../container/container.ts';
 import { propertiesOf } from '../container/image-variables.ts';
@@ -199,7 +200,7 @@ export async function planCompose<F extends ExistingCluster>(
     served.push(await assignContainerPorts(cluster, containerContext));
   const results = [...brokers, ...commands].map((service) => ({ service: service.name, ...effectsOf(service) }));
   for (const { service, skipped } of results) {
-    const hint = `to run a tool, use: ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...`;
+    const hint = hintText`to run a tool, use: [[ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...]]`;
     if (skipped.length > 0) warnings.push(`${service}: skipped: ${skipped.join(', ')}; ${hint}`);
   }
   return {

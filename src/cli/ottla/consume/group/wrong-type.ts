@@ -1,6 +1,7 @@
 import type { KafkaClient } from '../../../../client/index.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
+import { hintText } from '../../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
 import { groupKindOfListing, siblingTool } from '../../../targeting/sibling-tools.ts';
@@ -23,7 +24,7 @@ export async function wrongGroupTypeError(
   const kind = listing && groupKindOfListing(listing);
   if (kind !== 'streams' && kind !== 'share') return undefined;
   const command = suggestOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
-  const hint = `Choose another --group${kind === 'share' ? `, or run:\n  ${command}` : '.'}`;
+  const hint = `Choose another --group${kind === 'share' ? hintText`, or run:\n  [[${command}]]` : '.'}`;
   const reason = kind === 'share' ? 'only share consumers can join' : 'a consumer cannot join';
   const message = `${safeLine(group)} is a ${kind} group, which ${reason}`;
   return new CommandError('INCONSISTENT_GROUP_PROTOCOL', message, { hint });

@@ -7,6 +7,7 @@ import { pollUntil } from '../../../../common/base/async/deadline.ts';
 import { hostAndPort, isThisMachine } from '../../../../common/base/hosts.ts';
 import { realDirectory } from '../../../../common/base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../common/base/system/processes/recent-processes.ts';
+import { hintText } from '../../../../common/base/text/hint.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { containsClusterData } from '../../../../instances/instance-records.ts';
@@ -149,7 +150,7 @@ function checkCanRunStandalone(start: ClassicStartContext): void {
   if (member !== undefined) {
     throw invalidConfigError(
       `no controller runs at zookeeper.connect=${connectText}, so this broker cannot join the cluster of broker "${member.name}"`,
-      `Start the controller first:\n  ${startCommand}\n${standaloneHint}`,
+      hintText`Start the controller first:\n  [[${startCommand}]]\n${standaloneHint}`,
     );
   }
   const [first] = others;
@@ -157,13 +158,13 @@ function checkCanRunStandalone(start: ClassicStartContext): void {
   const names = others.map(({ name }) => name).join(' ');
   const steps = [
     ...(isThisMachine(host) ? [] : [`set zookeeper.connect=localhost:${port} in all files`]),
-    `ottla purge ${names}    (deletes its topics; or stop it, and give it new log.dirs)`,
+    `ottla purge ${names}    # deletes its topics; or stop it, and give it new log.dirs`,
     startCommand,
-    'kafka-server-start -daemon FILE    (for each broker)',
+    'kafka-server-start -daemon FILE    # for each broker',
   ];
   throw invalidConfigError(
     `broker "${first.name}" also has zookeeper.connect=${connectText}, but no controller runs there, so they would be separate clusters`,
-    `To make one cluster of them:\n${steps.map((step) => `  ${step}\n`).join('')}${standaloneHint}`,
+    `To make one cluster of them:\n${steps.map((step) => hintText`  [[${step}]]\n`).join('')}${standaloneHint}`,
   );
 }
 
@@ -220,7 +221,7 @@ function checkCanJoin({ node, connect }: ClassicStartContext, members: readonly 
   if (node.properties.get('authorizer.class.name')?.trim() || node.security.flags.acls) {
     throw invalidConfigError(
       "the controller in ZooKeeper's place cannot check ACLs, so a broker with an authorizer cannot join it",
-      'Remove authorizer.class.name, or start a cluster with ACLs: ottla cluster start --user NAME --acls',
+      hintText`Remove authorizer.class.name, or start a cluster with ACLs: [[ottla cluster start --user NAME --acls]]`,
     );
   }
   const chrootOf = ({ node: { zooKeeper } }: LocalNode) => zooKeeper?.[0]?.replace(/^[^/]*/, '') ?? connect.chroot;

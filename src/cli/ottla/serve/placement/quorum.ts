@@ -1,6 +1,7 @@
 /** The cluster id of a KRaft node whose directories are not formatted. All nodes of one quorum must get the same. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../../../common/base/clock.ts';
+import { hintText } from '../../../../common/base/text/hint.ts';
 import { hasMetadataRecords } from '../../../../common/configs/log-dirs.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
 import { tcpConnector } from '../../../../common/network/connector.ts';
@@ -125,7 +126,7 @@ export async function placeInQuorum(start: StartContext): Promise<NodePlacement>
   ) {
     throw invalidConfigError(
       `${directory} is not formatted, and controller.quorum.bootstrap.servers does not tell the first voters of a new cluster`,
-      `List them in controller.quorum.voters, as ID@HOST:PORT. Or format each node with one cluster id:\n  kafka-storage format -t ID -c ${options.configFile ?? 'FILE'} --initial-controllers ...`,
+      hintText`List them in controller.quorum.voters, as ID@HOST:PORT. Or format each node with one cluster id:\n  [[kafka-storage format -t ID -c ${options.configFile ?? 'FILE'} --initial-controllers ...]]`,
     );
   }
   return { node: { clusterId: found ?? newId }, discovery };

@@ -12,6 +12,7 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY, SNAPSHOT_FILE_PREFIX } from '../../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
+import { hintText } from '../../../../common/base/text/hint.ts';
 import type { TestApiSession } from '../../session.ts';
 import type { TestCluster } from '../../test-cluster.ts';
 
@@ -76,7 +77,7 @@ export function readPendingMarker(target: TestCluster): PendingMarker | undefine
 /** The message for an interrupted operation that is not resumed. */
 export function interruptedMessage({ work: operation }: PendingMarker, cause?: string): string {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
-  const hint = 'To replace all records with the seeds, run ottla clear --reseed, which needs --allow-control';
+  const hint = hintText`To replace all records with the seeds, run [[ottla clear --reseed]], which needs --allow-control`;
   return safeLine(
     `the last ${operation?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
   );
