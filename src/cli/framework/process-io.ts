@@ -87,7 +87,7 @@ export class BufferedOutput implements ToolOutput {
       this.#send(data, data.length, onSent);
       return;
     }
-    this.#pendingStrings.push(this.#laysOut ? layOutMessage(safeText(data), columnsOf(this.#stream)) : data);
+    this.#pendingStrings.push(this.#laysOut ? layOutMessage(data, columnsOf(this.#stream)) : data);
     this.#pendingLength += data.length;
     if (this.#pendingLength >= CHUNK_BYTES) this.#flush();
     else if (!this.#scheduled) {

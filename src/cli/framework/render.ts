@@ -31,7 +31,7 @@ export function messageText(io: Stdout, text: string): string {
 
 /** Prints prose, with its line ends, on stdout. */
 export function printMessage(io: Stdout, text: string): void {
-  io.stdout.write(messageText(io, io.terminal.stdout ? safeText(text) : text));
+  io.stdout.write(messageText(io, text));
 }
 
 function printTo(io: CommandContext, stream: 'stdout' | 'stderr', text: string): void {

@@ -22,12 +22,16 @@ export interface GeneralOptions {
 function generalOptions({ json, watch, subcommands }: CommandDeclaration, commandOptions: readonly Option[]): Option[] {
   const isFree = (flag: string): boolean => !commandOptions.some(({ long, short }) => long === flag || short === flag);
   const output = option('--output <format>', json && 'Output format').choices(['text', 'json']);
+  // The spellings of kubectl, docker and Confluent's CLI.
+  const parseShort = (text: string) =>
+    output.parseArg?.(text.replace(/^=/, '').replace(/^(?:wide|table|human)$/, 'text'), undefined);
   return optionGroup('General options', [
     // A command with subcommands takes the format before their name, and reports an unknown one in it.
     ...(json === undefined && subcommands === undefined
       ? []
       : [
-          withAliases(output, ...['--format', '-o'].filter(isFree)),
+          withAliases(output, ...['--format'].filter(isFree)),
+          ...(isFree('-o') ? [storedAs('output', option('-o <format>', undefined, parseShort))] : []),
           option('--json', json && 'Same as --output json'),
           storedAs('json', option('-J')),
         ]),

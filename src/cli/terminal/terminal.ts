@@ -171,9 +171,10 @@ const ROWS_PER_CHUNK = 40;
 /** A table cell. Its text is untrusted and gets escaped, so the colour is given separately. */
 export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
 
-/** True when a column holds only numbers, or `-` for unknown ones. */
-function isNumeric(texts: readonly string[]): boolean {
-  return texts.some((text) => /\d/.test(text)) && texts.every((text) => /^[-~]?\d*$/.test(text));
+/** True when a column holds only numbers, or `-` for unknown ones. On a terminal, sizes count too. */
+function isNumeric(texts: readonly string[], isTerminal: boolean): boolean {
+  const number = isTerminal ? /^[-~]?(?:\d*|[\d.]+ [KMGTP]?i?B)$/ : /^[-~]?\d*$/;
+  return texts.some((text) => /\d/.test(text)) && texts.every((text) => number.test(text));
 }
 
 /** Every header on a terminal has the style of kafka-consumer-groups: `LOG-END-OFFSET`. */
@@ -199,7 +200,7 @@ export async function terminalTable(
     const empty = columns === undefined ? '' : '-';
     const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text) || empty);
     const width = texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), displayWidth(declared.title));
-    return { ...declared, index, width, texts, isNumeric: isNumeric(texts) };
+    return { ...declared, index, width, texts, isNumeric: isNumeric(texts, columns !== undefined) };
   });
   const fitted = fitColumns(measured, columns ?? Infinity).map(
     ({ title, index, width, texts, isNumeric, shorten = 'middle' }) => {

@@ -55,12 +55,12 @@ describe('before a broker has answered', () => {
     onConnectionEvent('connecting');
     onConnectionEvent('failed', { error: refused });
     await pass(900);
-    expect(io.status).toEqual(['no broker at localhost:9092. Start one with: ottla serve (trying, 10 s left)']);
+    expect(io.status).toEqual(['no broker at localhost:9092. Start one with: ottla start (trying, 10 s left)']);
     await pass(8000);
     expect(io.ends).toEqual([]);
     await pass(2000);
     expect(io.ends).toEqual([1]);
-    expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla serve\n');
+    expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla start\n');
   });
 
   test.each([0, 3000])(
@@ -73,7 +73,7 @@ describe('before a broker has answered', () => {
       end();
       const shown = io.status.length;
       await pass(20_000);
-      expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla serve\n');
+      expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla start\n');
       expect([io.status.length, io.ends]).toEqual([shown, []]);
     },
   );
@@ -126,7 +126,7 @@ describe('before a broker has answered', () => {
     const { io, onConnectionEvent, pass } = watching(new PipedIo());
     onConnectionEvent('failed', { error: refused });
     await pass(30_000);
-    expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla serve\n');
+    expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla start\n');
     expect([io.status, io.ends]).toEqual([[], []]);
   });
 });

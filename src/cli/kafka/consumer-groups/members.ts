@@ -63,7 +63,12 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
   }
   if (io.terminal.stdout) {
     const rows = members.map((member) => columns.map(({ text }) => text(member)));
-    const tableColumns = columns.map(({ header }) => ({ title: header, ...NARROW_LAYOUT[header] }));
+    // Kafka's usual columns fit 80 characters when the ids are truncated.
+    const keepsAll = !verbose && !hasInstanceIds && io.columns >= 80;
+    const tableColumns = columns.map(({ header }) => ({
+      title: header,
+      ...(keepsAll && header !== 'CONSUMER-ID' ? {} : NARROW_LAYOUT[header]),
+    }));
     if (rows.length > 0) printColoured(io, `\n${await terminalTable(tableColumns, rows, io.columns)}`);
     return;
   }

@@ -69,6 +69,9 @@ export class ArgReader implements ScannedCommandLine {
 
   /** Takes the next argument at a position where an option may begin. */
   next(): string | undefined {
+    // None of Kafka's tools has -o.
+    if (this.rest[0] === '-o' && this.rest[1] === 'json' && this.#extensionOptions.has('--json'))
+      this.rest.splice(0, 2, '--json');
     const [arg = ''] = this.rest;
     const [flag = arg, attachedValue] =
       ATTACHED_VALUE.exec(arg)

@@ -25,7 +25,8 @@ export async function findingText(finding: Finding, io: CommandContext): Promise
   const indented = (text: string) => wrappedLines(safeLine(text), width, word).map((line) => INDENT + line);
   const lines = indented(sentence);
   if (evidence.length > 0) {
-    lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));
+    const text = `${isTerminal ? 'Details: ' : ''}${evidence.join('; ')}`;
+    lines.push(...indented(text).map((line) => (isTerminal ? chalk.dim(line) : line)));
   }
   return `${lines.join('\n')}\n${finding.command === null ? '' : `\n${suggestionText(finding, io)}`}`;
 }

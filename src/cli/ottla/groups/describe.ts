@@ -55,7 +55,9 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   const summary = [type, state, ...(overview.members ? [pluralize(members.length, 'member')] : ['members unknown'])];
   if (lag !== null) summary.push(`lag ${lagText(overview)}`);
   else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
-  const headline = `Group ${nameText(group)}: ${summary.join(', ')}`;
+  // The status of a stopped group has its members and its lag.
+  const isInStatus = io.terminal.stdout && status?.kind === 'stopped';
+  const headline = `Group ${nameText(group)}: ${(isInStatus ? [type, state] : summary).join(', ')}`;
   // `sentence` is the status message.
   const parts = [messageText(io, paragraph(headline) + (status === null ? '' : paragraph(status.sentence)))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.

@@ -43,7 +43,7 @@ test('a timeout before a broker has answered leaves the reason on the screen', a
     terminal: true,
   });
   expect(stderr).toMatch(
-    /^no broker at localhost:\d+\. Start one with: ottla serve --port \d+\nProcessed a total of 0 messages\n$/,
+    /^no broker at localhost:\d+\. Start one with: ottla start --port \d+\nProcessed a total of 0 messages\n$/,
   );
 });
 

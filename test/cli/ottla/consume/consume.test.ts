@@ -274,7 +274,7 @@ test('a missing broker is reported at once', async () => {
   const { code, stderr } = await runCaptured(tool, ['orders', '--bootstrap-server', '127.0.0.1:1']);
   expect([code, stderr]).toEqual([
     1,
-    'ottla consume: no broker at 127.0.0.1:1. Start one with: ottla serve --port 1\n',
+    'ottla consume: no broker at 127.0.0.1:1. Start one with: ottla start --port 1\n',
   ]);
   const misspelled = await runCaptured(tool, ['orders', '--bootstrap-server', 'nohost.invalid:9092']);
   expect(misspelled.stderr).toBe('ottla consume: unknown host nohost.invalid\n');

@@ -82,7 +82,7 @@ test('the ready lines of serve lead in, and a later start without users is warne
   expect((await withOldExport()).stdout).toBe('orders\n');
   await open.stop();
   const down = await ottla('ottla', ['topics'], { env: { OTTLA_COMMAND_CONFIG: file } });
-  expect(down.stderr).toMatch(/Start one with: ottla serve.* \(add the --user, --tls and --acls that it had\)/);
+  expect(down.stderr).toMatch(/Start one with: ottla start.* \(add the --user, --tls and --acls that it had\)/);
 });
 
 test('OTTLA_USERS names users, and the JSON names the files', async () => {

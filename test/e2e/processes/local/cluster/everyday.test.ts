@@ -97,7 +97,7 @@ test('all clusters of a user are listed, and a port conflict names the cluster t
   const second = await run('start', '--detach', '--port', String(port), '--data-dir', folder);
   expect([second.code, second.stderr]).toEqual([
     1,
-    expect.stringContaining(`in use by cluster "cluster" (data in ${listed}). `),
+    expect.stringContaining(`in use by the default cluster (data in ${listed}). `),
   ]);
   await run('purge', '--yes');
 });

@@ -96,11 +96,11 @@ test('a line without a name says which instance it means, and never deletes one 
   const { name, clusterId } = await jsonOf('status');
   expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);
   await succeeds('stop lab');
-  for (const line of ['stop', 'cluster restart 1']) expect((await succeeds(line)).stderr).toMatch(/^Using "cluster"/);
+  for (const line of ['stop', 'cluster restart 1']) expect((await succeeds(line)).stderr).toMatch(/^Using the default cluster in /);
   expect(await states()).toEqual(['cluster running', 'lab stopped']);
   await succeeds('profile add staging -b localhost:1');
   await succeeds('profile use staging');
-  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using "cluster"/);
+  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using the default cluster in /);
   expect(await states()).toEqual(['cluster stopped', 'lab stopped']);
 });
 
@@ -141,7 +141,7 @@ test('the advice for going from one broker to three, and back, works when it is 
   await succeeds('stop');
   const taken = await succeeds(`serve -d --name other --port ${bootstrapServers.split(':')[1]}`);
   const empty = await succeeds('topics');
-  expect(empty.stderr, taken.stderr).toContain('in the stopped broker "default"');
+  expect(empty.stderr, taken.stderr).toContain('in broker "default", which is stopped');
   await follow(empty.stderr);
   expect((await succeeds('topics')).stdout).toContain('orders');
 });
