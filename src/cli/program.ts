@@ -117,7 +117,7 @@ async function dispatch(
         module.tool,
         root.outputFormat === 'json' ? [...argv, '--json'] : argv,
         io,
-        !arg.startsWith('kafka-'),
+        isGuessed || !arg.startsWith('kafka-'),
       );
     // An option such as --delete must not turn a guess into a change.
     const tool = isGuessed ? undefined : kafkaToolFor(module.command, argv);

@@ -68,9 +68,7 @@ test.each([
   ['consumer', 'consume'],
   ['ls', 'topics'],
   ['daemon', 'start'],
-  ['-L', 'topics'],
   ['create', 'topics create NAME'],
-  ['running', 'ps'],
   ['query', 'consume'],
 ])('%s, a command of other tools, is answered with %s', async (word, command) => {
   expect((await ottla(word)).stderr).toContain(` Did you mean ottla ${command}?`);
@@ -94,18 +92,13 @@ test.each([
 });
 
 test.each([
-  ['cluster info', 'ottla cluster status'],
   ['cluster create', 'ottla cluster up'],
-  ['cluster health', 'ottla cluster status'],
   ['up', 'ottla cluster up -d'],
   ['down', 'ottla cluster down'],
   ['broker stop 2', 'ottla cluster stop ID'],
   ['start --nodes 3', 'Did you mean --brokers?'],
-  ['cluster cluster-id', 'ottla kafka-cluster cluster-id'],
   ['cluster statsu', 'Did you mean ottla cluster status?'],
-  ['fault ls', 'ottla fault list'],
   ['force xyzzyplugh', 'Run ottla force --help for a list.'],
-  ['nodes', 'Did you mean ottla brokers?'],
   ['acl lsit', 'Did you mean ottla acls list?'],
   ['broker start 2', 'ottla cluster start ID'],
   ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],

@@ -46,6 +46,8 @@ describe('bans', () => {
   ];
   /** Files that classify a third-party error message, because it has no code. */
   const MESSAGE_PARSERS = [
+    // It looks for no fixed wording, but for the hints that this process has built
+    'common/base/text/hint.ts',
     // Jackson's location in a message
     'cli/kafka/output/failures.ts',
     // Kafka's dump of a denied request

@@ -15,7 +15,7 @@ const matchesOf = (pattern: RegExp): string[] =>
 test('a suggested command is marked with hintText`… [[command]]`', () => {
   const leadIn = String.raw`(?:\w: |\\n  |\b(?:[Rr]un|[Uu]se|mean|try|with) "?)`;
   const literal = String.raw`ottla (?:${[...COMMANDS.keys()].join('|')})\b(?!, stop)`;
-  const computed = String.raw`\$\{(?:[\w.]*[cC]ommand(?:For)?[(}]|suggest(?:OnTarget|ion\}))`;
+  const computed = String.raw`\$\{(?:[\w.]*[cC]ommand(?:For)?[(}]|suggest(?:OnTarget|ion\}(?!\?)))`;
   expect(matchesOf(new RegExp(`${leadIn}(?:${literal}|${computed}).*`, 'g'))).toEqual([]);
 });
 

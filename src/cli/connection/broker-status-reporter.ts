@@ -2,12 +2,13 @@ import type { ConnectionEvent } from '../../client/environment.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintsIn, hintText } from '../../common/base/text/hint.ts';
 import { ClientError, hasReason, PeerError } from '../../common/network/errors.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { authenticationErrorText } from '../framework/authentication-errors.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { explainNoBroker, offlineNodeAt } from '../instances/offline-nodes.ts';
+import { shortenTo } from '../terminal/table-width.ts';
 import { commandConfigExportLine } from './security/local-settings.ts';
 
 /** No status is shown for a broker that responds within this time. */
@@ -39,6 +40,7 @@ export class BrokerStatusReporter {
   #startMs = 0;
   #timer: Timer | undefined;
   #isBootstrapDone = false;
+  #printedReason = '';
   #isStatusShown = false;
 
   constructor(io: CommandContext) {
@@ -76,6 +78,7 @@ export class BrokerStatusReporter {
   };
 
   #onReady(name: string): void {
+    if (!this.#isBootstrapDone && this.#printedReason !== '') this.#printLine(`connected to ${name}`);
     this.#isBootstrapDone = true;
     this.#timer?.cancel();
     this.#io.showStatus?.('');
@@ -147,12 +150,23 @@ export class BrokerStatusReporter {
       if (!isPiped) this.#io.exit?.(1);
       return;
     }
-    const suffix = isRecoveryUnlikely ? ` (trying, ${Math.ceil((timeoutMs - elapsedMs) / 1000)} s left)` : ' (waiting)';
-    const maxWidth = this.#io.columns - 1 - suffix.length;
-    const text = this.#reason().replaceAll('\n', ' ');
+    const status = isRecoveryUnlikely ? `trying, ${Math.ceil((timeoutMs - elapsedMs) / 1000)} s left` : 'waiting';
+    const text = this.#reason();
+    // A command must be ready to copy, which it is not in a line that is truncated and redrawn.
+    const hasCommand = hintsIn(text).length > 0;
+    if (hasCommand) this.#printReason();
+    const suffix = ` (${status})`;
     this.#isStatusShown = true;
-    this.#io.showStatus?.((text.length > maxWidth ? `${text.slice(0, maxWidth - 1)}…` : text) + suffix);
+    this.#io.showStatus?.(
+      hasCommand ? status : shortenTo(text.replaceAll('\n', ' '), this.#io.columns - 1 - suffix.length, 'end') + suffix,
+    );
     this.#scheduleUpdate();
+  }
+
+  #printReason(): void {
+    const text = this.#reason();
+    if (text !== this.#printedReason) this.#printLine(text);
+    this.#printedReason = text;
   }
 
   #scheduleUpdate(): void {
@@ -172,7 +186,7 @@ export class BrokerStatusReporter {
       this.#lostBrokers.add(name);
       this.#reportedStoppedNodes.add(name);
     }
-    this.#printLine(this.#reason());
+    this.#printReason();
     const needsClientConfig = [...this.#addresses.values()].some(
       (address) => diagnose(address, this.#io).needsClientConfig,
     );

@@ -27,7 +27,7 @@ const linesOf = async (acls: readonly Acl[], columns: number) =>
 
 test('rows are sorted, and the operations of a user share one row', async () => {
   expect(await linesOf(ACLS, 80)).toEqual([
-    'Resource                 Principal   Access  Operations             From host',
+    'RESOURCE                 PRINCIPAL   ACCESS  OPERATIONS             FROM-HOST',
     'every group              User:alice  allow   Read                   *',
     'topic orders-* (prefix)  User:alice  allow   DescribeConfigs, Read  *',
     'topic orders-* (prefix)  User:bob    deny    Read                   10.0.0.0/8',

@@ -55,7 +55,8 @@ describe('before a broker has answered', () => {
     onConnectionEvent('connecting');
     onConnectionEvent('failed', { error: refused });
     await pass(900);
-    expect(io.status).toEqual(['no broker at localhost:9092. Start one with: ottla start (trying, 10 s left)']);
+    expect(io.status).toEqual(['trying, 10 s left']);
+    expect(io.stderr.text).toBe('no broker at localhost:9092. Start one with: ottla start\n');
     await pass(8000);
     expect(io.ends).toEqual([]);
     await pass(2000);
@@ -94,7 +95,9 @@ describe('before a broker has answered', () => {
     await pass(20_000);
     expect(io.status.at(-1)).toBe('');
     expect(io.ends).toEqual([]);
-    expect(io.stderr.text).toBe('');
+    expect(io.stderr.text).toBe(
+      'no broker at localhost:9092. Start one with: ottla start\nconnected to localhost:9092\n',
+    );
   });
 
   test.each([

@@ -31,10 +31,10 @@ const topics = async () => (await bench.run(topicsTool, ['--list'])).stdout;
 
 test('a person sees tasks, the lag of a stopped application, and why a group is not ready', async () => {
   expect((await groups('--describe --group app-running --members', true)).stdout).toMatch(
-    /Tasks\n.*ACTIVE: 0:\[0\]; 1:\[0\]; STANDBY: 1:\[1\]\n/,
+    /ASSIGNMENTS\n.*ACTIVE: 0:\[0\]; 1:\[0\]; STANDBY: 1:\[1\]\n/,
   );
   expect((await groups('--describe --group app-stopped', true)).stdout).toMatch(
-    /no active members.*Log end.*app-lines/s,
+    /no active members.*LOG-END-OFFSET.*app-lines/s,
   );
   expect((await groups('--describe --group app-waiting', true)).stdout).toContain(
     'waits for the source topics app-missing',
@@ -57,7 +57,7 @@ test('the topology is shown without any setting, once a member has sent it', asy
 
 test('a reset answers in JSON, and changes nothing in a dry run', async () => {
   const lags = async () => JSON.parse((await groups('--describe --group app-again --output json')).stdout)[0].offsets;
-  expect((await reset('app-again --input-topics app-lines --dry-run', true)).stdout).toContain('Old offset');
+  expect((await reset('app-again --input-topics app-lines --dry-run', true)).stdout).toContain('OLD-OFFSET');
   expect(await lags()).toMatchObject([{ lag: 4 }, { lag: 3 }]);
   const { internalTopics } = JSON.parse((await reset('app-again --input-topics app-lines --output json')).stdout);
   expect(internalTopics.sort()).toEqual(['app-again-counts-changelog', 'app-again-counts-repartition']);

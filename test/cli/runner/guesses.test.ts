@@ -10,10 +10,10 @@ let broker: Awaited<ReturnType<typeof startBroker>>;
 const ottla = ottlaWith(() => ({ defaultAddress: broker.bootstrapServers }));
 beforeAll(async () => {
   // The topic `list` changes the meaning of the released `topics list`, but not that of a guess.
-  broker = await startBroker({ topics: ['orders', 'list'] });
+  broker = await startBroker({ topics: ['orders', 'list'], page: true });
   await ottla('produce orders', { stdin: 'a\nb\n' });
 });
-afterAll(() => broker.stop());
+afterAll(() => broker.close());
 
 async function declared(name: string) {
   const command = (await loadCommand((await resolveCommandName(name)) ?? '')) as CommandDeclaration | undefined;
@@ -60,6 +60,9 @@ test.each([
   ['get topics -o=json', 'topics --json'],
   ['get topics -o wide', 'topics'],
   ['describe topic orders -J', 'topics describe orders --json'],
+  ['nodes', 'brokers'],
+  ['running -o json', 'ps --json'],
+  ['fault ls -o json', 'fault list --json'],
   ['cluster info', 'brokers'],
   ['kafka cluster describe -o json', 'brokers --json'],
   ['cluster health', 'doctor'],

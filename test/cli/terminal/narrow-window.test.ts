@@ -80,6 +80,17 @@ test.each<[string, Runnable, string[]]>([
   ]).toEqual([0, []]);
 });
 
+test("a group keeps Kafka's labels at 80 columns, and its state is said once", async () => {
+  const { stdout, stderr } = await bench.run(consumerGroups, ['--describe', '--group', 'billing'], {
+    terminal: true,
+    columns: 80,
+  });
+  expect(plain(stdout)).toMatch(
+    /GROUP: billing +STATE: Empty\nTOPIC +PARTITION +CURRENT-OFFSET +LOG-END-OFFSET +LAG +CONSUMER-ID/,
+  );
+  expect(stderr).toBe('');
+});
+
 test('groups are sorted by name, and partitions by number', async () => {
   const column = (text: string, index: number) =>
     text
@@ -94,14 +105,14 @@ test('groups are sorted by name, and partitions by number', async () => {
   expect(dirs.match(/orders-\d+/g)).toEqual(numbers.map((number) => `orders-${number}`));
 });
 
-test('the list of topics leaves out the ids when a name would not fit beside them', async () => {
+test('the list of topics has only their names, as in Kafka', async () => {
   expect(await at(80, topics, ['--list'])).toContain(`\n${CHANGELOG}\n`);
-  expect(await at(120, topics, ['--list'])).toMatch(/^Topic +Id/);
+  expect(await at(120, topics, ['--list'])).toMatch(/^TOPIC\n(?:\S+\n)+$/);
 });
 
 test('an empty list is reported in a sentence', async () => {
   expect(await at(80, topics, ['--list'], empty)).toBe(
-    'There are no topics yet; kafka-topics --create --topic NAME makes one.\n',
+    'There are no topics yet. To create one:\n  kafka-topics --create --topic NAME\n',
   );
   expect(await at(80, topics, ['--list', '--topic', 'x.*'])).toBe('No topic is named x.*.\n');
   expect(await at(80, consumerGroups, ['--list'], empty)).toBe('There are no consumer groups.\n');

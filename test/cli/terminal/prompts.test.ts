@@ -125,7 +125,7 @@ describe('at a terminal', () => {
     person.answers = [false];
     const refused = await bench.run(consumerGroups, argv, atTerminal);
     expect([refused.code, refused.stderr]).toEqual([1, 'kafka-consumer-groups: no offsets were changed\n']);
-    expect(plain(refused.stdout)).toMatch(/Old offset +New offset\nbilling +orders +0 +2 +0/);
+    expect(plain(refused.stdout)).toMatch(/OLD-OFFSET +NEW-OFFSET\nbilling +orders +0 +2 +0/);
     expect(await committed('billing')).toBe('2');
     person.answers = [true];
     await bench.run(consumerGroups, argv, atTerminal);

@@ -52,11 +52,11 @@ describe('in a narrow window', () => {
 
   test('optional columns are left out in their order, then long cells are shortened', async () => {
     const titles = async (columns: number) => (await table(columns)).split('\n')[0]?.split(/ +/);
-    expect(await titles(200)).toEqual(['Topic', 'Id', 'Lag', 'Host', 'Member']);
-    expect(await titles(135)).toEqual(['Topic', 'Lag', 'Host', 'Member']);
-    expect(await titles(100)).toEqual(['Topic', 'Lag', 'Member']);
+    expect(await titles(200)).toEqual(['TOPIC', 'ID', 'LAG', 'HOST', 'MEMBER']);
+    expect(await titles(135)).toEqual(['TOPIC', 'LAG', 'HOST', 'MEMBER']);
+    expect(await titles(100)).toEqual(['TOPIC', 'LAG', 'MEMBER']);
     expect(await table(100)).toMatch(/ console-consum\S+…\S+5d4c3b2a\n/);
-    expect(await titles(70)).toEqual(['Topic', 'Lag']);
+    expect(await titles(70)).toEqual(['TOPIC', 'LAG']);
   });
 
   test('names stay complete as long as possible, and numbers always', async () => {
@@ -68,7 +68,7 @@ describe('in a narrow window', () => {
   test('a shortened cell keeps its colour, and a wide character counts as two', async () => {
     const yellow = (text: string) => `${String.fromCharCode(27)}[33m${text}${String.fromCharCode(27)}[39m`;
     expect(shortenTo(yellow('x'.repeat(40)), 20, 'end')).toBe(yellow(`${'x'.repeat(19)}…`));
-    expect(plain(await terminalTable(['Group'], [['日本語の長いグループ名']], 10))).toBe('Group\n日本…プ名\n');
+    expect(plain(await terminalTable(['Group'], [['日本語の長いグループ名']], 10))).toBe('GROUP\n日本…プ名\n');
   });
 });
 
@@ -81,7 +81,7 @@ test('a column that may be cut gives way before the columns that matter more, at
   ] as const;
   for (let columns = 10; columns < 100; columns++) {
     const table = plain(await terminalTable(head, [['orders', '12 KB', '7 days', 'billing, '.repeat(7)]], columns));
-    const titles = ['Topic', 'Size', 'Kept', 'Read by'].filter((_, i) => columns >= ([0, 13, 21, 37][i] ?? 0));
+    const titles = ['TOPIC', 'SIZE', 'KEPT', 'READ-BY'].filter((_, i) => columns >= ([0, 13, 21, 37][i] ?? 0));
     expect(table.split('\n')[0]?.split(/ {2,}/)).toEqual(titles);
   }
 });

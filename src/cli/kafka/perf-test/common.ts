@@ -2,6 +2,7 @@
 
 import { type Properties, parseKeyValues } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { printMessage } from '../../framework/render.ts';
 import type { OptionDeclaration } from '../../framework/tool-options/jopt.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { metricsTable } from '../../java/padded-table.ts';
@@ -85,7 +86,7 @@ export function warnIfIncomplete(
 ): void {
   if (records >= recordLimit) return;
   const reason = `timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`;
-  io.stdout.write(`WARNING: Exiting before consuming the expected number of records: ${reason}\n`);
+  printMessage(io, `WARNING: Exiting before consuming the expected number of records: ${reason}\n`);
 }
 
 export function printTotalsAsMetrics(

@@ -44,7 +44,8 @@ export async function printDeliveries(
   const sum = (field: 'lockedCount' | 'waitingCount') =>
     partitions.reduce((total, partition) => total + partition[field], 0);
   const scope = partitions.length < partitionCount ? ` in ${partitions.length} of ${partitionCount} partitions` : '';
-  io.stdout.write(
+  printMessage(
+    io,
     `\n${pluralize(sum('lockedCount'), 'record')} locked and ${formatCount(sum('waitingCount'))} waiting${scope}.\n`,
   );
   const lines = rows.slice(0, MAX_ROWS).map((row) => [nameOfPartition(row), row.offsets, row.delivered, row.state]);

@@ -211,7 +211,8 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
   }
   for (const directory of unformatted) {
     if (parsed.output === 'text') {
-      io.stdout.write(
+      printMessage(
+        io,
         `Formatting ${directoryKind(plan, directory)} ${directory} with metadata.version ${versionName}.\n`,
       );
     }

@@ -1,5 +1,6 @@
 import { retentionText, type TopicGroup, type TopicOverview } from '../../../admin/inspect/topic-overview.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { countCell, lagText } from '../admin/status.ts';
@@ -74,7 +75,7 @@ export function transactionsNote(topics: readonly TopicOverview[], explainsEstim
     ) +
     line(
       ({ openTransactions = 0 }) => openTransactions > 0,
-      'a transaction is open, and read_committed consumers wait for it (ottla transactions list)',
+      hintText`a transaction is open, and read_committed consumers wait for it. To see it: [[ottla transactions list]]`,
     )
   );
 }

@@ -54,7 +54,7 @@ test('a person sees the ACLs that a filter matches, and they go only after a yes
   const remove = () => run('--remove --group team-a --resource-pattern-type match', true);
   const declined = await remove();
   expect(stripVTControlCharacters(declined.stdout)).toBe(
-    'Resource               Principal  Access  Operations\ngroup team-* (prefix)  User:y     allow   Read\n',
+    'RESOURCE               PRINCIPAL  ACCESS  OPERATIONS\ngroup team-* (prefix)  User:y     allow   Read\n',
   );
   expect([declined.code, await listed('--principal User:y')]).toEqual([1, ['GROUP team- READ']]);
   person.answer = true;

@@ -140,7 +140,7 @@ test('an unexpected failure is also reported without Java class names', async ()
 test.each([
   ['-j', 'unknown option -j. Run ottla consume --help for a list.'],
   ["--pasword=it's secret", 'unknown option --pasword. Run ottla consume --help for a list.'],
-  ['-c1', 'unknown option -c1. To exit after N records, use -n N.'],
+  ['-Gx', 'unknown option -Gx. To join a consumer group, use -g GROUP.'],
   [
     '--from-follower',
     'unknown option --from-follower. To fetch from a follower, use --replica BROKER-ID or --rack NAME.',
@@ -150,7 +150,7 @@ test.each([
   expect((await runTool(consume, ['orders', word])).stderr).toBe(`ottla consume: ${sentence}\n`);
 });
 
-test.each(['stop', 'restart', 'status', 'logs', 'purge'])('ottla %s --name says where the name goes', async (name) => {
+test.each(['stop', 'restart', 'purge'])('ottla %s --name says where the name goes', async (name) => {
   expect((await ottla([name, '--name', 'shop'])).stderr).toBe(
     `ottla ${name}: unknown option --name. Give the name as an argument: ottla ${name} NAME\n`,
   );

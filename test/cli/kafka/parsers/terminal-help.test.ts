@@ -33,7 +33,7 @@ describe('help at a terminal', () => {
   test('a tool without arguments shows a short introduction, with the command name that was typed', async () => {
     const { stdout } = await runCaptured(topics, [], { terminal: true, calledAs: 'ottla topics' });
     expect(stdout).toContain('  ottla topics --bootstrap-server localhost:9092 --list\n');
-    expect(stdout).toMatch(/\nottla topics --help lists every option\.\n$/);
+    expect(stdout).toMatch(/\nFor every option, run:\n {2}ottla topics --help\n$/);
     expect(stdout.split('\n').length).toBeLessThan(24);
   });
 

@@ -103,12 +103,13 @@ describe('--describe at a terminal', () => {
   });
   afterAll(() => bench.close());
 
-  test('the id of a topic is beside its name only if both fit into the window', async () => {
-    const describeAt = async (columns: number) =>
-      (await bench.run(tool, ['--describe'], { terminal: true, columns })).stdout.split('\n').slice(0, 2);
-    expect((await describeAt(80))[0]).toMatch(/^customers\.invoices\.changed\.v1 {2}\(.{22}\)$/);
-    const narrow = await describeAt(50);
-    expect(narrow).toEqual(['customers.invoices.changed.v1', expect.stringMatching(/^ {2}\(.{22}\)$/)]);
+  test.each([50, 80, 120])("has Kafka's labels within %d columns", async (columns) => {
+    const { stdout } = await bench.run(tool, ['--describe'], { terminal: true, columns });
+    expect(stdout).toMatch(
+      /^Topic: customers\S+\s+TopicId: \S{22}\s+PartitionCount: 1\s+ReplicationFactor: 1\s+Configs: /,
+    );
+    expect(stdout).toContain('  Partition: 0  Leader: 1  Replicas: 1  Isr: 1\n');
+    expect(stdout.split('\n').filter((line) => line.length > columns)).toEqual([]);
   });
 });
 

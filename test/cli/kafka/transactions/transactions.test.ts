@@ -89,7 +89,7 @@ describe('readers', () => {
 
   test('ottla topics explains its numbers', async () => {
     expect((await run(topics, 'orders --exact', true)).stdout).toMatch(
-      /orders: the numbers may include aborted.*\norders: a transaction is open/,
+      /orders: the numbers may include aborted.*\norders: a transaction is open/s,
     );
     expect(await json(topics, 'orders')).toMatchObject([{ records: 3, openTransactions: 1, isEstimate: true }]);
   });

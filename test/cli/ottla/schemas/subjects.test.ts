@@ -249,7 +249,7 @@ test.each([
 });
 
 test("rpk's command gets a hint, and subjects are completed", async () => {
-  expect((await ottla('registry subject list')).stderr).toContain('Use ottla schemas');
+  expect((await ottla('registry subject delete')).stderr).toContain('see ottla schemas --help');
   await ottla('schema create completed-value -', { stdin: '"int"' });
   const words = await candidatesFor(['ottla', 'schemas', 'get', 'compl'], Object.assign(new TestIo(), environment()));
   expect(words).toEqual([{ word: 'completed-value' }]);

@@ -33,7 +33,7 @@ describe('the overview', () => {
     expect(stderr).toBe('');
     expect((await bench.run(topics, [], { terminal: true, columns: 120 })).stdout).toContain('workers (stopped, lag 1');
     const onTerminal = stripVTControlCharacters((await bench.run(topics, [], { terminal: true })).stdout);
-    expect(onTerminal).toMatch(/^Topic +Partitions +Replicas +Records .*\norders +2 +1 +5 /m);
+    expect(onTerminal).toMatch(/^TOPIC +PARTITIONS +REPLICAS +RECORDS .*\norders +2 +1 +5 /m);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Topic +Partitions +Records +Size +Retention +Groups$/m);
     expect(stdout).toMatch(/^orders +2 +5 +\d+ B +7 days +workers \(1 behind\)$/m);

@@ -96,3 +96,12 @@ test.skipIf(!HAS_PTY)('NO_COLOR prints tables without colours', async () => {
   expect(terminal.stdout).toContain('payments');
   expect(terminal.stdout).not.toContain('\u001b[');
 });
+
+test.skipIf(!HAS_PTY)('a pasted name that matches nothing is reported before the question is repeated', async () => {
+  const terminal = await asking();
+  terminal.child.stdin.write('nope\r');
+  await terminal.untilPrinted(/No name matches "nope"\. Topic to delete:/);
+  terminal.child.stdin.write('\u0003');
+  await until('it ends', () => terminal.exit !== undefined);
+  expect(terminal.exit?.code).toBe(130);
+});

@@ -11,7 +11,7 @@ test.skipIf(!HAS_PTY)('a broker, a topic, both console tools and a cluster', { t
   const outputs = await playFirstSteps();
   const outputOf = (start: string): string =>
     stripVTControlCharacters([...outputs].find(([line]) => line.startsWith(start))?.[1] ?? '');
-  expect(outputOf('ottla start')).toContain('Started broker "default" on 127.0.0.1:9092');
+  expect(outputOf('ottla start')).toContain('ottla: broker 1 ready on 127.0.0.1:9092');
   expect(outputOf('kafka-console-consumer')).toMatch(/1\n2\n3\n/);
   expect(outputOf('ottla groups')).toMatch(/workers +classic +0 +0 +orders/);
   expect(outputOf('ottla cluster up')).toContain('3 brokers ready on localhost:9092,localhost:9093,localhost:9094');

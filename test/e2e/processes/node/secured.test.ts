@@ -16,7 +16,7 @@ import {
   serve,
 } from '../../../support/processes.ts';
 import { MECHANISMS, mechanismsOf, visibleTopics } from '../../../support/sasl-clients.ts';
-import { IS_WINDOWS } from '../../../support/system.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
 
 let folder: string;
@@ -82,7 +82,11 @@ test('the ready lines of serve lead in, and a later start without users is warne
   expect((await withOldExport()).stdout).toBe('orders\n');
   await open.stop();
   const down = await ottla('ottla', ['topics'], { env: { OTTLA_COMMAND_CONFIG: file } });
-  expect(down.stderr).toMatch(/Start one with: ottla start.* \(add the --user, --tls and --acls that it had\)/);
+  expect(down.stderr).toMatch(/Start your stopped broker with: ottla start \S+\n$/);
+  const unknown = await ottla('ottla', ['topics'], {
+    env: { ...isolatedInstancesEnv(join(folder, 'other')), OTTLA_COMMAND_CONFIG: file },
+  });
+  expect(unknown.stderr).toMatch(/Start one with: ottla start.* \(add the --user, --tls and --acls that it had\)/);
 });
 
 test('OTTLA_USERS names users, and the JSON names the files', async () => {
@@ -101,7 +105,7 @@ test.skipIf(!HAS_PTY)('a terminal asks for a missing password and does not show 
   onTestFinished(async () => void (await terminal.stop()));
   await terminal.untilPrinted(/Password for alice:/);
   terminal.child.stdin.write('hunter2\r');
-  const [, address = ''] = await terminal.untilPrinted(/ready on (\S+) /);
+  const [, address = ''] = await terminal.untilPrinted(/ready on (\S+)\s/);
   expect(await mechanismsOf(clientOfFolder(address), 'alice', 'hunter2')).toEqual(MECHANISMS);
   expect(terminal.stdout).not.toContain('hunter2');
   terminal.child.stdin.write('\x03');

@@ -161,7 +161,7 @@ describe('no broker answers: exit code 2, and the reason', () => {
     const { code, stdout } = await run(`localhost:${port}`);
     expect(code).toBe(2);
     expect(stdout).toBe(
-      `Problem\n  Nothing listens at localhost:${port}: the broker does not run.\n\n  To start a broker:\n  ottla serve --port ${port}\n\n`,
+      `Problem\n  Nothing listens at localhost:${port}: the broker does not run.\n\n  To start a broker:\n  ottla start --port ${port}\n\n`,
     );
   });
 

@@ -168,6 +168,20 @@ test.skipIf(!isInstalled('script'))('Ctrl-C at the question of purge removes not
   expect(terminal.stdout).not.toContain('Exception');
 });
 
+test.skipIf(!isInstalled('script'))('kill asks for its node on a terminal, and needs it in a script', async () => {
+  await start('--brokers', '1', '--port', '0');
+  expect(await verb('kill')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("missing required argument 'node'"),
+  });
+  const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'kill', '--data-dir', folder];
+  const terminal = new BackgroundProcess('script', ['-qfec', line.join(' '), '/dev/null'], { env: { TERM: 'xterm' } });
+  await terminal.untilPrinted(/Node to kill:[\s\S]*running/);
+  terminal.child.stdin.write('\r');
+  await until('it ends', () => terminal.exit !== undefined);
+  expect([terminal.exit?.code, await states()]).toEqual([0, ['stopped']]);
+});
+
 test('ports and properties can be changed while the cluster is stopped, and the changes are printed', async () => {
   await start('--brokers', '3', '--port', '0', '--override', 'num.partitions=3');
   const port = await freePort();

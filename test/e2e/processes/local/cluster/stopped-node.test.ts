@@ -59,7 +59,7 @@ test.each(['topics', 'produce orders', 'ready', 'doctor'])('ottla %s names the n
   const text = await askNodeOne(line);
   for (const part of ['node 1 of your cluster is stopped', addresses.slice(1).join(','), 'ottla cluster start 1\n'])
     expect(text).toContain(part);
-  expect(text).not.toMatch(/ottla serve|does not run|is not running/);
+  expect(text).not.toMatch(/Start one with|To start a broker|does not run|is not running/);
 });
 
 test("Kafka's tools say so, too", async () => {
@@ -67,7 +67,7 @@ test("Kafka's tools say so, too", async () => {
   await until('the advice', () => io.stderr.text.includes('ottla cluster start 1\n')).finally(() =>
     io.interrupt('SIGINT'),
   );
-  expect(await ended).not.toContain('ottla serve');
+  expect(await ended).not.toContain('Start one with');
 });
 
 test('ottla consume says that its broker is gone and that a partition has no leader, also at its start', async () => {
@@ -137,7 +137,7 @@ test('the live view shows the present, with a page that answers; a start says th
     expect((await cluster('start', '2')).stderr).not.toContain('quorum');
     await Promise.all([cluster('start', '3'), first.untilPrinted(/node 1 started/), piped.ended]);
 
-    const whole = await untilShown('try: ottla cluster kill 2');
+    const whole = await untilShown('  ottla cluster kill 2');
     expect(whole).toContain(`web UI on http://${addresses[0]}`);
     expect(whole).not.toContain('ended');
     await until('the reader goes on', () => reader.io.stderr.text.includes('all partitions are available again\n'));
