@@ -45,7 +45,7 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
         options,
       );
       if (code !== 0) throw new Error(`"${line}" has failed: ${stdout}`);
-      if (isStart) ports = /(?:ready|") on (\S+)/.exec(stdout)?.[1]?.match(/(?<=:)\d+/g) ?? [];
+      if (isStart) ports = /ready on (\S+)/.exec(stdout)?.[1]?.match(/(?<=:)\d+/g) ?? [];
       const shown = stdout.replaceAll(/(?<=:)\d{4,5}\b/g, (port) =>
         String(ports.includes(port) ? FIRST_PORT + ports.indexOf(port) : port),
       );
