@@ -212,7 +212,8 @@ export class RecordList {
     if (recordWindow.records.length === 0 && !recordWindow.hasMore.older) this.warning.value = undefined;
     if (recordWindow.truncate(event.truncatedOffsets)) this.#cancelLoad();
     const hasRoom = recordWindow.records.length + records.length <= MAX_WINDOW_RECORDS;
-    const isWanted = this.isLive || (!this.isNewestFirst.value && !this.#hold.isPaused && hasRoom);
+    const movesNoRow = hasRoom && (!this.isNewestFirst.value || recordWindow.records.length === 0);
+    const isWanted = this.isLive || (movesNoRow && !this.#hold.isPaused);
     if (recordWindow.addLive(event, isWanted)) {
       // The position of an older page that is being loaded has moved.
       if (!hasRoom) this.#cancelLoad();
