@@ -9,6 +9,7 @@ import { type Broker, type RunningCluster, startBroker, startCluster } from '../
 import { pageServers } from '../../../services/web-ui/web-ui-server.ts';
 import { accessibilityFindings, findChromium, openPage, startBrowser } from '../../../support/browser.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
+import { createKafka } from '../../../support/kafkajs.ts';
 
 const isSkipped = findChromium() === undefined && process.env['OTTLA_INTEROP'] !== 'required';
 const PATIENCE = { timeout: 30_000 };
@@ -180,10 +181,14 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
     test('a flood is announced, and the skipped records are among the older pages', async () => {
       const page = await open('/?q=topic:flood', 3000);
       await page.getByText('0 records found').waitFor();
-      const records = Array.from({ length: 5000 }, (_, i) => ({ key: `${i}`, value: '', partition: 0 }));
-      await Promise.all([kafka.produce('flood', records), page.getByText('High rate').waitFor()]);
-      await untilFirst(page, 4999);
-      expect(await walk(page, 'Older')).toEqual({ seen: 5000, maxRows: 2000 });
+      // kafkajs sends them as one batch, so they arrive at once.
+      const producer = createKafka(kafka.bootstrapServers).producer();
+      await producer.connect();
+      onTestFinished(() => producer.disconnect());
+      const messages = Array.from({ length: 2500 }, (_, i) => ({ key: `${i}`, value: '', partition: 0 }));
+      await Promise.all([producer.send({ topic: 'flood', messages }), page.getByText('High rate').waitFor()]);
+      await untilFirst(page, 2499);
+      expect(await walk(page, 'Older')).toEqual({ seen: 2500, maxRows: 2000 });
     });
 
     if (target !== 'broker') return;
