@@ -73,7 +73,7 @@ test.each([60, 80, 100, 124, 200])('each node has one line of at most %i columns
   const [head = '', ...nodes] = lines.slice(0, 4);
   expect(lines[4]).toBe('');
   expect(lines.filter((line) => line.length > columns)).toEqual([]);
-  expect(head).toMatch(/^Node .*Address .*State .*Out of sync/);
+  expect(head).toMatch(/^NODE .*ADDRESS .*STATE .*OUT-OF-SYNC/);
   expect(nodes[2]).toMatch(/127\.0\.0\.1:9094 .*paused, cut off from 1,2/);
 });
 

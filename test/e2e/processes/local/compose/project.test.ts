@@ -408,7 +408,7 @@ test('without -d it reports a broker that ends, and ends with the last broker', 
   await until('it has ended', () => up.exit !== undefined);
   expect([up.exit?.code, up.stderr]).toEqual([
     1,
-    expect.stringContaining('kafka has ended; ottla compose start kafka'),
+    expect.stringContaining('kafka has ended; to start it again: ottla compose start kafka'),
   ]);
 });
 
