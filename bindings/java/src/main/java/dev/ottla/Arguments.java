@@ -22,7 +22,8 @@ record Arguments(List<String> given) {
             if (!properties.containsKey("listeners")) command.add("--port=0");
             // The first group or transaction would wait for 50 partitions.
             for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic"))
-                if (!properties.containsKey(topic + ".num.partitions")) command.add("--override=" + topic + ".num.partitions=1");
+                if (!given.contains("--like-kafka") && !properties.containsKey(topic + ".num.partitions"))
+                    command.add("--override=" + topic + ".num.partitions=1");
         }
         command.addAll(given);
         return command;

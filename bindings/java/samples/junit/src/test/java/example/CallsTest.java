@@ -151,6 +151,20 @@ class CallsTest {
     }
 
     @Test
+    void internalTopicsAreSmallUnlessLikeKafka() throws Exception {
+        try (OttlaBroker strict = Ottla.builder().likeKafka().start()) {
+            assertEquals(List.of("1", "50"), List.of(offsetsPartitions(KAFKA), offsetsPartitions(strict)));
+        }
+    }
+
+    private static String offsetsPartitions(OttlaBroker broker) throws Exception {
+        ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
+            return admin.describeConfigs(List.of(node)).all().get().get(node).get("offsets.topic.num.partitions").value();
+        }
+    }
+
+    @Test
     void aFailedStartSaysWhy() {
         assertFails("BROKER_NOT_AVAILABLE", "num.partitions", () -> Ottla.builder().config("num.partitions", "many").start());
     }
