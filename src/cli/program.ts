@@ -123,7 +123,7 @@ async function dispatch(
     const tool = isGuessed ? undefined : kafkaToolFor(module.command, argv);
     const commandArgs = tool === undefined ? argv : module.command.translateKafkaArgs?.(argv);
     if (commandArgs === undefined) return runNamed(tool);
-    const parser = await root.addSubcommand(module.command, io);
+    const parser = await root.addSubcommand(module.command, io, commandArgs);
     if (isGuessed) parser.emit('guessed');
     return runDeclared(parser, commandArgs, io);
   };

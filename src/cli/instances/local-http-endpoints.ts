@@ -47,9 +47,8 @@ async function findLocalBrokers(
   // Nodes of `ottla exec` and of the library are not registered as running, so that tools in other terminals do not
   // pick them up.
   const isKnown = isOttla || matchesUrl || io.env[EXEC_CLUSTER_VARIABLE] === clusterId;
-  const registered = isKnown
-    ? []
-    : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  const running = isKnown ? [] : await cachedRequest(client, 'running-nodes', async () => runningNodes(io.env));
+  const registered = running.filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
   const areAllLocal =
     isKnown ||
     (registered.length === 0 &&

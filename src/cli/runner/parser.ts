@@ -76,8 +76,11 @@ export class CommandParser extends Command {
     return json === true ? 'json' : (output ?? this.parent?.outputFormat ?? 'text');
   }
 
-  /** Adds everything but the action, and loads the subcommands. Errors of the command line are thrown as CommandError. */
-  async apply(declaration: CommandDeclaration, io: CommandContext): Promise<this> {
+  /**
+   * Adds everything but the action. Errors of the command line are thrown as CommandError.
+   * @param argv the arguments that will be parsed. With them, the subcommands are loaded only if they can be needed.
+   */
+  async apply(declaration: CommandDeclaration, io: CommandContext, argv?: readonly string[]): Promise<this> {
     const { summary, description, examples, exitCodes = {}, subcommands = [] } = declaration;
     this.declaration = declaration;
     const commandOptions = (declaration.options?.(io) ?? []).flat();
@@ -104,17 +107,28 @@ export class CommandParser extends Command {
       .exitOverride((error) => {
         throw error.exitCode === 0 ? error : this.#usageError(error);
       });
-    for (const module of await Promise.all(subcommands.map((load) => load())))
+    const runsItself = declaration.run !== undefined && argv !== undefined && this.#areOwnOptions(argv);
+    for (const module of runsItself ? [] : await Promise.all(subcommands.map((load) => load())))
       for (const subcommand of Object.values(module)) await this.addSubcommand(subcommand, io);
     declaration.configure?.(this);
     return this;
   }
 
+  /** True when the arguments are only options of this command, each followed by its value. `--help` is not among them. */
+  #areOwnOptions(argv: readonly string[]): boolean {
+    for (let at = 0; at < argv.length; at++) {
+      const known = this.options.find(({ long, short }) => argv[at] === long || argv[at] === short);
+      if (known === undefined) return false;
+      if (known.required) at++;
+    }
+    return true;
+  }
+
   /** Adds a subcommand, and returns its parser. */
-  addSubcommand(declaration: CommandDeclaration, io: CommandContext): Promise<CommandParser> {
+  addSubcommand(declaration: CommandDeclaration, io: CommandContext, argv?: readonly string[]): Promise<CommandParser> {
     const parser = new CommandParser(declaration.name).aliases(declaration.aliases ?? []);
     this.enablePositionalOptions().addCommand(parser, { hidden: declaration.hidden === true });
-    return parser.apply(declaration, io);
+    return parser.apply(declaration, io, argv);
   }
 
   #deferValidationErrors(commandOption: Option): Option {

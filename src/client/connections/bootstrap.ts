@@ -1,4 +1,3 @@
-import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import type { Node } from '../../common/network/connection.ts';
@@ -41,6 +40,7 @@ export function normalizeAddresses(list: string): string {
 export async function resolveHost(host: string): Promise<string[]> {
   // `lookup` returns an IPv6 address as it is. `isIP` would take milliseconds to compile its pattern.
   if (isIPv4(host)) return [host];
+  const { lookup } = await import('node:dns/promises');
   const found = await lookup(host, { all: true, verbatim: true });
   return found.toSorted((a, b) => a.family - b.family).map(({ address }) => address);
 }
