@@ -133,6 +133,8 @@ export const GUESSES: readonly Guess[] = [
   [`${CONTEXT}|use-context`, 'hint', 'profile use NAME'],
 ];
 
+const GROUP_OPTION = /^(?:-[a-zA-Z]*g$|-g|--group)|group\.id/;
+
 interface FoundGuess {
   readonly action: Guess[1];
   readonly command: string;
@@ -148,7 +150,10 @@ export function findGuess(args: readonly string[]): FoundGuess | undefined {
   for (const [pattern, action, command] of GUESSES) {
     if (!pattern.includes(first)) continue;
     const words = pattern.split(' ');
-    if (words.every(matches)) return { action, command, rest: args.slice(words.filter((word) => word !== '$').length) };
+    if (!words.every(matches)) continue;
+    const rest = args.slice(words.filter((word) => word !== '$').length);
+    const commitsOffsets = command === 'consume' && rest.some((arg) => GROUP_OPTION.test(arg));
+    return { action: commitsOffsets ? 'hint' : action, command, rest };
   }
   // Confluent's CLI has its commands below `kafka` and `local kafka`.
   return first === 'kafka' || (first === 'local' && second === 'kafka') ? findGuess(args.slice(1)) : undefined;

@@ -84,6 +84,9 @@ test.each([
   ['delete consumer-group orders', 'Did you mean ottla groups delete NAME?'],
   ['get topics --delete --topic orders', 'unknown option --delete'],
   ['get topics delete orders', 'there is no topic delete'],
+  ['cat orders -e -g billing', 'Did you mean ottla consume?'],
+  ['kafka topic consume orders -e --group=billing', 'Did you mean ottla consume?'],
+  ['-C -t orders -e -X group.id=billing', 'Did you mean ottla consume?'],
   ['restart --acls', 'A restart keeps the options'],
 ])('%s changes nothing', async (line, text) => {
   expect(await ottla(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
