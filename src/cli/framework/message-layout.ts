@@ -34,8 +34,8 @@ export function wrapText(text: string, columns: number): string {
 const indentOf = (line: string): string => /^ */.exec(line)?.[0] ?? '';
 
 function wrapProse(text: string, columns: number): string {
-  return text.replaceAll(/.+/g, (line) => {
-    if (PREFORMATTED.test(line)) return line;
+  return text.replaceAll(/.+(\n *\^$)?/gm, (line, pointer?: string) => {
+    if (pointer !== undefined || PREFORMATTED.test(line)) return line;
     const indent = indentOf(line);
     return indent + wrappedLines(line.slice(indent.length), columns - indent.length).join(`\n${indent}`);
   });

@@ -47,6 +47,11 @@ export function printLine(io: CommandContext, line: string, stream: 'stdout' | '
   printTo(io, stream, `${io.terminal[stream] ? safeLine(line) : line}\n`);
 }
 
+/** Like {@link printLine}, for records, names and values, which are never wrapped. */
+export function printDataLine(io: CommandContext, line: string): void {
+  io.stdout.write(`${io.terminal.stdout ? safeLine(line) : line}\n`);
+}
+
 /** Like {@link printLine}, after an empty line. */
 export function printParagraph(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
   io[stream].write('\n');

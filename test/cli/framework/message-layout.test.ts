@@ -52,3 +52,8 @@ test.each([
   await output.drained();
   expect(written).toBe(expected);
 });
+
+test('a line stays whole when the next one points into it', () => {
+  const message = 'no operator\n  key:a and key:b and value =! 1\n                            ^\n';
+  expect(layOutMessage(message, 20)).toBe(message);
+});

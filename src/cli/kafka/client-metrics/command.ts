@@ -8,7 +8,7 @@ import {
 import type { KafkaClient } from '../../../client/index.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { randomUuid } from '../../../common/base/random.ts';
-import { printLine } from '../../framework/render.ts';
+import { printDataLine, printLine } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { type AdminActionContext, addressOf, runAdminCommand } from '../admin/admin-session.ts';
@@ -143,7 +143,7 @@ async function describe({ admin, line, io }: ActionContext): Promise<void> {
         ['Config', 'Value'],
         configs.map((config) => [config.name, config.value ?? '']),
       );
-    } else for (const config of configs) printLine(io, `  ${config.name}=${config.value}`);
+    } else for (const config of configs) printDataLine(io, `  ${config.name}=${config.value}`);
   }
   if (line.output === 'json') printJson(io, documents);
 }
@@ -152,7 +152,7 @@ async function list({ admin, line, io }: ActionContext): Promise<void> {
   const names = await listSubscriptions(admin);
   if (line.output === 'json') printJson(io, names);
   else if (names.length === 0 && io.terminal.stdout) io.stdout.write('No metrics are requested from clients.\n');
-  else for (const name of names.length === 0 ? [''] : names) printLine(io, name);
+  else for (const name of names.length === 0 ? [''] : names) printDataLine(io, name);
 }
 
 const HANDLERS = { alter, delete: remove, describe, list };

@@ -4,7 +4,7 @@ import { codecName } from '../../../common/records/compression.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printLine } from '../../framework/render.ts';
+import { printDataLine } from '../../framework/render.ts';
 import { JavaException, numberFormatException, parseInteger } from '../../java/errors.ts';
 import { NO_PROGRESS, startProgress } from '../../terminal/progress.ts';
 import type { MessageParser } from '../formatters/coordinator-parser.ts';
@@ -110,7 +110,7 @@ export async function dumpLog(
         if (cursor.offset !== lastOffset + 1) {
           errors.offsetGaps.add(resolve(io.cwd, file), [lastOffset, cursor.offset]);
         }
-        printLine(io, recordLine(bytes, cursor, options, parser));
+        printDataLine(io, recordLine(bytes, cursor, options, parser));
       }
     }
     if (end > validBytes && options.maxBytes === INT_MAX) {

@@ -1,6 +1,6 @@
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ClientError, hasReason } from '../../../common/network/errors.ts';
-import { printLine } from '../../framework/render.ts';
+import { printDataLine } from '../../framework/render.ts';
 import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { printJson } from '../output/json-output.ts';
@@ -52,11 +52,11 @@ export async function printGroupsOfKind(
         : await noGroupsMessage(context, kind),
     );
   } else if (stateFilter === undefined) {
-    for (const [group] of rows) printLine(io, `${group}`);
+    for (const [group] of rows) printDataLine(io, `${group}`);
   } else {
     const width = columnWidth(15, rows, ([group]) => group);
     for (const [group, state] of [['GROUP', 'STATE'] as const, ...rows])
-      printLine(io, `${group.padEnd(width)} ${state}`);
+      printDataLine(io, `${group.padEnd(width)} ${state}`);
   }
 }
 

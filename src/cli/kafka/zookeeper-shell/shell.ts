@@ -5,7 +5,7 @@
 import { parseZooKeeperConnect } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { printLine } from '../../framework/render.ts';
+import { printDataLine, printLine } from '../../framework/render.ts';
 import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
@@ -111,8 +111,8 @@ export async function execute(connect: string, args: readonly string[], io: Comm
     return [...paths, ...paths.flatMap(descendants)];
   };
   if (znodes.size === 0) printLine(io, `Node does not exist: ${pathArg}`, 'stderr');
-  else if (command === 'get') printLine(io, JSON.stringify(znodes.get('') ?? null));
+  else if (command === 'get') printDataLine(io, JSON.stringify(znodes.get('') ?? null));
   else if (command === 'ls') printLine(io, `[${children('').join(', ')}]`);
-  else for (const line of [pathArg, ...descendants('').map((below) => path + below)]) printLine(io, line);
+  else for (const line of [pathArg, ...descendants('').map((below) => path + below)]) printDataLine(io, line);
   return znodes.size > 0;
 }
