@@ -24,6 +24,8 @@ const servePage = pageServers();
 let looks = 0;
 /** Each look at its clock takes a second. */
 const serveStalledPage = pageServers({ ...systemClock, monotonicMs: () => 1000 * looks++ });
+let laterMs = 0;
+const serveLaterPage = pageServers({ ...systemClock, nowMs: () => systemClock.nowMs() + laterMs });
 
 type Served = Pick<Broker, 'url'>;
 
@@ -363,4 +365,21 @@ test('an export has the matching records as lines of JSON that ottla produce can
   const lines = (await response.text()).trimEnd().split('\n');
   expect(lines.map((line) => recordFromJson(line).value?.toString() ?? null)).toEqual(['tea 1', null, 'tea 2']);
   expect((await fetch(urlOf(broker, '/export?q=(a'))).status).toBe(400);
+});
+
+test('"start:" before an ordinary word is searched as text', async () => {
+  const records = ['start:failed', 'start:ok'];
+  const broker = await start({ page: true, topics: [{ name: 'jobs', partitions: 1, records }] });
+  expect(values(await searchAll(broker, 'start:failed'))).toEqual(['start:failed']);
+  expect(values(await searchAll(broker, 'start:ok start:oldest'))).toEqual(['start:ok']);
+});
+
+test('a resumed search keeps the meaning of its relative times', async () => {
+  const broker = await start({ topics: [{ name: 'jobs', partitions: 1, records: Array<string>(150).fill('a') }] });
+  const page = { url: await serveLaterPage(broker.bootstrapServers) };
+  const events = await EventReader.open(urlOf(page, '/live?q=after:10m'));
+  const { records, nextCursor } = await events.next<RecordsHistory>('history');
+  await events.close();
+  laterMs += 3_600_000;
+  expect([...records, ...(await searchAll(page, 'after:10m', nextCursor))]).toHaveLength(150);
 });

@@ -32,7 +32,11 @@ function topLevelTokens(search: string): Token[] {
 const isOr = ({ text }: Token): boolean => text.toLowerCase() === 'or';
 
 /** Finds the first term of a name that applies to the whole search. */
-export function findTerm(search: string, name: ControlName): ControlTerm | undefined {
+export function findTerm(
+  search: string,
+  name: ControlName,
+  accepts?: (value: string) => boolean,
+): ControlTerm | undefined {
   const tokens = topLevelTokens(search);
   if (name !== 'start' && tokens.some(isOr)) return undefined;
   for (const [i, { text, at }] of tokens.entries()) {
@@ -40,6 +44,7 @@ export function findTerm(search: string, name: ControlName): ControlTerm | undef
     const isOperand = /^(?:not$|(?:(?:key|value)[^:=<>!]*)?[=<>!]+$)/i.test(previous?.text ?? '');
     if (!text.startsWith(`${name}:`) || isOperand) continue;
     const value = text.slice(name.length + 1).replace(/^(["'])(.*)\1$/, '$2');
+    if (accepts?.(value) === false) continue;
     if (previous?.text.toLowerCase() === 'and') return { value, from: previous.at, end: at + text.length };
     return { value, from: at, end: next?.text.toLowerCase() === 'and' ? next.at + next.text.length : at + text.length };
   }

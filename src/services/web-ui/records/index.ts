@@ -79,11 +79,11 @@ class RecordRoutes {
 
   /** Parses the query of a stream. EventSource cannot read an error response, so an error is sent as an event. */
   async #withQuery(
-    text: string | null,
+    { text, nowMs = this.#context.clock.nowMs() }: { readonly text: string | null; readonly nowMs?: number },
     open: (query: ListQuery) => HttpResult | Promise<HttpResult>,
   ): Promise<HttpResult> {
     try {
-      return await open(await parseListQuery(text ?? '', this.#context.clock.nowMs()));
+      return await open(await parseListQuery(text ?? '', nowMs));
     } catch (error) {
       if (!(error instanceof QueryError)) throw error;
       return { events: (stream) => void stream.send('problem', { text: error.message, at: error.at }) };
@@ -91,7 +91,7 @@ class RecordRoutes {
   }
 
   #tail(request: RouteRequest): Promise<HttpResult> {
-    return this.#withQuery(request.query.get('q'), (query) => ({
+    return this.#withQuery({ text: request.query.get('q') }, (query) => ({
       events: (stream) => {
         if (query.notes.length > 0) stream.send('remarks', query.notes);
         return this.#live.open(query, stream);
@@ -102,9 +102,9 @@ class RecordRoutes {
   #search(request: RouteRequest): Promise<HttpResult> {
     const cursor = request.query.get('before');
     const saved = cursor === null ? undefined : this.#cursors.take(cursor);
-    return this.#withQuery(saved?.text ?? request.query.get('q'), async (query) => {
+    return this.#withQuery(saved ?? { text: request.query.get('q') }, async (query) => {
       const ranges = await this.#ranges(query, 'older');
-      const position = saved ?? { text: query.text, offsets: endOffsetsOf(ranges) };
+      const position = saved ?? { text: query.text, nowMs: query.nowMs, offsets: endOffsetsOf(ranges) };
       const options = this.#pageOptions(request, query, 'older');
       return { events: (stream) => search(ranges, position, options, stream, this.#cursors) };
     });

@@ -23,10 +23,13 @@ export interface ListQuery extends Query {
 
 /** Throws {@link QueryError}. */
 export async function parseListQuery(text: string, nowMs: number): Promise<ListQuery> {
-  const { value = 'newest', from = 0, end = 0 } = findTerm(text, 'start') ?? {};
+  // Text such as `start:failed` is searched for, as in the releases without `start:`.
+  const isStart = (value: string): boolean =>
+    /^(?:newest$|oldest$|[@+-]?\d)/.test(value) || parseTimestampInput(value, nowMs) !== undefined;
+  const { value = 'newest', from = 0, end = 0 } = findTerm(text, 'start', isStart) ?? {};
   // Blanks keep the character positions of errors.
   const filter = text.slice(0, from).padEnd(end) + text.slice(end);
-  const second = findTerm(filter, 'start');
+  const second = findTerm(filter, 'start', isStart);
   if (second !== undefined) throw new QueryError('a search has only one "start:"', second.from);
   const query = { ...(await parseQuery(filter, nowMs)), text, nowMs };
   const kind = startKindOf(value);

@@ -126,7 +126,7 @@ export class LiveRecords {
       endOffsets,
       nowMs,
       warning: rangeWarning(query, inScope, logs.partitionCounts),
-      nextCursor: hasCursor ? cursors.save({ text, offsets: { ...startOffsets, ...page.offsets } }) : null,
+      nextCursor: hasCursor ? cursors.save({ text, nowMs, offsets: { ...startOffsets, ...page.offsets } }) : null,
     };
   }
 

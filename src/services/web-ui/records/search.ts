@@ -11,6 +11,8 @@ const MAX_CURSORS = 16;
 
 export interface SearchPosition {
   readonly text: string;
+  /** The time that relative times refer to. */
+  readonly nowMs: number;
   readonly offsets: PartitionOffsets;
 }
 
