@@ -12,6 +12,7 @@ test.each([
   ['日本語の名前 日本語の名前 x', '日本語の名前\n日本語の名前 x'],
   ['\x1b[1mone two three four\x1b[22m five', '\x1b[1mone two three four\x1b[22m\nfive'],
   ['  one two three four five', '  one two three four\n  five'],
+  ['  one two three four 5', '  one two three four\n  5'],
   ['the group is "a b c d e"', 'the group is\n"a b c d e"'],
   ['{"error":"one two three four five"}', '{"error":"one two three four five"}'],
 ])('%j wraps at 20 columns', (text, expected) => {
@@ -56,4 +57,19 @@ test.each([
 test('a line stays whole when the next one points into it', () => {
   const message = 'no operator\n  key:a and key:b and value =! 1\n                            ^\n';
   expect(layOutMessage(message, 20)).toBe(message);
+});
+
+test.each(['one two three four 5\nsix', 'NAME  one two three four five', '    at one two three four five'])(
+  'full lines, columns and stack traces stay: %j',
+  (text) => expect(layOutMessage(text.replace('\n', ' '), 20)).toBe(text),
+);
+
+test('a longer command is not cut at the end of an earlier hint', () => {
+  const message = `${hintText`Then: [[ottla stop]]`} --all`;
+  expect(layOutMessage(message, 80)).toBe(message);
+});
+
+test('old hints are forgotten', () => {
+  const [first = ''] = Array.from({ length: 501 }, (_, i) => hintText`Node ${i}: [[ottla logs]]`);
+  expect(layOutMessage(first, 80)).toBe(first);
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loadCommand, resolveCommandName } from '../../../src/cli/commands.ts';
 import type { CommandDeclaration } from '../../../src/cli/framework/declaration.ts';
-import { GUESSES } from '../../../src/cli/runner/guesses.ts';
+import { findGuess, GUESSES } from '../../../src/cli/runner/guesses.ts';
 import { startBroker } from '../../../src/index.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 
@@ -91,4 +91,11 @@ test.each([
 ])('%s changes nothing', async (line, text) => {
   expect(await ottla(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
   expect((await ottla('kafka-topics --list')).stdout).toContain('orders\n');
+});
+
+test.each([
+  ['get groups billing', { action: 'run', command: 'groups describe', rest: ['billing'] }],
+  ['local kafka start', { action: 'hint', command: 'start', rest: [] }],
+])('the guess for %s', (line, guess) => {
+  expect(findGuess(line.split(' '))).toEqual(guess);
 });

@@ -87,3 +87,12 @@ test('a full disk is named, also when its broker is not fenced', async () => {
   expect(text).toMatch(/running, disk full .*\n.*fenced, disk full /);
   expect(text).toContain('the disk of broker 2 is full');
 });
+
+test('the table has zeros and the active controller, and no empty column', async () => {
+  const lines = plain(await statusTable(STATUS, new Window(200))).split('\n');
+  expect(lines.slice(0, 3).map((line) => line.trim().replaceAll(/ {2,}/g, '|'))).toEqual([
+    'NODE|ADDRESS|STATE|ROLES|LEADS|FOLLOWS|OUT-OF-SYNC|METADATA-LAG|PID',
+    '1|127.0.0.1:9092|running|broker, active controller|1|2|0|12|4000001',
+    '2|127.0.0.1:9093|running|broker, controller|1|2|0|12|4000002',
+  ]);
+});

@@ -179,3 +179,10 @@ test('a schema without a small value has an error', async () => {
   await expect(sampleOf(jsonSchema({ type: 'array', minItems: 1e9 }))).rejects.toThrow('too large');
   await expect(sampleOf(jsonSchema({ type: 'integer', minimum: 2, maximum: 1 }))).rejects.toThrow('No value was found');
 });
+
+test('a schema that doubles at each level loses optional fields, or has an error', async () => {
+  const tree = (depth: number, wrap: (type: unknown) => unknown): unknown =>
+    record(`R${depth}`, depth === 0 ? {} : { left: wrap(tree(depth - 1, wrap)), right: wrap(`R${depth - 1}`) });
+  expect(await sampleOf(avro(tree(16, (type) => ['null', type])))).toMatchObject({ right: null });
+  await expect(sampleOf(avro(tree(16, (type) => type)))).rejects.toThrow('too large');
+});

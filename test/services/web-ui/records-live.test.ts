@@ -120,3 +120,22 @@ test.each([true, false])('a burst over many slow partitions is sent whole; remot
   const [event] = tab.records;
   expect([event?.records.length, event?.skipped]).toEqual([1000, 0]);
 });
+
+test('of a burst that no browser holds, only the newest records are sent, with their position', async () => {
+  const { log, open, look } = await startLive();
+  const tab = await open();
+  log.write('a', 1, 2001);
+  await look();
+  expect(tab.records).toMatchObject([{ skipped: 1941, sampleOffsets: { 'orders-0': 1941 } }]);
+});
+
+test('a truncation is reported with the next records', async () => {
+  const { log, other, open, look } = await startLive();
+  log.write('a', 1, 3);
+  const tab = await open();
+  log.endOffset = 1;
+  await look();
+  other.write('b');
+  await look();
+  expect(tab.records).toMatchObject([{ truncatedOffsets: { 'orders-0': 1 } }]);
+});

@@ -189,3 +189,12 @@ test('a topic that is created again replaces its old records', async () => {
     expect([view.truncate(event.truncatedOffsets), view.addLive(event, true)]).toEqual([true, true]);
   expect(view.records).toMatchObject([{ offset: 0, value: 'new' }]);
 });
+
+test('records that arrived while the stream was disconnected are left to pages', async () => {
+  const [log, tab] = [new MemoryLog(), new Tab()];
+  log.write('a', 1, 3);
+  await liveRecordsOf(new ManualClock(), () => [log]).open(await parseListQuery('', 0), tab);
+  const view = new RecordWindow(tab.events[0]?.data as RecordsHistory);
+  expect([view.reconnect({ 'orders-0': 3 }), view.hasMore.newer]).toEqual([0, false]);
+  expect([view.reconnect({ 'orders-0': 5 }), view.hasMore.newer]).toEqual([2, true]);
+});
