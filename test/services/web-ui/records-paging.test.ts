@@ -198,3 +198,14 @@ test('records that arrived while the stream was disconnected are left to pages',
   expect([view.reconnect({ 'orders-0': 3 }), view.hasMore.newer]).toEqual([0, false]);
   expect([view.reconnect({ 'orders-0': 5 }), view.hasMore.newer]).toEqual([2, true]);
 });
+
+test('"start:" takes the words of Kafka and kcat, and its error points at the value', async () => {
+  for (const [word, kind] of Object.entries({
+    earliest: 'oldest',
+    beginning: 'oldest',
+    latest: 'newest',
+    end: 'newest',
+  }))
+    expect(await parseListQuery(`start:${word}`, 0)).toMatchObject({ isEmpty: true, start: { kind } });
+  await expect(parseListQuery('a and start:1banana', 0)).rejects.toMatchObject({ at: 12 });
+});

@@ -383,3 +383,13 @@ test('a resumed search keeps the meaning of its relative times', async () => {
   laterMs += 3_600_000;
   expect([...records, ...(await searchAll(page, 'after:10m', nextCursor))]).toHaveLength(150);
 });
+
+test('the status has the total of the chosen topic', async () => {
+  const broker = await start({
+    page: true,
+    topics: ['a', 'b'].map((name) => ({ name, partitions: 1, records: ['x'] })),
+  });
+  const events = await EventReader.open(urlOf(broker, '/live?q=topic:b'));
+  expect(await events.next('status')).toMatchObject({ recordCount: 2, topic: { name: 'b', recordCount: 1 } });
+  await events.close();
+});

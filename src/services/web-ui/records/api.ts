@@ -116,6 +116,10 @@ export interface QueryProblem {
 
 /** Event `status` of GET /_/records/live, once a second. */
 export interface LiveStatus {
+  /** The topic that the query names. */
+  readonly topic?:
+    | { readonly name: string; readonly recordCount: number; readonly isEstimate?: boolean | undefined }
+    | undefined;
   readonly recordsPerSecond: number;
   /** All records that the topics hold, without internal topics. */
   readonly recordCount: number;

@@ -68,6 +68,7 @@ export type StartKind = 'newest' | 'oldest' | 'offset' | 'time';
 
 /** The meaning of the value of `start:`. */
 export function startKindOf(value = 'newest'): StartKind {
-  if (value === 'newest' || value === 'oldest') return value;
+  if (/^(?:newest|latest|end)$/.test(value)) return 'newest';
+  if (/^(?:oldest|earliest|beginning)$/.test(value)) return 'oldest';
   return /^-?\d+$/.test(value) ? 'offset' : 'time';
 }

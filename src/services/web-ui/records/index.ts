@@ -273,6 +273,7 @@ function recordTotals(context: WebUiContext, logs: ClusterLogs): LiveOptions['to
       recordCount: topics.reduce((sum, { recordCount }) => sum + recordCount, 0),
       isEstimate: topics.some(({ isEstimate }) => isEstimate) || undefined,
       topicCount: topics.length,
+      topics: topics.map(({ name, recordCount, isEstimate }) => ({ name, recordCount, isEstimate })),
     };
   };
 }

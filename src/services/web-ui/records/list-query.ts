@@ -25,23 +25,24 @@ export interface ListQuery extends Query {
 export async function parseListQuery(text: string, nowMs: number): Promise<ListQuery> {
   // Text such as `start:failed` is searched for, as in the releases without `start:`.
   const isStart = (value: string): boolean =>
-    /^(?:newest$|oldest$|[@+-]?\d)/.test(value) || parseTimestampInput(value, nowMs) !== undefined;
+    startKindOf(value) !== 'time' || /^[@+-]?\d/.test(value) || parseTimestampInput(value, nowMs) !== undefined;
   const { value = 'newest', from = 0, end = 0 } = findTerm(text, 'start', isStart) ?? {};
   // Blanks keep the character positions of errors.
   const filter = text.slice(0, from).padEnd(end) + text.slice(end);
   const second = findTerm(filter, 'start', isStart);
   if (second !== undefined) throw new QueryError('a search has only one "start:"', second.from);
   const query = { ...(await parseQuery(filter, nowMs)), text, nowMs };
+  const valueAt = text.indexOf(':', from) + 1;
   const kind = startKindOf(value);
   if (kind === 'offset') {
-    if (value.startsWith('-')) throw new QueryError(`an offset is a number from 0, received "${value}"`, from);
+    if (value.startsWith('-')) throw new QueryError(`an offset is a number from 0, received "${value}"`, valueAt);
     return { ...query, start: { kind, offset: Number(value) } };
   }
   if (kind !== 'time') return { ...query, start: { kind } };
   const time = parseTimestampInput(value, nowMs);
   if (time === undefined) {
     const expected = 'newest, oldest, an offset, or a time such as 10m or 2026-12-24T18:30';
-    throw new QueryError(`"start:" needs ${expected}, received "${value}"${timestampHint(value)}`, from);
+    throw new QueryError(`"start:" needs ${expected}, received "${value}"${timestampHint(value)}`, valueAt);
   }
   const notes = [`start ${time.displayText}`, time.warning ?? [], query.notes].flat();
   return { ...query, notes, start: { kind, timeMs: time.timeMs } };

@@ -5,6 +5,7 @@ import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { EventStream } from '../../../http/route.ts';
 import type { LiveRecordsEvent, LiveStatus, RecordsHistory } from '../api.ts';
+import { findTerm } from './control-terms.ts';
 import { type ListQuery, rangeWarning, startOffsetsOf } from './list-query.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
 import {
@@ -64,7 +65,7 @@ export interface LiveOptions {
   readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics' | 'partitionCounts' | 'offlineLogs'>;
   readonly decoder: LazyDecoder;
   /** Counts the records of all topics, and measures their produce rate. */
-  totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
+  totals(): Promise<Omit<LiveStatus, 'unreadableTopics'> & { readonly topics?: readonly LiveStatus['topic'][] }>;
   readonly cursors: SearchCursors;
 }
 
@@ -221,7 +222,17 @@ export class LiveRecords {
     // The next poll reports an unreachable cluster.
     const counts = await totals().catch(() => undefined);
     this.#isCounting = false;
-    if (counts) this.#broadcast('status', { ...counts, unreadableTopics: logs.unreadableTopics } satisfies LiveStatus);
+    if (counts === undefined) return;
+    const { topics, ...sums } = counts;
+    for (const [text, { tabs }] of this.#subscriptions) {
+      const name = findTerm(text, 'topic')?.value;
+      const status: LiveStatus = {
+        ...sums,
+        topic: topics?.find((topic) => topic?.name === name),
+        unreadableTopics: logs.unreadableTopics,
+      };
+      for (const { stream } of tabs) stream.send('status', status);
+    }
   }
 
   #broadcast(event: string, data: unknown): void {

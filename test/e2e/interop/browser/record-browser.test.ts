@@ -147,7 +147,7 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       expect(page.url()).toContain('paused=1');
       await produce('live', 1000, 600);
       await page.getByRole('button', { name: '600 new records' }).waitFor();
-      await page.getByText('1,000 records loaded').waitFor();
+      await page.getByText('1,000 records loaded · 1,600 records in live').waitFor();
       await press(page, 'Resume');
       await page.getByText('1,600 records found').waitFor();
       if (!IS_FULL_RUN) return;
@@ -169,7 +169,9 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       await press(page, 'Produce record');
       for (const part of Object.keys(schemas)) {
         await press(page, `Insert sample ${part}`);
-        await expect.poll(() => page.getByRole('textbox', { name: part }).first().inputValue(), PATIENCE).not.toBe('');
+        await expect
+          .poll(() => page.getByRole('textbox', { name: part }).first().inputValue(), PATIENCE)
+          .toMatch(/^.+$/);
       }
       await press(page, 'Send');
       await page.getByRole('article').getByText('typed-value, version 1').waitFor();

@@ -7,7 +7,6 @@ import { Dialog } from '../../components/basics.tsx';
 import { bindInput, useAction } from '../../components/hooks.ts';
 import { navigate, pathTo } from '../../route.ts';
 import { request, useFetch } from '../../server.ts';
-import { indentJson } from '../schemas/schema-text.ts';
 
 const SCHEMA_DEBOUNCE_MS = 150;
 
@@ -246,7 +245,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
   const insertSample = async ({ id, subject }: Schema): Promise<void> => {
     const parameters = { schemaId: String(id), subject: subject ?? '', message: message || (original?.message ?? '') };
     const sample = await request<SchemaSample>('GET', `/_/records/sample?${new URLSearchParams(parameters)}`);
-    draft.value = { ...EMPTY_DRAFT, text: rows > 1 ? indentJson(sample.text) : sample.text, message };
+    draft.value = { ...EMPTY_DRAFT, text: sample.text, message };
     document.getElementById(`record-${label}`)?.focus();
   };
   return (

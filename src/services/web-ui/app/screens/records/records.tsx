@@ -71,7 +71,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
         </a>
       </div>
       <SearchBar text={text} problem={list.problem.value} />
-      <StatusLine list={list} isFiltered={text !== ''} {...hold} showNewest={showNewest} />
+      <StatusLine list={list} search={text} {...hold} showNewest={showNewest} />
       <div class={isOpen ? 'records with-record' : 'records'}>
         <RecordRows
           key={list.generation.value}

@@ -1,19 +1,20 @@
 import type { JSX } from 'preact';
 import { approxPrefix, formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
+import { findTerm } from '../../../records/control-terms.ts';
 import type { RecordList } from './state.ts';
 
 const MAX_NAMED_TOPICS = 3;
 
 interface StatusLineProps {
   readonly list: RecordList;
-  readonly isFiltered: boolean;
+  readonly search: string;
   readonly isPaused: boolean;
   readonly isReading: boolean;
   readonly showNewest: () => void;
 }
 
 /** Shows whether the list is live, the record count and rate, and the button that jumps to the newest records. */
-export function StatusLine({ list, isFiltered, isPaused, isReading, showNewest }: StatusLineProps): JSX.Element {
+export function StatusLine({ list, search, isPaused, isReading, showNewest }: StatusLineProps): JSX.Element {
   const { status, pendingCount, isPaging, isNewestFirst } = list;
   const progress = list.progress.value;
   const unreadableTopics = status.value?.unreadableTopics ?? [];
@@ -26,7 +27,9 @@ export function StatusLine({ list, isFiltered, isPaused, isReading, showNewest }
         </span>
       )}
       <span class="faint" role="status">
-        {[isFiltered ? matchesText(list) : totalsText(list), ...list.notes.value].filter(Boolean).join(' · ')}
+        {[search ? matchesText(list) : totalsText(list), topicText(list, search), ...list.notes.value]
+          .filter(Boolean)
+          .join(' · ')}
       </span>
       {unreadableTopics.length > 0 && (
         <span class="problem" title={unreadableTopics.join(', ')}>
@@ -68,6 +71,13 @@ export function StatusLine({ list, isFiltered, isPaused, isReading, showNewest }
 function matchesText({ records, hasMore: { value: hasMore } }: RecordList): string {
   if (hasMore === undefined) return '';
   return `${pluralize(records.value.length, 'record')} ${hasMore.older || hasMore.newer ? 'loaded' : 'found'}`;
+}
+
+/** The status may still be that of the previous search. */
+function topicText({ status, records }: RecordList, search: string): string {
+  const topic = status.value?.topic;
+  if (!topic || topic.name !== findTerm(search, 'topic')?.value || topic.recordCount <= records.value.length) return '';
+  return `${approxPrefix(topic.isEstimate)}${pluralize(topic.recordCount, 'record')} in ${topic.name}`;
 }
 
 function totalsText({ status: { value: status } }: RecordList): string {
