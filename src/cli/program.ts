@@ -3,12 +3,11 @@
 import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
-import { hintText } from '../common/base/text/hint.ts';
 import { COMMANDS, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
-import { examplesText } from './framework/examples.ts';
+import { examplesText, fitHelp } from './framework/examples.ts';
 import { wrappedLines } from './framework/message-layout.ts';
 import { KAFKA_VERSION } from './java/kafka-version.ts';
 import { checkCommandLine, checkGlobalOptions } from './runner/command-line-checks.ts';
@@ -18,6 +17,7 @@ import { ROOT, SHORT_HELP } from './runner/root.ts';
 import { contextFor, reportError, runAction } from './runner/run-command.ts';
 import { findUnicodeMangledArg } from './runner/stray-args.ts';
 import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
+import { didYouMean } from './runner/typed-args.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
@@ -31,14 +31,24 @@ function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly st
   return Object.keys(kafkaTools).find((tool) => kafkaTools[tool]?.some((action) => names.includes(action)));
 }
 
-function unknownArgumentError(root: CommandParser, arg: string, meant: string | undefined): CommandError {
+function unknownArgumentError(
+  root: CommandParser,
+  arg: string,
+  meant: string | undefined,
+  args: readonly string[],
+): CommandError {
   // The value of an option may be a password.
   const [name = ''] = arg.split('=');
-  const hint = meant ? hintText`Did you mean [[ottla ${meant}]]?` : hintFor(ROOT.hints, name);
+  const hint = meant ? `Did you mean ottla ${meant}?` : hintFor(ROOT.hints, name);
   if (name.startsWith('-'))
-    return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
+    return unknownOption(
+      name,
+      'ottla',
+      ['--help', ...root.options.flatMap(({ long }) => long ?? [])],
+      meant ? didYouMean(meant, args) : hint,
+    );
   const names = [...COMMANDS.keys()].flatMap((key) => [shortName(key), key]);
-  return unknownCommand(name, 'ottla', [...names, 'help', 'version'], hint);
+  return unknownCommand(name, 'ottla', [...names, 'help', 'version'], args, hint);
 }
 
 async function runDeclared(parser: CommandParser, argv: readonly string[], io: CommandContext): Promise<number> {
@@ -89,7 +99,7 @@ async function runHelp(
   const isAll = /^(?:--all|-a|all)$/.test(topic);
   const subcommand = topic !== 'exec' && /^[a-z][a-z-]*$/.test(next) ? [next] : [];
   if (!isAll && !HELP.test(topic)) return dispatch(root, [topic, ...subcommand, '--help'], io);
-  io.stdout.write(isAll ? await listOfCommands(io.columns) : SHORT_HELP);
+  io.stdout.write(isAll ? await listOfCommands(io.columns) : fitHelp(SHORT_HELP, io));
   return 0;
 }
 
@@ -104,13 +114,14 @@ async function dispatch(
   if (arg === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
   const guess = isGuessed ? undefined : findGuess([arg, ...argv]);
   if (guess?.action === 'run') return dispatch(root, [...guess.command.split(' '), ...guess.rest], outer, true);
-  const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}` });
+  const args = [...(outer.args ?? []), ...(guess?.rest ?? argv)];
+  const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}`, args });
   const runNamed = async (name = ''): Promise<number> => {
     const module = await COMMANDS.get(name)?.();
     if (module === undefined) {
       // The remaining arguments may request JSON output.
       attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
-      throw unknownArgumentError(root, arg, guess?.command);
+      throw unknownArgumentError(root, arg, guess?.command, args);
     }
     if ('tool' in module)
       return (await import('./kafka/runner/run-tool.ts')).runKafkaTool(
@@ -135,13 +146,14 @@ export async function runProgram(argv: readonly string[], io: CommandContext): P
   const root = await new CommandParser('ottla').apply(ROOT, io);
   try {
     root.parse(argv, { from: 'user' });
-    checkGlobalOptions(root, argv.slice(0, argv.length - root.args.length), io);
+    const args = argv.slice(0, argv.length - root.args.length);
+    checkGlobalOptions(root, args, io);
     if (root.args[0] === 'version' || root.opts()['version'] === true) {
       io.stdout.write(`ottla ${packageVersion()}, as Apache Kafka ${KAFKA_VERSION}\n`);
       return 0;
     }
-    if (root.args.length > 0) return await dispatch(root, root.args, io);
-    io.stderr.write(SHORT_HELP);
+    if (root.args.length > 0) return await dispatch(root, root.args, ioWith(io, { args }));
+    io.stderr.write(fitHelp(SHORT_HELP, io));
     return 1;
   } catch (error) {
     return reportError(contextFor(root, io), error);

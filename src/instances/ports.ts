@@ -22,7 +22,7 @@ function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): s
 /**
  * An error that names the local instance that listens on a port, and its stop command; undefined for an unrelated
  * process.
- * @param alternative a second hint, appended after "or"
+ * @param alternative another remedy, which the hint names first
  */
 export function portInUseError(
   port: number,
@@ -36,7 +36,9 @@ export function portInUseError(
   const owner = `${instanceLabel(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${instanceLabel(instance)}` : ''}`;
   // The nodes of a missing cluster are of no use without each other.
   const { name } = instance.isMissing ? instance : (member ?? instance);
-  const hint = hintText`Stop it with "[[ottla stop ${name}]]"${alternative === undefined ? '' : `, or ${alternative}`}.`;
+  const start =
+    alternative === undefined ? 'Free' : `${alternative.replace(/^./, (first) => first.toUpperCase())}, or free`;
+  const hint = hintText`${start} this port with: [[ottla stop ${name}]]`;
   return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${owner}`, { hint });
 }
 

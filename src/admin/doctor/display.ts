@@ -1,6 +1,7 @@
 /** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
 
 import { groupBy } from '../../common/base/get-or-insert.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
 import { sortBySeverity } from './diagnosis.ts';
@@ -122,7 +123,7 @@ export function findingsForDisplay(findings: readonly Finding[], isGroupNamed = 
     const names = [
       ...new Set([next, ...rest].flatMap(({ about }) => about.group ?? about.topic ?? about.client ?? [])),
     ];
-    const sentence = `${rest.length + 1} more findings of rule ${next.rule}; ottla doctor --json lists them.`;
+    const sentence = hintText`${rest.length + 1} more findings of rule ${next.rule}; [[ottla doctor --json]] lists them.`;
     const evidence = names.length === 0 ? [] : [formatList(names, nameText)];
     return [
       ...similar.slice(0, MAX_PER_RULE - 1),

@@ -88,20 +88,19 @@ export class BrokerStatusReporter {
 
   #onFailureAfterBootstrap(name: string, event: ConnectionEvent): void {
     if (event.state !== 'failed' || isRequestStalled(event) || hasReason(event.error, 'advertised-unreachable')) return;
-    this.#reportLoss(name, event);
-    // A node closes its port before its process ends, so this may be known only at a later attempt.
-    if (!this.#lostBrokers.has(name) || this.#reportedStoppedNodes.has(name)) return;
-    const node = offlineNodeAt(event, this.#io.env);
-    if (node?.state !== 'stopped') return;
-    this.#reportedStoppedNodes.add(name);
-    this.#printLine(hintText`${node.text}; to start it again: [[${node.command}]]`);
-  }
-
-  #reportLoss(name: string, { error, isBootstrap }: ConnectionEvent): void {
-    if (this.#lostBrokers.has(name)) return;
+    const { error, isBootstrap } = event;
+    const isNew = !this.#lostBrokers.has(name);
     // The bootstrap addresses are tried again when no broker can be reached. That was reported already.
-    if (isBootstrap && this.#lostBrokers.size > 0) return;
+    if (this.#reportedStoppedNodes.has(name) || (isNew && isBootstrap && this.#lostBrokers.size > 0)) return;
     this.#lostBrokers.add(name);
+    // A node closes its port before its process ends, so this may be known only at a later attempt.
+    const node = offlineNodeAt(event, this.#io.env);
+    if (node?.state === 'stopped') {
+      this.#reportedStoppedNodes.add(name);
+      this.#printLine(hintText`${node.text}; to start it again: [[${node.command}]]`);
+      return;
+    }
+    if (!isNew) return;
     const detail = isUnknownHost(error) ? ': no host has that name' : '';
     this.#printLine(
       authenticationErrorText(name, error) ?? `the broker at ${name} cannot be reached${detail}; waiting for it`,

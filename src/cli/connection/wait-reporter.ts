@@ -64,8 +64,8 @@ export class WaitReporter {
     const reportsDisconnects = client.environment.logger.onConnectionEvent !== undefined;
     const isElection = reason === undefined && stillWaiting?.brokerError?.errorName === 'LEADER_NOT_AVAILABLE';
     const kind = isElection ? 'no leader' : reason?.kind;
-    const isReported =
-      kind === 'no broker' ? reportsDisconnects : kind !== undefined && kind === this.#reportedElsewhere;
+    const isDisconnect = kind === 'no broker' || (kind === 'dead leader' && this.#io.terminal.stderr);
+    const isReported = isDisconnect ? reportsDisconnects : kind !== undefined && kind === this.#reportedElsewhere;
     if (stillWaiting !== undefined && text !== undefined) this.#report(text, isReported);
     this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
   }

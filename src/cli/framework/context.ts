@@ -76,6 +76,13 @@ export interface ProcessIo {
   onInterrupt(run: (signal: ShutdownSignal) => void, waitsFor?: string): () => void;
 }
 
+export const NULL_OUTPUT = {
+  write: (): void => {},
+  needsDrain: false,
+  drained: () => Promise.resolve(),
+  closed: false,
+};
+
 export type ShutdownSignal = 'SIGHUP' | 'SIGINT' | 'SIGTERM';
 
 /** The exit code that a shell reports for a process that the signal ended. */
@@ -93,6 +100,8 @@ export type JsonOutputStyle = 'document' | 'lines' | 'records';
 export interface CommandContext extends ProcessIo {
   /** The prefix of errors, such as `ottla topics`. */
   readonly name: string;
+  /** The arguments of `ottla` without the command's name, for hints. They may contain a password. */
+  readonly args?: readonly string[];
   readonly output: OutputFormat;
   readonly jsonStyle: JsonOutputStyle;
   /** True when the command changes data. */

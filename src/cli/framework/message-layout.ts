@@ -55,6 +55,9 @@ export function layOutMessage(message: string, columns: number): string {
       before = before.replace(/Run $/, `For ${purpose[1]}, run`);
       after = after.slice(purpose[0].length);
     }
+    if (after.startsWith(' lists them.')) [before, after] = [`${before}for a list`, after.replace(' lists them', '')];
+    // A closing parenthesis would stand alone below the command.
+    if (after.startsWith(')')) [before, after] = [before.replace(/ \((?=[^()]*$)/, '; '), after.slice(1)];
     const lastLine = before.slice(before.lastIndexOf('\n') + 1);
     const indent = indentOf(lastLine);
     if (lastLine === indent) text += wrapProse(before, columns);

@@ -65,7 +65,8 @@ export async function announceInstance(
 ): Promise<void> {
   if (all.length < 2) return;
   const { name, kind, directory } = instance;
-  const place = directory && ` in ${directory}`;
+  // On a terminal, the views that need the directory have it themselves.
+  const place = directory && !io.terminal.stdout ? ` in ${directory}` : '';
   printOnce(
     io,
     safeLine(

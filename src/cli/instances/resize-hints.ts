@@ -62,10 +62,8 @@ export function replacementHint(from: LocalInstance, brokers: number, env: NodeJ
   const isAnotherRunning = all.some((other) => other.isRunning && other.name !== from.name && other.name !== name);
   const needsSelection = isAnotherRunning || selectedInstance(all, env) !== undefined;
   const steps = [`ottla stop ${from.name}`, line, ...(needsSelection ? [`ottla profile use ${name}`] : [])];
-  const topics = isEphemeral(from)
-    ? `The topics of ${instanceLabel(from)} are deleted when it stops, because it is ephemeral.`
-    : hintText`The topics of ${instanceLabel(from)} stay there, and are back after "[[${from.startCommand}]]".`;
-  return hintText`${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: [[${steps.join(' && ')}]]`;
+  const topics = isEphemeral(from) ? 'is ephemeral and loses' : 'keeps';
+  return hintText`To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead of ${instanceLabel(from)}, which ${topics} its topics: [[${steps.join(' && ')}]]`;
 }
 
 /**

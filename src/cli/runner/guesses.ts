@@ -39,6 +39,7 @@ export const GUESSES: readonly Guess[] = [
   [`${LIST} clusters`, 'run', 'cluster list'],
   [`${LIST} instances|containers`, 'run', 'ps'],
   [`${LIST} offsets`, 'hint', 'get-offsets --topic NAME'],
+  ['partitions', 'run', 'topics describe'],
   ['list-topics', 'run', 'topics list'],
   ['list-groups', 'run', 'groups list'],
   ['metadata|-L', 'run', 'topics list'],
@@ -49,7 +50,7 @@ export const GUESSES: readonly Guess[] = [
   ['consumer group list', 'run', 'groups list'],
   ['consumer group describe', 'run', 'groups describe'],
   ['consumer group lag list|summarize', 'run', 'groups describe'],
-  ['consumer group', 'hint', 'groups --help'],
+  ['consumer group', 'hint', 'groups'],
   ['cat|read|-C', 'run', 'consume'],
   ['info|cluster-info|node|nodes $', 'run', 'brokers list'],
   ['node|nodes list|ls', 'run', 'brokers list'],
@@ -100,7 +101,8 @@ export const GUESSES: readonly Guess[] = [
   [`${CREATE} ${USER}`, 'hint', 'users create NAME'],
   [`${CREATE} ${SCHEMA}`, 'hint', 'schemas create SUBJECT FILE'],
   [`${CREATE} ${GROUP}`, 'hint', 'consume TOPIC -g NAME'],
-  [`${CREATE} cluster`, 'hint', 'cluster up'],
+  [`${CREATE} cluster`, 'hint', 'cluster up -d'],
+  [`${CREATE} ${TOPIC}`, 'hint', 'topics create NAME'],
   [CREATE, 'hint', 'topics create NAME'],
   [`${DELETE} ${TOPIC}`, 'hint', 'topics delete NAME'],
   [`${DELETE} ${GROUP}`, 'hint', 'groups delete NAME'],
@@ -112,6 +114,7 @@ export const GUESSES: readonly Guess[] = [
   ['delete', 'hint', 'topics delete NAME'],
   ['rm|remove|wipe|destroy', 'hint', 'purge'],
   [`${ALTER} ${BROKER}`, 'hint', 'configs set NAME=VALUE --broker ID'],
+  [`${ALTER} ${TOPIC}`, 'hint', 'topics alter NAME -c CONFIG=VALUE'],
   [ALTER, 'hint', 'topics alter NAME -c CONFIG=VALUE'],
   ['run|server', 'hint', 'serve'],
   ['daemon', 'hint', 'start'],
@@ -122,18 +125,24 @@ export const GUESSES: readonly Guess[] = [
   ['describe', 'hint', 'topics describe NAME'],
   ['inspect', 'hint', 'status NAME'],
   ['consumers|cg|-G', 'hint', 'groups'],
+  [`reset|seek ${GROUP}|offset|offsets`, 'hint', 'groups reset NAME --to start'],
   ['reset|seek', 'hint', 'groups reset NAME --to start'],
   ['offset|offsets|-Q', 'hint', 'get-offsets --topic NAME'],
   ['container stop', 'hint', 'stop'],
   ['container purge|rm', 'hint', 'purge'],
-  ['container', 'hint', 'cluster up'],
+  ['container start', 'hint', 'cluster up -d'],
+  ['container', 'hint', 'cluster up -d'],
   ['info|node|nodes', 'hint', 'brokers'],
   ['check', 'hint', 'doctor'],
   ['console|web', 'hint', 'ui'],
+  [`${CONTEXT} use`, 'hint', 'profile use NAME'],
   [`${CONTEXT}|use-context`, 'hint', 'profile use NAME'],
 ];
 
 const GROUP_OPTION = /^(?:-[a-zA-Z]*g$|-g|--group)|group\.id/;
+
+/** Any other option may be an action of kafka-consumer-groups, which then ignores the word `list` or `describe`. */
+const NO_ACTION = /^[^-]|^-(?:[bgowX]|-(?:bootstrap-server|profile|command-config|group|json|output|watch))(?:=|$)/;
 
 interface FoundGuess {
   readonly action: Guess[1];
@@ -145,6 +154,12 @@ interface FoundGuess {
 /** @param args the command line from the command's name on */
 export function findGuess(args: readonly string[]): FoundGuess | undefined {
   const [first = '', second] = args;
+  if (
+    first === 'consumer-groups' &&
+    /^(?:list|ls|describe)$/.test(second ?? '') &&
+    args.every((arg) => NO_ACTION.test(arg))
+  )
+    return findGuess(['consumer-group', ...args.slice(1)]);
   const matches = (word: string, i: number): boolean =>
     word === '$' ? (args[i] ?? '-').startsWith('-') : word.split('|').includes(args[i] ?? '');
   for (const [pattern, action, command] of GUESSES) {

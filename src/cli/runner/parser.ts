@@ -1,4 +1,5 @@
 /** Turns declarations into commander's commands. */
+
 import { Command, type CommanderError, InvalidArgumentError, Option, type ParseOptionsResult } from 'commander';
 import { hintText } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
@@ -11,6 +12,7 @@ import { option, optionGroup, storedAs, withAliases } from '../framework/options
 import { targetOptions } from '../targeting/options.ts';
 import { WRAPPED_HELP_CONFIG } from './help.ts';
 import { hintFor, unknownCommand, unknownOption } from './suggestions.ts';
+import { argsWithout } from './typed-args.ts';
 
 /** The options that the framework reads itself. */
 export interface GeneralOptions {
@@ -94,7 +96,7 @@ export class CommandParser extends Command {
       .enablePositionalOptions()
       .helpCommand(subcommands.length > 0 && declaration.run === undefined)
       .addHelpOption(new Option('-h, --help', 'Show this help').helpGroup('General options:'))
-      .addHelpText('before', examplesText(examples))
+      .addHelpText('before', () => examplesText(examples, undefined, io))
       .addHelpText('after', epilog.map((text) => `\n${text}`).join('\n'))
       .configureHelp(WRAPPED_HELP_CONFIG)
       .configureOutput({
@@ -105,7 +107,7 @@ export class CommandParser extends Command {
         getErrHelpWidth: () => io.columns,
       })
       .exitOverride((error) => {
-        throw error.exitCode === 0 ? error : this.#usageError(error);
+        throw error.exitCode === 0 ? error : this.#usageError(error, io);
       });
     const runsItself = declaration.run !== undefined && argv !== undefined && this.#areOwnOptions(argv);
     for (const module of runsItself ? [] : await Promise.all(subcommands.map((load) => load())))
@@ -153,13 +155,14 @@ export class CommandParser extends Command {
       .reduce<string | undefined>((outer, { declaration }) => hintFor(declaration?.hints, arg) ?? outer, undefined);
   }
 
-  #usageError({ code, message }: CommanderError): CommandError {
+  #usageError({ code, message }: CommanderError, io: CommandContext): CommandError {
     const help = this.createHelp();
     const [arg = ''] = this.args;
     const names = help.visibleCommands(this).map((command) => command.name());
     if (this.invalidValue !== undefined) return this.invalidValue;
     if (code === 'commander.help') return usageError('missing subcommand');
-    if (code === 'commander.unknownCommand') return unknownCommand(arg, this.path, names, this.#hintFor(arg));
+    if (code === 'commander.unknownCommand')
+      return unknownCommand(arg, this.path, names, argsWithout(io, arg), this.#hintFor(arg));
     if (code !== 'commander.unknownOption') {
       const hint = code === 'commander.excessArguments' ? this.#hintFor('ARGUMENT') : undefined;
       return usageError(

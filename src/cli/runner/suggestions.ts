@@ -1,9 +1,11 @@
 /** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
+
 import { similarName } from '../../common/base/text/closest.ts';
 import { hintText } from '../../common/base/text/hint.ts';
 import { findTypographicCharacter } from '../../common/base/text/pasted.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
+import { didYouMean } from './typed-args.ts';
 
 /** Finds the name of which `word` is a prefix or a likely typo. */
 export function similarWord(word: string, names: readonly string[]): string | undefined {
@@ -17,12 +19,22 @@ export function hintFor(hints: CommandDeclaration['hints'], word: string): strin
   return Object.entries(hints ?? {}).find(([words]) => words.split(' ').includes(word))?.[1];
 }
 
-/** @param path the command before the word, such as `ottla cluster` */
-export function unknownCommand(word: string, path: string, names: readonly string[], hint?: string): CommandError {
+/**
+ * @param path the command before the word, such as `ottla cluster`
+ * @param args the other arguments. They are added to the suggested command, also to that of a "Did you mean" in `hint`.
+ */
+export function unknownCommand(
+  word: string,
+  path: string,
+  names: readonly string[],
+  args: readonly string[],
+  hint?: string,
+): CommandError {
   const similar = similarWord(word, names);
   const pasted = findTypographicCharacter(word);
   const list = hintText`Run [[${path === 'ottla' ? 'ottla help --all' : `${path} --help`}]] for a list.`;
-  const suggestion = hint ?? (similar === undefined ? list : hintText`Did you mean [[${path} ${similar}]]?`);
+  const meant = hint === undefined ? similar && `${path} ${similar}` : /^Did you mean (ottla .*)\?$/.exec(hint)?.[1];
+  const suggestion = meant ? didYouMean(meant, args) : (hint ?? list);
   return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);
 }
 

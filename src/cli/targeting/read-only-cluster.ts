@@ -97,7 +97,7 @@ async function readOnlyHintFor(
   const { clusterId } = response;
   const hasId = clusterId !== undefined;
   const savedId = hasId ? profile.clusterId : undefined;
-  const deselect = hintText`To change it anyway, run [[ottla profile use --none]], and unset OTTLA_PROFILE`;
+  const deselect = hintText`To change it anyway, unset OTTLA_PROFILE, and run [[ottla profile use --none]]`;
   const sameClusterHint = `${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
   if (hasId && clusterId === savedId) return sameClusterHint;
   if (hasId && clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;

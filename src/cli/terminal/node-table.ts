@@ -29,7 +29,7 @@ function stateCell({ state }: NodeRow): Cell {
   return { text: state, colour: state === 'running' ? 'green' : isDown ? 'red' : 'yellow' };
 }
 
-const COLUMNS: readonly (TableColumn & { cell(node: NodeRow): Known<Cell | number> })[] = [
+const COLUMNS: readonly (TableColumn & { needsPeers?: true; cell(node: NodeRow): Known<Cell | number> })[] = [
   { title: 'Node', cell: (node) => node.id },
   { title: 'Name', cell: (node) => node.name },
   { title: 'Address', cell: (node) => node.address },
@@ -37,15 +37,17 @@ const COLUMNS: readonly (TableColumn & { cell(node: NodeRow): Known<Cell | numbe
   { title: 'Roles', dropOrder: 5, cell: rolesText },
   { title: 'Rack', dropOrder: 3, cell: (node) => node.rack },
   { title: 'Leads', dropOrder: 6, cell: (node) => node.leads },
-  { title: 'Follows', dropOrder: 4, cell: (node) => node.follows },
-  { title: 'Out of sync', cell: (node) => node.outOfSync },
-  { title: 'Metadata lag', dropOrder: 2, cell: (node) => node.metadataLag },
+  { title: 'Follows', dropOrder: 4, needsPeers: true, cell: (node) => node.follows },
+  { title: 'Out of sync', needsPeers: true, cell: (node) => node.outOfSync },
+  { title: 'Metadata lag', dropOrder: 2, needsPeers: true, cell: (node) => node.metadataLag },
   { title: 'PID', dropOrder: 1, cell: (node) => node.pid },
 ];
 
-/** A column for which no node has a value is left out. */
+/** A column for which no node has a value is left out, as are those about replication for a single node. */
 export function nodeTable(nodes: readonly NodeRow[], width: number): Promise<string> {
-  const columns = COLUMNS.filter(({ cell }) => nodes.some((node) => (cell(node) ?? '') !== ''));
+  const columns = COLUMNS.filter(
+    ({ cell, needsPeers }) => (!needsPeers || nodes.length > 1) && nodes.some((node) => (cell(node) ?? '') !== ''),
+  );
   const rows = nodes.map((node) =>
     columns.map(({ cell }) => cell(node) ?? '').map((cell) => (typeof cell === 'number' ? String(cell) : cell)),
   );

@@ -80,7 +80,7 @@ export async function withProgress<T>(
 
 function formatOf({ label, unit, total, hasGrowingTotal }: ProgressOptions): string {
   if (unit === undefined) return `${label} … {duration_formatted}`;
-  if (total === undefined) return `${label}: {value} ${unit}, {rate}/s, {duration_formatted}`;
+  if (total === undefined) return `${label}: {value} {unit}, {rate}/s, {duration_formatted}`;
   const time = hasGrowingTotal ? '{duration_formatted}' : '{eta_formatted} left';
   return `${label} {bar} {percentage}%, {value} of {total} ${unit}, ${time}`;
 }
@@ -147,9 +147,13 @@ class TerminalProgress implements Progress {
     this.#bar.start(this.#total, this.#value, this.#payload());
   }
 
-  #payload(): { rate: string } {
+  #payload(): { rate: string; unit: string } {
+    const { unit = '' } = this.#options;
     const seconds = (this.#io.clock.monotonicMs() - this.#startMs) / 1000;
-    return { rate: formatCount(Math.round(this.#value / Math.max(seconds, 0.001))) };
+    return {
+      rate: formatCount(Math.round(this.#value / Math.max(seconds, 0.001))),
+      unit: this.#value === 1 ? unit.replace(/s$/, '') : unit,
+    };
   }
 
   /** Stderr in the form that cli-progress needs. */

@@ -104,7 +104,7 @@ function lostOptionsError(message: string, name: string, node: InstanceNode | un
   const command = suggestedCommand('ottla serve -d', ['--name', name, ...dataArgs]);
   const stop =
     node && isAlive(node)
-      ? hintText`Run [[ottla stop ${name}]]${node.entry?.isEphemeral ? ', which deletes its data' : ''}. `
+      ? hintText`Stop it${node.entry?.isEphemeral ? ', which deletes its data' : ''}: [[ottla stop ${name}]]. `
       : '';
   return rejectionError(
     message,

@@ -314,7 +314,7 @@ export class Cluster {
     if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
       throw new ClusterError(
-        hintText`the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: [[${this.commandLine('stop')}]]; for a second cluster, use another --name`,
+        hintText`the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: [[${this.commandLine('stop')}]]. For a second cluster, use another --name`,
       );
     this.#writeSpec(spec);
     return changes;

@@ -275,7 +275,7 @@ export class ClusterLayout {
   checkExists(): void {
     if (this.exists()) return;
     throw new NotFoundError(
-      hintText`there is no cluster in ${this.directory}; start one with: [[ottla cluster start]]`,
+      hintText`there is no cluster in ${this.directory}; start one with: [[ottla cluster up -d]]`,
     );
   }
 

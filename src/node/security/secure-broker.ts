@@ -185,7 +185,7 @@ function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!isMultiNode) return;
-  const hint = hintText`use [[ottla cluster start]], or Kafka's own properties (docs/guides/security.md)`;
+  const hint = hintText`use Kafka's own properties (docs/guides/security.md), or give these options to [[ottla cluster up -d]]`;
   throw configError(
     `--user and --tls protect a single broker, but this node has others; ${hint}`,
     'process.roles',

@@ -74,7 +74,7 @@ export class TopicEncoder {
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
       const hint = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
-        ? hintText`; register the file with [[${suggestedCommand('ottla schemas create', [`${topic}-value`, String(schema)])}]], or use --schema-file for records without a schema id`
+        ? hintText`; use --schema-file for records without a schema id, or register the file with [[${suggestedCommand('ottla schemas create', [`${topic}-value`, String(schema)])}]]`
         : '';
       throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${hint}`);
     }

@@ -4,7 +4,7 @@ import type { ClusterProbe } from '../../../src/admin/inspect/problems/probe.ts'
 import { findBlockingCause } from '../../../src/admin/inspect/problems/reasons.ts';
 import { OperationWait, type WaitSubject } from '../../../src/client/waits.ts';
 import { unresponsivePeerError } from '../../../src/common/network/connection.ts';
-import { namedError } from '../../../src/common/network/errors.ts';
+import { disconnectError, namedError } from '../../../src/common/network/errors.ts';
 import type { ErrorName } from '../../../src/common/protocol/error-codes.ts';
 
 interface Scene {
@@ -159,4 +159,13 @@ test('a broker that keeps one request is not called silent', () => {
   expect(findBlockingCause(wait, { ...surveyOf({}), mayHaveFaults: true }, undefined)?.text).toContain(
     'ottla fault list',
   );
+});
+
+test('a leader that refuses connections is told from a frozen one, which no connection event reports', () => {
+  const refused = disconnectError('cannot be reached', Object.assign(new Error(), { code: 'ECONNREFUSED' }));
+  const kinds = [refused, undefined].map((error) => {
+    const probe = { ...surveyOf({ frozen: [1] }), unresponsive: new Map([[nodeOf(1), error]]) };
+    return findBlockingCause(new OperationWait(WRITE, 0), probe, undefined)?.kind;
+  });
+  expect(kinds).toEqual(['dead leader', undefined]);
 });

@@ -25,6 +25,8 @@ test.each([
     'Go back:\n  ottla stop cluster && ottla start default\n',
   ],
   [() => hintText`Stop it with "[[ottla stop a]]", or wait.`, 'Stop it with:\n  ottla stop a\nor wait.'],
+  [() => hintText`2 more; [[ottla ps]] lists them.`, '2 more; for a list:\n  ottla ps'],
+  [() => `Slow (${hintText`see "[[ottla logs]]"`})`, 'Slow; see:\n  ottla logs'],
   [() => hintText`Did you mean [[ottla topics]]?`, 'Did you mean:\n  ottla topics'],
   [() => hintText`Run [[ottla ps]] for a list.`, 'For a list, run:\n  ottla ps'],
   [() => hintText`Use [[ottla a]], or ${hintText`try [[ottla b]]`}.`, 'Use:\n  ottla a\nor try:\n  ottla b'],

@@ -61,6 +61,9 @@ test.each([
   ['get topics -o wide', 'topics'],
   ['describe topic orders -J', 'topics describe orders --json'],
   ['nodes', 'brokers'],
+  ['partitions orders --json', 'topics describe orders --json'],
+  ['consumer-groups list --json', 'groups --json'],
+  ['consumer-groups describe --version', 'kafka-consumer-groups --version'],
   ['running -o json', 'ps --json'],
   ['fault ls -o json', 'fault list --json'],
   ['cluster info', 'brokers'],
@@ -79,14 +82,14 @@ test.each([
 });
 
 test.each([
-  ['delete topic orders', 'Did you mean ottla topics delete NAME?'],
-  ['kafka topic delete orders', 'Did you mean ottla topics delete NAME?'],
-  ['delete consumer-group orders', 'Did you mean ottla groups delete NAME?'],
+  ['delete topic orders', 'Did you mean ottla topics delete orders?'],
+  ['kafka topic delete orders', 'Did you mean ottla topics delete orders?'],
+  ['delete consumer-group orders', 'Did you mean ottla groups delete orders?'],
   ['get topics --delete --topic orders', 'unknown option --delete'],
   ['get topics delete orders', 'there is no topic delete'],
-  ['cat orders -e -g billing', 'Did you mean ottla consume?'],
-  ['kafka topic consume orders -e --group=billing', 'Did you mean ottla consume?'],
-  ['-C -t orders -e -X group.id=billing', 'Did you mean ottla consume?'],
+  ['cat orders -e -g billing', 'Did you mean ottla consume orders -e -g billing?'],
+  ['kafka topic consume orders -e --group=billing', 'Did you mean ottla consume orders -e --group=billing?'],
+  ['-C -t orders -e -X group.id=billing', 'Did you mean ottla consume -t orders -e -X group.id=VALUE?'],
   ['restart --acls', 'A restart keeps the options'],
 ])('%s changes nothing', async (line, text) => {
   expect(await ottla(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
@@ -98,4 +101,42 @@ test.each([
   ['local kafka start', { action: 'hint', command: 'start', rest: [] }],
 ])('the guess for %s', (line, guess) => {
   expect(findGuess(line.split(' '))).toEqual(guess);
+});
+
+test.each([
+  ['create topic foo -p 3', 'ottla topics create foo -p 3'],
+  ['delete topic -b localhost:24001 orders', 'ottla topics delete orders -b localhost:24001'],
+  ['--profile prod delete topic a;b', "ottla topics delete 'a;b' --profile prod"],
+  ['delete topic orders --context prod', 'ottla topics delete orders --context VALUE'],
+  ['delete --topic orders', 'ottla topics delete orders'],
+  ['describe orders', 'ottla topics describe orders'],
+  ['offsets orders', 'ottla get-offsets --topic orders'],
+  ['topics descibe orders', 'ottla topics describe orders'],
+  ['topcs delete orders --profile=prod', 'ottla topics delete orders --profile=prod'],
+  ['tail orders', 'ottla consume orders'],
+  ['send orders hello you', "echo 'hello you' | ottla produce orders"],
+  ['create group g', 'ottla consume TOPIC -g g'],
+  ['reset group g --to end', 'ottla groups reset g --to end'],
+  ['cluster delete --name lab', 'ottla cluster purge --name lab'],
+  ['start --name two --port 24002', 'ottla serve -d --name two --port 24002'],
+])('the hint for %s keeps what was typed', async (line, command) => {
+  expect((await ottla(line)).stderr.replace(/\?\n$/, '\n')).toContain(` ${command}\n`);
+});
+
+test.each([
+  'create user bob 4711',
+  'create user bob:4711',
+  'create user bob -p 4711',
+  'users craete bob 4711',
+  'create user bob --password --4711',
+  'tail orders -X sasl.password=4711',
+  'tail orders -X sasl.password 4711',
+  'tail orders -b bob:4711@localhost:24001',
+  'alter broker 1 ssl.key.password 4711',
+  'run --user bob 4711',
+  'start two --user=bob:4711',
+])('the hint for %s has no password', async (line) => {
+  const { stderr } = await ottla(line);
+  expect(stderr).toMatch(/(?:mean|run:) ottla /);
+  expect(stderr).not.toContain('4711');
 });

@@ -1,4 +1,5 @@
 /** Goal: tables fit a window of 60 columns and are sorted for people, and a sentence replaces an empty table. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool as apiVersions } from '../../../src/cli/kafka/broker-api-versions/command.ts';
 import { tool as cluster } from '../../../src/cli/kafka/cluster/command.ts';
@@ -11,7 +12,9 @@ import { tool as logDirs } from '../../../src/cli/kafka/log-dirs/command.ts';
 import { tool as quorum } from '../../../src/cli/kafka/metadata-quorum/command.ts';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { tool as transactions } from '../../../src/cli/kafka/transactions/command.ts';
+import { command as groupOverview } from '../../../src/cli/ottla/groups/command.ts';
 import { command as overview } from '../../../src/cli/ottla/topics/command.ts';
+import { ottla } from '../../support/ottla.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { type Runnable, runCaptured } from '../../support/tool-io.ts';
 
@@ -123,4 +126,13 @@ test('an empty list is reported in a sentence', async () => {
   expect(await at(80, configs, ['--describe', '--topic', 'orders'])).toBe(
     'Dynamic configs for topic orders are:\nnone; --all also shows the defaults\n',
   );
+});
+
+test.each(['help', 'topics --help', 'kafka-topics --help'])('the examples of %s fit into 60 columns', async (line) => {
+  const { stdout } = await ottla(line, { terminal: true, columns: 60 });
+  expect(/^Examples:\n(?: .*\n|\n)+/.exec(stdout)?.[0]).not.toMatch(/.{61}/);
+});
+
+test('a stopped group is named once', async () => {
+  expect(await at(60, groupOverview, ['zeta'])).toMatch(/^Group zeta \(\w+, Empty\) has no active members\./);
 });

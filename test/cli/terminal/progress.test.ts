@@ -76,6 +76,8 @@ test('without a known total, the count and the rate are shown', async () => {
   progress.advanceTo(12_345);
   io.passTime();
   await until('the count is drawn', () => /Sent: 12,345 records, [\d,]+\/s/.test(io.stderr.text));
+  progress.advanceTo(1);
+  await until('one is no plural', () => io.stderr.text.includes('Sent: 1 record, '));
   progress.stop();
 });
 

@@ -27,7 +27,7 @@ import type { ClusterProbe } from './probe.ts';
 
 export interface BlockingCause {
   readonly text: string;
-  readonly kind?: 'full disk' | 'no broker' | 'no leader';
+  readonly kind?: 'full disk' | 'no broker' | 'no leader' | 'dead leader';
 }
 
 const COORDINATORS = {
@@ -93,8 +93,10 @@ export function findBlockingCause(
   // Without a controller, nobody replaces a dead leader or a replica that is missing.
   const text =
     directCause === undefined || quorum === undefined ? (directCause ?? quorum) : `${directCause}, and ${quorum}`;
-  const isLeaderless = probe.topics?.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leader === -1;
-  if (text !== undefined) return isLeaderless && quorum === undefined ? { text, kind: 'no leader' } : { text };
+  const leader = probe.topics?.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leader;
+  const isDead = [...probe.unresponsive].some(([{ id }, error]) => id === leader && isRefused(error));
+  const kind = leader === -1 ? 'no leader' : isDead && 'dead leader';
+  if (text !== undefined) return kind && quorum === undefined ? { text, kind } : { text };
   // A leader cannot open a new partition on a full disk.
   const isUnopened = subject.partition !== undefined && brokerError?.errorName === 'NOT_LEADER_OR_FOLLOWER';
   if (disk !== undefined && (subject.isWrite === true || subject.coordinatorKey !== undefined || isUnopened))
@@ -121,14 +123,17 @@ function pendingRequestReason(
   return node && { text: `broker ${node.id} answers other requests, but not this one (${hint})` };
 }
 
+function isRefused(error: Error | undefined): boolean {
+  return error?.cause instanceof Error && 'code' in error.cause && error.cause.code === 'ECONNREFUSED';
+}
+
 function noBrokerText({ unresponsive }: ClusterProbe): string {
   const addresses = [...new Set([...unresponsive.keys()].map(({ host, port }) => safeLine(`${host}:${port}`)))];
   if (addresses.length > 1) return `no broker answers at ${formatList(addresses)}`;
   const [error] = unresponsive.values();
   if (error === undefined) return `the broker at ${addresses[0]} does not answer`;
   if (!(error instanceof PeerError)) return safeLine(error.message);
-  const isRefused = error.cause instanceof Error && 'code' in error.cause && error.cause.code === 'ECONNREFUSED';
-  return isRefused ? `no broker runs at ${addresses[0]}` : `the broker at ${safeLine(error.message)}`;
+  return isRefused(error) ? `no broker runs at ${addresses[0]}` : `the broker at ${safeLine(error.message)}`;
 }
 
 function unresponsiveIds({ unresponsive }: ClusterProbe): number[] {

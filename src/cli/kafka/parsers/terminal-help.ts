@@ -9,20 +9,20 @@ import type { CommandLineSpec } from './jopt-tool.ts';
 /** The examples and the tool's description, printed for a command without arguments. */
 export function shortHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
-  { calledAs, columns }: Pick<CommandContext, 'calledAs' | 'columns'>,
+  io: Pick<CommandContext, 'calledAs' | 'columns' | 'terminal'>,
 ): string {
-  return `${examplesText(spec.examples, calledAs)}\n${wrapText(spec.helpMessage, columns)}\n\n`;
+  return `${examplesText(spec.examples, io.calledAs, io)}\n${wrapText(spec.helpMessage, io.columns)}\n\n`;
 }
 
 /** The help at a terminal: examples, the tool's description, then every option with its default. */
 export function terminalHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
-  { calledAs, columns }: Pick<CommandContext, 'calledAs' | 'columns'>,
+  io: Pick<CommandContext, 'calledAs' | 'columns' | 'terminal'>,
 ): string {
   const command = describeTool(spec)
-    .name(calledAs)
+    .name(io.calledAs)
     .description('')
     .usage(spec.usage ?? '[options]');
-  command.configureHelp({ ...WRAPPED_HELP_CONFIG, helpWidth: columns, sortOptions: true });
-  return `${shortHelp(spec, { calledAs, columns })}${command.helpInformation()}`;
+  command.configureHelp({ ...WRAPPED_HELP_CONFIG, helpWidth: io.columns, sortOptions: true });
+  return `${shortHelp(spec, io)}${command.helpInformation()}`;
 }

@@ -58,7 +58,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   const [className, args] = [argv[at], argv.slice(at + 1)];
   if (className === undefined || className === '--help') {
     const usage = `Usage: ${io.calledAs} [-daemon] [-name NAME] [-loggc] <class> [options]`;
-    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs)}\n${SUMMARY}.\n\n${usage}\n`);
+    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs, io)}\n${SUMMARY}.\n\n${usage}\n`);
     return className === undefined ? 1 : 0;
   }
   const [currentClass, name] =

@@ -47,7 +47,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     (arg, i) => !IGNORED_OPTION.test(arg) && !IGNORED_OPTION.test(argv[i - 1] ?? ''),
   );
   if (connect === undefined || argv.includes('--help')) {
-    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs)}\n${SUMMARY}.\n\n${USAGE}`);
+    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs, io)}\n${SUMMARY}.\n\n${USAGE}`);
     return connect === undefined ? 1 : 0;
   }
   if (/^-|^(?:ls|get)$/.test(connect))

@@ -1,4 +1,5 @@
 /** The parts that `ottla acls`, `users`, `configs` and `brokers` share. */
+
 import type { Command } from 'commander';
 import {
   type ItemReport,
@@ -8,6 +9,7 @@ import {
 } from '../../../admin/operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { unknownCommand } from '../../runner/suggestions.ts';
+import { argsWithout } from '../../runner/typed-args.ts';
 import { type AdminOptions, exposeSubcommands } from './options.ts';
 
 /** For a command that lists without a subcommand. Its action passes its arguments to {@link rejectSubcommand}. */
@@ -21,7 +23,7 @@ export function rejectSubcommand(
   io: CommandContext,
   hint?: string,
 ): void {
-  if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], hint);
+  if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], argsWithout(io, arg), hint);
 }
 
 /** The strings used to report the outcome of a change. */

@@ -5,12 +5,12 @@ import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Target } from '../../framework/target-state.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { similarWord } from '../../runner/suggestions.ts';
+import { argsWithout, didYouMean } from '../../runner/typed-args.ts';
 import type { AdminOptions } from './options.ts';
 
 export interface AdminSession<Options = AdminOptions> {
@@ -67,5 +67,5 @@ export function requireWritable({ admin }: AdminSession, change: string): void {
 /** The hint for a first argument that looks like a misspelt subcommand. */
 export function subcommandHint({ io, names: [first = ''], options }: AdminSession): string | undefined {
   const similar = options.subcommand === undefined ? similarWord(first, options.subcommands ?? []) : undefined;
-  return similar && hintText`Did you mean [[${io.name} ${similar}]]?`;
+  return similar && didYouMean(`${io.name} ${similar}`, argsWithout(io, first));
 }

@@ -93,8 +93,11 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   const [only] = clusters;
   const unmanagedCluster = all.find(({ kind }) => kind === 'cluster');
   if (only === undefined && unmanagedCluster !== undefined) throw wrongInstanceKindError(unmanagedCluster);
-  if (chosen !== undefined || only === undefined) return defaultDir;
-  const hint = hintText`For ${instanceLabel(only)}, run: [[${commandFor(only.name)}]]`;
+  const other = only ?? (isReadOnly ? all.find(({ isRunning }) => isRunning) : undefined);
+  if (chosen !== undefined || other === undefined) return defaultDir;
+  const hint = only
+    ? hintText`For ${instanceLabel(only)}, run: [[${commandFor(only.name)}]]`
+    : hintText`For ${instanceLabel(other)}, run: [[ottla ${args[0]} ${other.name}]]. To start a cluster: [[ottla cluster up -d]]`;
   throw new CommandError('NOT_FOUND', `there is no cluster in ${safeLine(defaultDir)}`, { hint, outcome: 'refused' });
 }
 

@@ -12,7 +12,7 @@ export const command = defineCommand({
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
   hints: {
-    'create new run': didYouMean('cluster up'),
+    'create new run': didYouMean('cluster up -d'),
     'delete destroy remove rm reset': didYouMean('cluster purge'),
     ARGUMENT: 'To name a cluster, use --name NAME.',
     unpause: didYouMean('cluster resume'),

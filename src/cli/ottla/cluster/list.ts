@@ -44,7 +44,9 @@ export const list = defineCommand({
     // Scripts depend on the "no cluster" message. On a terminal it would be misleading next to the names of other
     // instances.
     if (json.length === 0 && (others.length === 0 || !io.terminal.stdout))
-      text.push(hintText`there is no cluster; start one with: [[ottla cluster start]]`);
+      text.push(
+        hintText`there is no cluster; start one with: [[ottla cluster ${io.terminal.stdout ? 'up -d' : 'start'}]]`,
+      );
     const hasNote =
       others.length > 0 && (io.terminal.stderr || (json.length === 0 && homeDirectory(io.env) !== undefined));
     const note = hintText`Single brokers, and clusters in other directories: ${others.join(', ')}. Run [[ottla ps]] for all instances.\n`;

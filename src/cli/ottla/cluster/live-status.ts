@@ -6,7 +6,7 @@ import { CommandError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
 import { LiveView } from '../../terminal/live-view.ts';
 import { interruptible } from './interruption.ts';
-import { exitNotice, liveText, printNotes, statusJson, statusTable } from './print.ts';
+import { exitNotice, liveText, printNotes, statusJson, statusTable, webUiText } from './print.ts';
 import type { ClusterContext } from './subcommand.ts';
 
 const UPDATE_MS = 1000;
@@ -84,7 +84,10 @@ export async function superviseInForeground(started: Cluster, context: ClusterCo
       for (const { id } of hasView ? [] : cluster.nodes)
         if (before.includes(id) && !running.includes(id)) io.stderr.write(exitNotice(cluster, id));
       const status = hasView ? live.poll(cluster) : undefined;
-      if (status) await view.show(async () => `${await liveText(status, cluster, io)}Ctrl-C stops the cluster.\n`);
+      if (status)
+        await view.show(
+          async () => `${await liveText(status, cluster, io, webUiText(started))}Ctrl-C stops the cluster.\n`,
+        );
       if (running.length === 0 && !isInterrupted()) throw new CommandError('INSTANCE_ERROR', 'all nodes have stopped');
     }
   }).finally(() => view.close());

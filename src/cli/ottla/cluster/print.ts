@@ -16,6 +16,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { messageText } from '../../framework/render.ts';
 import { containersText } from '../../instances/container-access.ts';
+import { clusterRows, nodeRow } from '../../instances/node-rows.ts';
 import { readyView } from '../../instances/ready-view.ts';
 import { type NodeRow, nodeTable, rolesText } from '../../terminal/node-table.ts';
 import { plainTable, shortenTo, type TableColumn } from '../../terminal/table-width.ts';
@@ -137,35 +138,6 @@ export function statusJson(status: ClusterStatus): StatusJson {
   return { ...status, problem: problemOf(status) ?? null, nodes };
 }
 
-/** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
-function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): string {
-  const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
-  if (state !== 'running') return state + isolationText;
-  return `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
-}
-
-function nodeRow(status: NodeStatus): NodeRow {
-  const { node, pid, metadataLag, isActiveController } = status;
-  const { id, roles, rack } = node;
-  const address = `${node.host}:${node.port ?? node.controllerPort}`;
-  const counts = {
-    leads: status.partitionsLed,
-    follows: status.partitionsFollowed,
-    outOfSync: status.partitionsOutOfSync,
-  };
-  return {
-    id,
-    roles,
-    isActiveController,
-    address,
-    rack,
-    pid,
-    state: stateOf(status),
-    metadataLag,
-    ...(isBroker(node) && counts),
-  };
-}
-
 function pipedCells(row: NodeRow): string[] {
   const { id, address, rack, pid, state, leads, follows, outOfSync, metadataLag } = row;
   return [id, rolesText(row), address, rack, pid, state, leads, follows, outOfSync, metadataLag].map((cell) =>
@@ -206,10 +178,10 @@ const PIPED_TITLES = [
 ];
 
 export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
-  const rows = status.nodes.map(nodeRow);
+  const rows = status.nodes.map((node) => nodeRow(node));
   const footer = summary(status) + diskLines(status);
   if (!io.terminal.stdout) return (await tableText(PIPED_TITLES, rows.map(pipedCells), io)) + footer;
-  const table = await nodeTable(rows, io.columns);
+  const table = await nodeTable(clusterRows(status), io.columns);
   const counts = status.unaware.length + status.underReplicated + status.withoutLeader;
   const isHealthy = problemOf(status) === undefined && diskLines(status) === '' && counts === 0;
   const wrappedFooter = messageText(io, safeText(footer));
@@ -217,7 +189,12 @@ export async function statusTable(status: ClusterStatus, io: CommandContext): Pr
 }
 
 /** The present state for a live view at a terminal: the table, the web UI of a running broker, and suggested commands. */
-export async function liveText(status: ClusterStatus, cluster: Cluster, io: CommandContext): Promise<string> {
+export async function liveText(
+  status: ClusterStatus,
+  cluster: Cluster,
+  io: CommandContext,
+  announcedWebUi = '',
+): Promise<string> {
   const command = (...args: (string | number)[]): string =>
     clusterCommand(cluster.layout.directory, args.map(String), io.env);
   const problems = status.nodes.flatMap(({ node: { id }, state }) => {
@@ -232,7 +209,7 @@ export async function liveText(status: ClusterStatus, cluster: Cluster, io: Comm
   const [, victim] = running.filter(isBroker);
   const suggestion = victim === undefined ? [] : [hintText`to see a failover, try: [[${command('kill', victim.id)}]]`];
   const lines = (problems.length > 0 ? problems : suggestion).map((line) => `${line}\n`);
-  return `${await statusTable(status, io)}${webUiText(cluster, running)}${messageText(io, lines.join(''))}`;
+  return `${await statusTable(status, io)}${webUiText(cluster, running).replace(announcedWebUi, '')}${messageText(io, lines.join(''))}`;
 }
 
 /** The message for a node that exited unexpectedly, with the last lines of its log. */

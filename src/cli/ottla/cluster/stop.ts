@@ -1,16 +1,22 @@
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
-import { isStaleInstance } from '../../../instances/instance.ts';
+import { isStaleInstance, type LocalInstance } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { findInstanceIn, instanceIn } from '../../../instances/registry.ts';
 import { ClusterLayout } from '../../../local/cluster/layout.ts';
+import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import type { CommandResult } from '../../framework/render.ts';
+import { stoppedText } from '../../instances/stopped-text.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from './print.ts';
 import { defineSubcommand, parseNodeId } from './subcommand.ts';
+
+function stoppedResult(instance: LocalInstance, io: CommandContext): CommandResult<EventJson> {
+  return { ...eventResult('stopped'), ...(io.terminal.stdout && { text: stoppedText(instance, io) }) };
+}
 
 export const stop = defineSubcommand({
   name: 'stop',
@@ -22,10 +28,10 @@ export const stop = defineSubcommand({
   },
   async run({ io, directory, lifecycle }, [node]) {
     const instance = instanceIn(directory, io.env);
-    if (node === undefined && !instance.isRunning)
+    if (node === undefined && !instance.isRunning && !io.terminal.stdout)
       printNotes(io, `the cluster in ${directory} was not running; --name selects another one`);
     await stopInstance(instance, lifecycle, node === undefined ? undefined : [parseNodeId(node)]);
-    return eventResult(node === undefined ? 'stopped' : `node ${parseNodeId(node)} stopped`);
+    return node === undefined ? stoppedResult(instance, io) : eventResult(`node ${parseNodeId(node)} stopped`);
   },
 });
 
@@ -63,7 +69,8 @@ export const down = defineSubcommand({
     if (volumes && instance?.isMissing === false) return remove(directory, lifecycle);
     if (instance !== undefined) await (volumes ? purgeInstance : stopInstance)(instance, lifecycle);
     // A script may clean up twice, as with Docker.
-    return eventResult(instance === undefined || isStaleInstance(instance) ? 'there is nothing to stop' : 'stopped');
+    if (instance === undefined || isStaleInstance(instance)) return eventResult('there is nothing to stop');
+    return volumes ? eventResult('stopped') : stoppedResult(instance, io);
   },
 });
 

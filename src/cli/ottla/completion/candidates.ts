@@ -3,7 +3,7 @@
 import type { Command, Option } from 'commander';
 import { attempt } from '../../../common/base/errors.ts';
 import type { CommandList } from '../../framework/command-list.ts';
-import { type CommandContext, createContext } from '../../framework/context.ts';
+import { type CommandContext, createContext, NULL_OUTPUT } from '../../framework/context.ts';
 import { describeTool } from '../../runner/describe-tool.ts';
 import { CommandParser } from '../../runner/parser.ts';
 import { ROOT } from '../../runner/root.ts';
@@ -25,7 +25,6 @@ interface ParseState {
   readonly operands: readonly string[];
 }
 
-const NULL_OUTPUT = { write: (): void => {}, needsDrain: false, drained: () => Promise.resolve(), closed: false };
 /** The shell shows a description beside its word, so a long one does not fit. */
 const MAX_HELP_LENGTH = 80;
 

@@ -247,7 +247,7 @@ function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedC
       const data = `${directory} has data of ${[...serviceNames.values()].join(', ')}, which may be another project's`;
       const name = basename(directory);
       const hint =
-        name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
+        name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster up -d --data-dir DIR';
       return hintText`${data} and is not used; to open it, run down and then: [[${hint}]]`;
     }),
   ];

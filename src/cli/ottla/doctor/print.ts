@@ -4,7 +4,7 @@ import type { Diagnosis, Finding } from '../../../admin/doctor/types.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { wrappedLines } from '../../framework/message-layout.ts';
+import { layOutMessage, wrappedLines } from '../../framework/message-layout.ts';
 import { messageText } from '../../framework/render.ts';
 import { suggestionText } from '../../targeting/suggested-command.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
@@ -21,8 +21,9 @@ export async function findingText(finding: Finding, io: CommandContext): Promise
   const isTerminal = io.terminal.stdout;
   const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
   // A pipe keeps its released line breaks.
-  const word = isTerminal ? undefined : /[^ ]+/g;
-  const indented = (text: string) => wrappedLines(safeLine(text), width, word).map((line) => INDENT + line);
+  const linesOf = (text: string) =>
+    isTerminal ? layOutMessage(text, width).split('\n') : wrappedLines(text, width, /[^ ]+/g);
+  const indented = (text: string) => linesOf(safeLine(text)).map((line) => INDENT + line);
   const lines = indented(sentence);
   if (evidence.length > 0) {
     const text = `${isTerminal ? 'Details: ' : ''}${evidence.join('; ')}`;

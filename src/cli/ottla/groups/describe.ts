@@ -55,11 +55,13 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   const summary = [type, state, ...(overview.members ? [pluralize(members.length, 'member')] : ['members unknown'])];
   if (lag !== null) summary.push(`lag ${lagText(overview)}`);
   else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
-  // The status of a stopped group has its members and its lag.
-  const isInStatus = io.terminal.stdout && status?.kind === 'stopped';
-  const headline = `Group ${nameText(group)}: ${(isInStatus ? [type, state] : summary).join(', ')}`;
-  // `sentence` is the status message.
-  const parts = [messageText(io, paragraph(headline) + (status === null ? '' : paragraph(status.sentence)))];
+  const title = `Group ${nameText(group)}`;
+  // `sentence` is the status message. That of a stopped group has its members and its lag.
+  const isInStatus = io.terminal.stdout && status?.kind === 'stopped' && status.sentence.startsWith(`${title} `);
+  const lines = isInStatus
+    ? [`${title} (${type}, ${state})${status.sentence.slice(title.length)}`]
+    : [`${title}: ${summary.join(', ')}`, status?.sentence ?? []].flat();
+  const parts = [messageText(io, lines.map(paragraph).join(''))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
   if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))
     parts[0] += suggestionText(status, io);

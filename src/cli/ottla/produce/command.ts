@@ -31,7 +31,7 @@ function extraArgumentError(arg: string, io: CommandContext): CommandError {
   const isFile = arg === '-' || attempt(() => statSync(resolve(io.cwd, arg)).isFile());
   const hint = isFile
     ? `To send the file as one record, use --file ${shellWord(arg)}; to send its lines, use < FILE`
-    : hintText`To send a text, use [[echo TEXT | ottla produce TOPIC]]; to send a file as one record, use --file PATH`;
+    : hintText`To send a text, use [[echo TEXT | ottla produce TOPIC]]. To send a file as one record, use --file PATH`;
   return usageError('too many arguments: expected one topic', safeLine(hint));
 }
 

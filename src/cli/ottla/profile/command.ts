@@ -1,5 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { unknownCommand } from '../../runner/suggestions.ts';
+import { argsWithout } from '../../runner/typed-args.ts';
 
 export const command = defineCommand({
   name: 'profile',
@@ -13,7 +14,7 @@ export const command = defineCommand({
   subcommands: [() => import('./add.ts'), () => import('./list.ts'), () => import('./use.ts')],
   configure: (parser) => parser.helpCommand(true).allowExcessArguments(),
   async run([arg], options, io) {
-    if (arg !== undefined) throw unknownCommand(arg, io.name, ['add', 'list', 'use', 'remove']);
+    if (arg !== undefined) throw unknownCommand(arg, io.name, ['add', 'list', 'use', 'remove'], argsWithout(io, arg));
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

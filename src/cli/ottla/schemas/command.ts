@@ -1,6 +1,7 @@
 import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
+import { argsWithout } from '../../runner/typed-args.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
 import { type RegistryUrlOptions, registryOptions } from './options.ts';
 
@@ -40,6 +41,6 @@ export const command = defineCommand({
     const hint =
       hintFor(HINTS, arg) ??
       (/[-.]/.test(arg) ? hintText`To print a schema, use [[ottla schemas get SUBJECT]]` : undefined);
-    throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], hint);
+    throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], argsWithout(io, arg), hint);
   },
 });

@@ -31,7 +31,7 @@ other options.`,
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
-    '--brokers': hintText`For several brokers, use [[ottla start --brokers N]], or [[ottla cluster up --brokers N]]`,
+    '--brokers': hintText`For several brokers, use [[ottla start --brokers N]], or [[ottla cluster up -d --brokers N]]`,
     ARGUMENT: 'To name a broker, use --name NAME. For a properties file, use --config FILE.',
   },
   run: async (_args, options, io) => ({ exitCode: await (await import('./start.ts')).start(options, io) }),

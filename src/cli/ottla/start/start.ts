@@ -28,6 +28,7 @@ import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
 
 function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): CommandResult<StartedEvent> {
   printStartHints(name, !wasRunning, io);
@@ -92,17 +93,19 @@ async function startManagedCluster(
 }
 
 /** The hint for a name that no instance has. */
-function creationHint(name: string, { env }: CommandContext): string | undefined {
+function creationHint(name: string, names: readonly string[], io: CommandContext): string | undefined {
+  const { env } = io;
+  const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach');
   const [corruptRecordWarning] = corruptRecordWarnings(env);
   if (corruptRecordWarning !== undefined) return corruptRecordWarning;
-  if (name === DEFAULT_CLUSTER) return hintText`To create it, run: [[ottla cluster up -d]]`;
+  if (name === DEFAULT_CLUSTER) return hintText`To create it, run: [[${withTypedArgs('cluster up -d', options)}]]`;
   if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
   if (/\.properties$/.test(name))
     return hintText`For a properties file, run: [[${suggestedCommand('ottla serve -d --config', [name])}]]`;
   if (/\.ya?ml$/.test(name))
     return hintText`For a compose file, run: [[${suggestedCommand('ottla compose -f', [name, 'up', '-d'])}]]`;
   return INSTANCE_NAME.test(name)
-    ? hintText`To create a broker with this name, run: [[ottla serve -d --name ${name}]]`
+    ? hintText`To create a broker with this name, run: [[${withTypedArgs(`serve -d --name ${name}`, options)}]]`
     : undefined;
 }
 
@@ -133,7 +136,7 @@ export async function start(
     const { name, announcement } = await startQuietly(flags, createLifecycleContext(io));
     return resultOfStart(name, announcement.ready.wasRunning === true, io);
   }
-  const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, io)));
+  const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));
   let exitCode = 0;
   // The voters of one KRaft cluster wait for each other, so they start together.
   for (const peers of groupBy(chosen, ({ clusterId, name }) => clusterId ?? name).values()) {

@@ -6,7 +6,6 @@ import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
-import { nodeTable } from '../../terminal/node-table.ts';
 import { plainTable } from '../../terminal/table-width.ts';
 
 /** The exit code of `systemctl status` and of init scripts for a service that does not run. */
@@ -29,11 +28,9 @@ function summaryLines(status: InstanceStatus): string[] {
   return Object.entries(fields).flatMap(([label, value]) => (value ? `${`${label}:`.padEnd(13)}${value}` : []));
 }
 
-async function nodesText({ kind, nodes }: InstanceStatus, io: CommandContext): Promise<string> {
+function pipedNodes({ kind, nodes }: InstanceStatus): string {
   if (nodes.length === 0) return '';
   const hasNames = kind !== 'broker' && nodes.some(({ name }) => name !== null);
-  if (io.terminal.stdout)
-    return `\n${await nodeTable(hasNames ? nodes : nodes.map((node) => ({ ...node, name: null })), io.columns)}`;
   const head = ['NODE', ...(hasNames ? ['NAME'] : []), 'ROLES', 'STATE', 'ADDRESS', 'PID'];
   const rows = nodes.map(({ id, name, roles, state, address, pid }) =>
     [id, ...(hasNames ? [name] : []), roles.join(','), state, address, pid].map((cell) =>
@@ -46,13 +43,19 @@ async function nodesText({ kind, nodes }: InstanceStatus, io: CommandContext): P
 export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
   const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
   const json = statusOf(instance);
-  const hasStopped = json.state === 'stopped' || json.nodes.some(({ state }) => state === 'stopped');
-  const subject = json.state === 'stopped' ? 'it' : 'the stopped nodes';
   return {
     json,
     text: summaryLines(json),
-    view: () => nodesText(json, io),
-    notes: () => (hasStopped ? hintText`\nTo start ${subject}: [[${instance.startCommand}]]\n` : ''),
+    view: async () =>
+      io.terminal.stdout && json.nodes.length > 0
+        ? (await import('./nodes.ts')).nodesView(instance, io)
+        : pipedNodes(json),
+    async notes() {
+      if (json.state === 'stopped') return hintText`\nTo start it: [[${instance.startCommand}]]\n`;
+      return json.nodes.every(({ state }) => state === 'running')
+        ? ''
+        : (await import('./nodes.ts')).recoveryHint(instance, io);
+    },
     exitCode: json.state === 'stopped' ? STOPPED_EXIT_CODE : 0,
   };
 }

@@ -1,6 +1,5 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { instanceLabel, isEphemeral, kindAndName } from '../../../instances/instance.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { ClusterError } from '../../../local/cluster/layout.ts';
@@ -10,6 +9,7 @@ import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstances, forEachInstance } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { stoppedText } from '../../instances/stopped-text.ts';
 
 export interface StoppedEvent {
   readonly event: 'stopped';
@@ -20,17 +20,10 @@ export interface StoppedEvent {
 }
 
 async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
-  const { name, kind, isRunning, nodes, startCommand } = instance;
-  const title = io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance);
+  const { name, kind, isRunning } = instance;
   if (!(await stopInstance(instance, createLifecycleContext(io))))
     throw new ClusterError(`${instanceLabel(instance)} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
-  const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
-  const restartHint = hasOptions
-    ? hintText`To start it again: [[${startCommand}]]`
-    : 'To start it again, repeat its command line.';
-  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : restartHint;
-  const text = isRunning ? `Stopped ${title}. ${next}` : `Already stopped: ${title}.`;
-  return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text };
+  return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text: stoppedText(instance, io) };
 }
 
 export async function stop(

@@ -41,14 +41,15 @@ function groupsText({ topic, readBy, unavailable }: TopicOverview, isTerminal: b
 /** @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts */
 export function overviewTable(topics: readonly TopicOverview[], columns?: number): Promise<string> {
   const isTerminal = columns !== undefined;
+  const hasLag = topics.some(({ readBy }) => readBy.some(({ lag }) => lag));
   const head = [
     'Topic',
     'Partitions',
-    ...(isTerminal ? [{ title: 'Replicas', dropOrder: 4 }] : []),
+    ...(isTerminal ? [{ title: 'Replicas', dropOrder: 5 }] : []),
     'Records',
     { title: 'Size', dropOrder: 3 },
     { title: 'Retention', dropOrder: 2 },
-    { title: 'Groups', dropOrder: 1, shorten: 'end' } as const,
+    { title: 'Groups', dropOrder: hasLag ? 4 : 1, shorten: 'end' } as const,
   ];
   const rows = topics.map((topic) => [
     topic.topic,

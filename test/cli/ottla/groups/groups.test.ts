@@ -54,9 +54,9 @@ test('a group of the same name in another cluster is no earlier look', async () 
 test('--watch shows a change', async () => {
   const io = new InteractiveIo();
   const watching = ottla('groups billing -w', { io });
-  await until('the lag is shown', () => io.stdout.text.includes('lag 5'));
+  await until('the lag is shown', () => /Lag:\s5/.test(io.stdout.text));
   await ottla('groups reset billing --to end -y');
-  await until('the new lag is shown', () => io.stdout.text.includes('lag 0'));
+  await until('the new lag is shown', () => /^orders +\d+ +([1-9]) +\1 +0 /m.test(io.stdout.text));
   io.interrupt('SIGINT');
   expect((await watching).code).toBe(0);
 });
@@ -174,7 +174,7 @@ test.each([
   ['reset both --to start -p 0 -y', 'Name the topic with -t'],
   ['delete billing nope', 'there is no group nope'],
   ['delete billing -t orders', 'unknown option -t'],
-  ['rest billing', 'Did you mean ottla groups reset?'],
+  ['rest billing', 'Did you mean ottla groups reset billing'],
   ['seek billing --to-file f', '--from-file'],
   ['peek billing', 'ottla consume'],
   ['offset-delete billing -t orders', '--delete-offsets'],

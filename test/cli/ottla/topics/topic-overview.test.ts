@@ -31,7 +31,8 @@ describe('the overview', () => {
   test('shows partitions, records, size, retention and readers of every topic', async () => {
     const { stdout, stderr, code } = await bench.run(topics, []);
     expect(stderr).toBe('');
-    expect((await bench.run(topics, [], { terminal: true, columns: 120 })).stdout).toContain('workers (stopped, lag 1');
+    for (const columns of [72, 80, 120])
+      expect((await bench.run(topics, [], { terminal: true, columns })).stdout).toContain('workers (stopped, lag 1');
     const onTerminal = stripVTControlCharacters((await bench.run(topics, [], { terminal: true })).stdout);
     expect(onTerminal).toMatch(/^TOPIC +PARTITIONS +REPLICAS +RECORDS .*\norders +2 +1 +5 /m);
     expect(code).toBe(0);

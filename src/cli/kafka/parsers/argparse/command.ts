@@ -48,7 +48,7 @@ function printHelp(
     : spec.parser;
   const subcommand = parser.subcommands?.find(({ name }) => name === subcommandName);
   const text = argparseHelp(parser, subcommand);
-  io.stdout.write(isTerminal ? `${examplesText(spec.examples, io.calledAs)}\n${text}` : text);
+  io.stdout.write(isTerminal ? `${examplesText(spec.examples, io.calledAs, io)}\n${text}` : text);
   return isTerminal ? 0 : exitCode;
 }
 

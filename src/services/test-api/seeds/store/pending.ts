@@ -77,7 +77,7 @@ export function readPendingMarker(target: TestCluster): PendingMarker | undefine
 /** The message for an interrupted operation that is not resumed. */
 export function interruptedMessage({ work: operation }: PendingMarker, cause?: string): string {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
-  const hint = hintText`To replace all records with the seeds, run [[ottla clear --reseed]], which needs --allow-control`;
+  const hint = hintText`To replace all records with the seeds, which needs --allow-control, run [[ottla clear --reseed]]`;
   return safeLine(
     `the last ${operation?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
   );

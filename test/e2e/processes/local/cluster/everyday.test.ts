@@ -71,7 +71,7 @@ test('a cluster does not start when another broker has its port, and says so at 
     '',
     expect.stringMatching(
       new RegExp(
-        `^ottla cluster: port ${port} is in use by cluster "(other-\\w+)" .*Stop it with "ottla stop \\1", or use --port 0`,
+        `^ottla cluster: port ${port} is in use by cluster "(other-\\w+)" .*Use --port 0 for free ports, or free this port with: ottla stop \\1`,
       ),
     ),
     1,

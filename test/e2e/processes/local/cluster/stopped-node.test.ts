@@ -1,9 +1,11 @@
 /** Goal: advice about a stopped node of a local cluster names it and the way back, and never leads to a broker that takes its port. */
+
 import { once } from 'node:events';
 import { cpSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { BrokerStatusReporter } from '../../../../../src/cli/connection/broker-status-reporter.ts';
 import { detectPortProtocol } from '../../../../../src/cli/connection/port-protocol.ts';
 import { systemClock } from '../../../../../src/common/base/clock.ts';
 import { nodeOnPort } from '../../../../../src/instances/running-nodes.ts';
@@ -18,6 +20,7 @@ import {
   ottla as spawnOttla,
 } from '../../../../support/processes.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
+import { TestIo } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
 
 const folder = createTempDir();
@@ -84,6 +87,28 @@ test('ottla consume says that its broker is gone and that a partition has no lea
   await ended;
   expect(script.stdout.text).toBe('');
   await until('the node is named', () => reader.io.stderr.text.includes(`\n${way}`));
+});
+
+test('status, cluster status and brokers print one node table, and status suggests what the doctor does', async () => {
+  const shown = async (line: string) => (await ottla(line, { env, terminal: { stdout: true }, columns: 140 })).stdout;
+  // The tables differ while the cluster elects its leaders.
+  const distinctTables = async () => {
+    const texts = await Promise.all(['status', 'cluster status', `brokers -b ${addresses[1]}`].map(shown));
+    return [...new Set(texts.map((text) => /^.*NODE.*\n(?:.+\n){3}/m.exec(text)?.[0]))];
+  };
+  await expect
+    .poll(distinctTables)
+    .toEqual([expect.stringMatching(/LEADS.*OUT-OF-SYNC.*PID.*stopped.*active controller/s)]);
+  for (const line of ['status', `doctor -b ${addresses[1]}`])
+    await expect.poll(() => shown(line)).toContain('ottla cluster start 1\n');
+});
+
+test('a stopped node is reported in one line', () => {
+  const io = Object.assign(new TestIo(), { env });
+  const { onConnectionEvent } = new BrokerStatusReporter(io);
+  for (const state of ['serving', 'failed', 'failed'] as const)
+    onConnectionEvent({ host: 'localhost', port: portOf(0), isTls: false, isBootstrap: false, state });
+  expect(io.stderr.text).toBe('node 1 of your cluster is stopped; to start it again: ottla cluster start 1\n');
 });
 
 test('a node is not taken for a web server, although it answers HTTP', async () => {

@@ -95,8 +95,10 @@ test('a line without a name says which instance it means, and never deletes one 
   }
   const { name, clusterId } = await jsonOf('status');
   expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);
-  await succeeds('stop lab');
-  for (const line of ['stop', 'cluster restart 1']) expect((await succeeds(line)).stderr).toMatch(/^Using the default cluster in /);
+  expect((await user.runAtTerminal('status')).stderr).toBe('Using "lab" (cluster)\n');
+  expect((await user.runAtTerminal('cluster', 'down', '--name', 'lab')).stdout).toContain('Stopped cluster "lab". To');
+  for (const line of ['stop', 'cluster restart 1'])
+    expect((await succeeds(line)).stderr).toMatch(/^Using the default cluster in /);
   expect(await states()).toEqual(['cluster running', 'lab stopped']);
   await succeeds('profile add staging -b localhost:1');
   await succeeds('profile use staging');
@@ -130,8 +132,12 @@ test('the advice for going from one broker to three, and back, works when it is 
   const { bootstrapServers } = await jsonOf('start --port 0');
   await succeeds('topics create orders');
   const { stderr } = await run('topics create r3 -r 3');
-  expect(stderr).toContain('The topics of broker "default" stay there');
-  expect((await run('cluster add-broker')).stderr.split('instead: ')[1]).toBe(stderr.split('instead: ')[1]);
+  expect(stderr).toMatch(/\. To run 3 brokers instead of broker "default", which keeps its topics: ottla stop /);
+  expect((await user.run('cluster', 'status')).stderr).toMatch(/ottla status default\b.*ottla cluster up -d/);
+  const { stdout: table } = await user.runAtTerminal('brokers');
+  expect(table).toMatch(/LEADS.*PID/);
+  await expect.poll(async () => (await user.runAtTerminal('status')).stdout).toContain(table);
+  expect((await run('cluster add-broker')).stderr.split('instead of ')[1]).toBe(stderr.split('instead of ')[1]);
   // Other tests may use the usual ports.
   await follow(stderr.replace(/\n$/, ' --port 0\n'));
   await succeeds('topics create r3 -r 3');

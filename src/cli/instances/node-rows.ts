@@ -1,0 +1,72 @@
+/** The rows of the node table for a local instance, the same for every command. */
+
+import { attempt } from '../../common/base/errors.ts';
+import { clusterEnvironment } from '../../instances/context.ts';
+import { clustersOf, type LocalInstance } from '../../instances/instance.ts';
+import { statusOf } from '../../instances/lifecycle/status.ts';
+import { Cluster } from '../../local/cluster/cluster.ts';
+import { isBroker } from '../../local/cluster/layout.ts';
+import { type ClusterStatus, clusterStatus, type NodeStatus } from '../../local/cluster/status.ts';
+import type { CommandContext } from '../framework/context.ts';
+import type { NodeRow } from '../terminal/node-table.ts';
+
+/** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
+function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): string {
+  const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
+  if (state !== 'running') return state + isolationText;
+  return `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
+}
+
+export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): NodeRow {
+  const { node, pid, metadataLag, isActiveController } = status;
+  const { id, roles, rack } = node;
+  const address = `${node.host}:${node.port ?? node.controllerPort}`;
+  const counts = {
+    leads: status.partitionsLed,
+    follows: status.partitionsFollowed,
+    outOfSync: status.partitionsOutOfSync,
+  };
+  return {
+    id,
+    roles,
+    isActiveController,
+    address,
+    rack,
+    pid,
+    state: stateOf(status),
+    metadataLag,
+    ...(hasCounts && counts),
+  };
+}
+
+/** The rows for a terminal. They have no counts when no broker has responded. */
+export function clusterRows({ nodes }: ClusterStatus): NodeRow[] {
+  return nodes.map((status) => nodeRow(status, status.isFenced !== undefined));
+}
+
+/** Undefined unless `ottla cluster` has created the instance, and its files can be read. */
+export function managedClusterOf(instance: LocalInstance, io: CommandContext): Cluster | undefined {
+  const [managed] = instance.kind === 'cluster' && !instance.isMissing ? clustersOf(instance) : [];
+  return managed && attempt(() => Cluster.open(managed.path, clusterEnvironment(io)));
+}
+
+/** @param brokerRows what a client sees; needed only for an instance that `ottla cluster` has not created */
+export async function localNodeRows(
+  instance: LocalInstance,
+  brokerRows: () => Promise<readonly NodeRow[]>,
+  io: CommandContext,
+  timeoutMs?: number,
+): Promise<NodeRow[]> {
+  const cluster = managedClusterOf(instance, io);
+  if (cluster !== undefined) return clusterRows(await clusterStatus(cluster, timeoutMs));
+  const { kind, state, nodes } = statusOf(instance);
+  const brokers = state === 'running' && isOneCluster(instance) ? await brokerRows() : [];
+  return nodes.map((node) => ({
+    ...brokers.find(({ id }) => id === node.id),
+    ...node,
+    name: kind === 'broker' ? null : node.name,
+  }));
+}
+
+/** A compose project may have several clusters, whose node ids overlap. */
+export const isOneCluster = (instance: LocalInstance): boolean => clustersOf(instance).length < 2;
