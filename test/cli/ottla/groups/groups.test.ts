@@ -56,7 +56,7 @@ test('--watch shows a change', async () => {
   const watching = ottla('groups billing -w', { io });
   await until('the lag is shown', () => /Lag:\s5/.test(io.stdout.text));
   await ottla('groups reset billing --to end -y');
-  await until('the new lag is shown', () => /^orders +\d+ +([1-9]) +\1 +0 /m.test(io.stdout.text));
+  await until('the new lag is shown', () => /orders +0 +5 +5 +0 /.test(io.stdout.text));
   io.interrupt('SIGINT');
   expect((await watching).code).toBe(0);
 });

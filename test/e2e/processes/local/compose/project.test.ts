@@ -392,7 +392,9 @@ test('a renamed service starts with --remove-orphans; without it, the error name
   const { code, stderr } = await compose('up', '-d');
   expect([code, stderr]).toEqual([
     1,
-    expect.stringContaining(`(service kafka of ${join(folder, 'shop')}). Free this port with: ottla stop shop`),
+    expect.stringContaining(
+      `(service kafka of ${join(folder, 'shop')}). Publish another port in the file, or free this port with: ottla stop shop`,
+    ),
   ]);
   expect(await topicsAt(port)).toEqual([]);
   expect(await output('up', '-d', '--remove-orphans')).toContain(`broker ready on localhost:${port}`);
@@ -422,7 +424,9 @@ test('a project is refused when another project now has its port, and does not t
   const { code, stderr } = await compose('up', '-d');
   expect([code, stderr]).toEqual([
     1,
-    expect.stringContaining(`(service kafka of ${join(folder, 'billing')}). Free this port with: ottla stop `),
+    expect.stringContaining(
+      `(service kafka of ${join(folder, 'billing')}). Publish another port in the file, or free this port with: ottla stop `,
+    ),
   ]);
 });
 
