@@ -4,7 +4,7 @@ import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { hintText } from '../../common/base/text/hint.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
 import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
-import { clustersOf, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
+import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { nodeStartCommand } from '../../instances/ports.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
@@ -110,7 +110,12 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
   const startHint = hintText`Start one with: [[${startCommandFor(endpoint.port)}]]${reminder === undefined ? '' : ` (${reminder})`}`;
   const hadPort = ({ kind, isRunning, bootstrapServers }: LocalInstance): boolean =>
     kind === 'broker' && !isRunning && bootstrapServers?.endsWith(`:${endpoint.port}`) === true;
-  const broker = localInstances(env).find(hadPort);
+  const instances = localInstances(env);
+  const broker = instances.find(hadPort);
+  // `ottla start` means this broker, and would start nothing.
+  const running = instances.find(({ name, isRunning }) => name === DEFAULT_BROKER && isRunning)?.bootstrapServers;
+  if (running && node === undefined && broker === undefined)
+    return toResult(baseMessage, `Your broker runs at ${running}.`);
   const restartHint = broker && hintText`start your stopped broker with: [[${broker.startCommand}]]`;
   if (node === undefined)
     return toResult(

@@ -98,7 +98,9 @@ test('purge leaves the files of the user, links with their targets, and a folder
   await user.detach('--name', 'shop', '--override', 'log.dirs=link,second,third');
   user.env = { ...user.env, TMPDIR: user.path('precious') };
   expect(await states()).toEqual(['shop running']);
-  expect((await user.run('cluster', 'list')).stderr).toMatch(/^Single brokers, .*: shop\. Run ottla ps for all instances\.\n$/);
+  expect((await user.run('cluster', 'list')).stderr).toMatch(
+    /^Single brokers, .*: shop\. Run ottla ps for all instances\.\n$/,
+  );
   await user.run('stop');
   symlinkSync(user.path('precious'), user.path('real', 'orders-0'), 'junction');
   writeFileSync(user.path('second', 'notes.txt'), 'mine');

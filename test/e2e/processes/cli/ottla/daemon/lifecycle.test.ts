@@ -106,6 +106,11 @@ test('a line without a name says which instance it means, and never deletes one 
   expect(await states()).toEqual(['cluster stopped', 'lab stopped']);
 });
 
+test('an address without a broker names the default broker that runs, instead of suggesting its start', async () => {
+  const { bootstrapServers } = await jsonOf('start --port 0');
+  expect((await run('topics -b localhost:1')).stderr).toContain(`Your broker runs at ${bootstrapServers}.`);
+});
+
 test('Enter at the prompt takes the selected instance', async () => {
   for (const name of ['blog', 'shop']) await user.detach('--name', name, '--port', '0');
   await user.run('profile', 'use', 'shop');
