@@ -6,6 +6,7 @@ import { attempt } from '../../../common/base/errors.ts';
 import { startCommand } from '../../../common/base/system/processes/user-command.ts';
 import { readTextFile } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -138,11 +139,10 @@ export async function openShell(shell: Shell, io: CommandContext): Promise<numbe
       mkdirSync(dirname(join(root, name)), { recursive: true });
       writeFileSync(join(root, name), text, { mode: name.includes('/bin/') ? 0o700 : 0o600 });
     }
-    io.stderr.write(`This is your own machine, not a container: commands can change your files.
+    io.stderr.write(hintText`This is your own machine, not a container: commands can change your files.
 You are in the temporary directory ${safeLine(root)}.
-The Kafka tools are in opt/kafka/bin and on the PATH. They take the addresses
-that the service ${safeLine(shell.service)} would use:
-  ${shell.example}
+The Kafka tools are in opt/kafka/bin and on the PATH. They take the addresses that the service ${safeLine(shell.service)} would use:
+  [[${shell.example}]]
 Type exit to leave.
 `);
     await io.stderr.drained();

@@ -181,7 +181,9 @@ describe('messages for people', () => {
     const other = start(['--port', '0', '--ephemeral', '--schema-registry', registryPort]);
     expect((await until('it ends', () => other.exit)).code).toBe(1);
     expect(other.stderr).toMatch(
-      new RegExp(`^ottla serve: port ${registryPort} is in use by broker .* with --schema-registry\\.\n$`),
+      new RegExp(
+        `^ottla serve: port ${registryPort} is in use by broker .* with --schema-registry, or free this port with: ottla stop \\S+\n$`,
+      ),
     );
   });
 

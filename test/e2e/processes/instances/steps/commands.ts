@@ -50,7 +50,8 @@ export async function runAction(
   const result = await run.machine.run(commands, { env, ...(needsFiles && { cwd: project }) });
   const { selected } = run.model;
   const bypassed = setup === DEFAULT_CLUSTER && commands !== byName && selected !== instance ? selected : undefined;
-  if (bypassed !== undefined && result.code === 0 && action !== 'start') expect(result.stderr).toContain(`"${name}"`);
+  if (bypassed !== undefined && result.code === 0 && action !== 'start')
+    expect(result.stderr).toContain('Using the default cluster');
   return { ...result, bypassed };
 }
 

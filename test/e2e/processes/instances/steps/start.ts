@@ -166,7 +166,7 @@ export const restartNode: Step = async ({ model, machine }, instance) => {
   const result = await machine.run([['ottla', setup.family, 'restart', ...target]], { cwd: project });
   expectSuccess(result);
   if (setup === DEFAULT_CLUSTER && (model.selected ?? instance) !== instance)
-    expect(result.stderr).toContain(`"${name}"`);
+    expect(result.stderr).toContain('Using the default cluster');
   expect(await machine.nodes(['status', name])).toEqual([expect.not.objectContaining({ pid: first?.pid }), second]);
   instance.pids = undefined;
   return true;

@@ -58,7 +58,9 @@ afterAll(async () => {
 async function typeInShell(args: string, lines: readonly string[], variables = '') {
   const line = `exec env ${variables} ${process.execPath} ${repository}/bin/ottla ${PROJECT.join(' ')} exec ${args}`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { cwd, env: { TERM: 'dumb' } });
-  const [, root = ''] = await terminal.untilPrinted(/not a container.*directory (\S+)\.\r.*\[your machine, as \w+\]/s);
+  const [, root = ''] = await terminal.untilPrinted(
+    /not a container.*directory\s+(\S+)\.\r.*\[your machine, as \w+\]/s,
+  );
   terminal.child.stdin.write(`${lines.join(' && ')}; exit\n`);
   return { ...(await until('the shell ends', () => terminal.exit)), screen: terminal.stdout, root };
 }

@@ -229,7 +229,7 @@ test('a changed file whose port is taken is refused, and the brokers keep runnin
   const { code, stderr } = await compose('up', '-d');
   expect([code, stderr]).toEqual([
     1,
-    expect.stringMatching(new RegExp(`port ${taken.port} is in use by broker .*, or publish another port`)),
+    expect.stringMatching(new RegExp(`port ${taken.port} is in use by broker .* Publish another port.*: ottla stop `)),
   ]);
   expect(await topicsAt(port)).toEqual([]);
   expect(await output('ps')).toContain('running');

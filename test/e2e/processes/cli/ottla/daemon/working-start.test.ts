@@ -93,7 +93,10 @@ test('every start names the instance that holds its port, whatever the port is f
     await user.spawn(['-daemon', 'b.properties'], '', 'kafka-server-start'),
   ];
   for (const { code, stderr } of results)
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/in use by broker "shop".*"ottla stop shop"/s)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/in use by broker "shop".*this port with: ottla stop shop$/ms),
+    ]);
 });
 
 test('a plain start says which options it drops, suggests first commands only without topics, and logs text', async () => {
