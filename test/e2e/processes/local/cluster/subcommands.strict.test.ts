@@ -232,7 +232,7 @@ describe('in the foreground', () => {
   test.skipIf(!HAS_PTY)('a terminal shows the nodes live; Ctrl-C stops them', async () => {
     const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
-    await terminal.untilPrinted(/OUT-OF-SYNC[\s\S]*active controller[\s\S]*Ctrl-C stops the cluster/);
+    await terminal.untilPrinted(/LEADS +PID[\s\S]*active controller[\s\S]*Ctrl-C stops the cluster/);
     const pid = pidOf(1);
     expect(isAlive(pid)).toBe(true);
     terminal.child.stdin.write('\u0003');
