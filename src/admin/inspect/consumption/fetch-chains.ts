@@ -126,6 +126,14 @@ function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[])
   });
 }
 
+/** Adds each chain that goes on where one of these was closed, also through several reconnects. `all` is oldest first. */
+function withReconnects(chains: readonly FetchChain[], all: readonly FetchChain[]): FetchChain[] {
+  const continued = [...chains];
+  for (const chain of all)
+    if (continued.some((other) => !areConcurrent(chain, other) && takesOver(chain, other))) continued.push(chain);
+  return continued;
+}
+
 /**
  * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
  * one. For lack of a better match, it may also have received the records of `possible`.
@@ -148,9 +156,10 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || matchesGroup(chain, groupId));
   const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
   const starts = candidates.filter(begins);
+  const continued = withReconnects(starts, candidates);
   const matching = candidates.filter(
     (chain) =>
-      starts.includes(chain) ||
+      continued.includes(chain) ||
       reconnected.has(chain.first) ||
       (joined.includes(chain) && matchesOnlyGroup(chain, groupId)) ||
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
