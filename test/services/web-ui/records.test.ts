@@ -186,7 +186,7 @@ test.each([
   ['start:1 start:2', 'only one "start:"'],
 ])('%s has a message', async (query, message) => {
   const broker = await start({ page: true, topics: [{ name: 'orders', partitions: 1, records: ['a', 'b'] }] });
-  const events = await EventReader.open(urlOf(broker, `/live?q=${encodeURIComponent(query)}`));
+  const events = await EventReader.open(urlOf(broker, `/live?list=${encodeURIComponent(query)}`));
   const { warning, text } = await events.next<Record<string, string>>('history', 'problem');
   expect(warning ?? text).toContain(message);
   await events.close();
@@ -367,11 +367,28 @@ test('an export has the matching records as lines of JSON that ottla produce can
   expect((await fetch(urlOf(broker, '/export?q=(a'))).status).toBe(400);
 });
 
-test('"start:" before an ordinary word is searched as text', async () => {
-  const records = ['start:failed', 'start:ok'];
+test.each([
+  ['q', 'start:failed', ['start:failed']],
+  ['q', 'start:2', ['start:2']],
+  ['q', 'start:oldest', ['start:oldest']],
+  ['list', 'start:failed', ['start:failed']],
+  ['list', 'start:failed start:oldest', ['start:failed']],
+  ['list', 'start:oldest', ['start:failed', 'start:2', 'start:oldest']],
+])('%s=%s finds %j', async (parameter, query, expected) => {
+  const records = ['start:failed', 'start:2', 'start:oldest'];
   const broker = await start({ page: true, topics: [{ name: 'jobs', partitions: 1, records }] });
-  expect(values(await searchAll(broker, 'start:failed'))).toEqual(['start:failed']);
-  expect(values(await searchAll(broker, 'start:ok start:oldest'))).toEqual(['start:ok']);
+  const parameters = new URLSearchParams({ [parameter]: query });
+  const exported = await (await fetch(urlOf(broker, `/export?${parameters}`))).text();
+  expect(exported.match(/start:\w+/g)).toEqual(expected);
+  const events = await EventReader.open(urlOf(broker, `/live?${parameters}`));
+  expect(values((await events.next<RecordsHistory>('history')).records)).toEqual(expected);
+  await events.close();
+});
+
+test('a resumed search still takes "start:" as text', async () => {
+  const records = ['other', ...Array<string>(150).fill('start:2')];
+  const broker = await start({ page: true, topics: [{ name: 'jobs', partitions: 1, records }] });
+  expect(values(await searchAll(broker, 'start:2'))).toEqual(records.slice(1));
 });
 
 test('a resumed search keeps the meaning of its relative times', async () => {

@@ -13,7 +13,7 @@ import { RateTracker } from '../rates.ts';
 import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
 import { describeRecord, type FoundRecord, findRecord, groupsOf, produceCommandFor } from './detail.ts';
 import { exportRecords } from './export.ts';
-import { type ListQuery, parseListQuery } from './list-query.ts';
+import { type ListQuery, parseListQuery, parseSearch } from './list-query.ts';
 import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
@@ -77,13 +77,19 @@ class RecordRoutes {
     });
   }
 
-  /** Parses the query of a stream. EventSource cannot read an error response, so an error is sent as an event. */
+  /** `list` is a search that may have `start:`. In `q`, which programs of earlier releases use, that is text. */
+  #parseQuery({ query }: RouteRequest): Promise<ListQuery> {
+    const [list, nowMs] = [query.get('list'), this.#context.clock.nowMs()];
+    return list === null ? parseSearch(query.get('q') ?? '', nowMs) : parseListQuery(list, nowMs);
+  }
+
+  /** Opens a stream. EventSource cannot read an error response, so an error in the query is sent as an event. */
   async #withQuery(
-    { text, nowMs = this.#context.clock.nowMs() }: { readonly text: string | null; readonly nowMs?: number },
+    parsing: Promise<ListQuery>,
     open: (query: ListQuery) => HttpResult | Promise<HttpResult>,
   ): Promise<HttpResult> {
     try {
-      return await open(await parseListQuery(text ?? '', nowMs));
+      return await open(await parsing);
     } catch (error) {
       if (!(error instanceof QueryError)) throw error;
       return { events: (stream) => void stream.send('problem', { text: error.message, at: error.at }) };
@@ -91,7 +97,7 @@ class RecordRoutes {
   }
 
   #tail(request: RouteRequest): Promise<HttpResult> {
-    return this.#withQuery({ text: request.query.get('q') }, (query) => ({
+    return this.#withQuery(this.#parseQuery(request), (query) => ({
       events: (stream) => {
         if (query.notes.length > 0) stream.send('remarks', query.notes);
         return this.#live.open(query, stream);
@@ -102,7 +108,8 @@ class RecordRoutes {
   #search(request: RouteRequest): Promise<HttpResult> {
     const cursor = request.query.get('before');
     const saved = cursor === null ? undefined : this.#cursors.take(cursor);
-    return this.#withQuery(saved ?? { text: request.query.get('q') }, async (query) => {
+    const parsing = saved === undefined ? this.#parseQuery(request) : parseSearch(saved.text, saved.nowMs);
+    return this.#withQuery(parsing, async (query) => {
       const ranges = await this.#ranges(query, 'older');
       const position = saved ?? { text: query.text, nowMs: query.nowMs, offsets: endOffsetsOf(ranges) };
       const options = this.#pageOptions(request, query, 'older');
@@ -158,9 +165,9 @@ class RecordRoutes {
     return { json: { text } satisfies SchemaSample };
   }
 
-  async #export({ query: parameters }: RouteRequest): Promise<HttpResult> {
+  async #export(request: RouteRequest): Promise<HttpResult> {
     const { clock } = this.#context;
-    const query = await parseListQuery(parameters.get('q') ?? '', clock.nowMs()).catch(rejectQuery);
+    const query = await this.#parseQuery(request).catch(rejectQuery);
     const ranges = await this.#ranges(query, 'newer');
     return {
       fileName: 'records.ndjson',

@@ -15,15 +15,21 @@ type Start =
   | { readonly kind: 'time'; readonly timeMs: number };
 
 export interface ListQuery extends Query {
+  /** The search, without its start. */
   readonly text: string;
   /** The time that relative times refer to. */
   readonly nowMs: number;
   readonly start: Start;
 }
 
+/** A search from the newest record, in which `start:20` is text. Throws {@link QueryError}. */
+export async function parseSearch(text: string, nowMs: number): Promise<ListQuery> {
+  return { ...(await parseQuery(text, nowMs)), text, nowMs, start: { kind: 'newest' } };
+}
+
 /** Throws {@link QueryError}. */
 export async function parseListQuery(text: string, nowMs: number): Promise<ListQuery> {
-  // Text such as `start:failed` is searched for, as in the releases without `start:`.
+  // Text such as `start:failed` is searched for.
   const isStart = (value: string): boolean =>
     startKindOf(value) !== 'time' || /^[@+-]?\d/.test(value) || parseTimestampInput(value, nowMs) !== undefined;
   const { value = 'newest', from = 0, end = 0 } = findTerm(text, 'start', isStart) ?? {};
@@ -31,7 +37,7 @@ export async function parseListQuery(text: string, nowMs: number): Promise<ListQ
   const filter = text.slice(0, from).padEnd(end) + text.slice(end);
   const second = findTerm(filter, 'start', isStart);
   if (second !== undefined) throw new QueryError('a search has only one "start:"', second.from);
-  const query = { ...(await parseQuery(filter, nowMs)), text, nowMs };
+  const query = await parseSearch(filter, nowMs);
   const valueAt = text.indexOf(':', from) + 1;
   const kind = startKindOf(value);
   if (kind === 'offset') {

@@ -66,7 +66,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
         </button>
         <span class="space wide" />
         <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={openProduceForm} />
-        <a class="button" href={`/_/records/export?q=${encodeURIComponent(text)}`} download>
+        <a class="button" href={`/_/records/export?list=${encodeURIComponent(text)}`} download>
           Export
         </a>
       </div>

@@ -323,7 +323,7 @@ function fetchPage(body: PageRequest): Promise<RecordPage> {
   }));
 }
 
-const livePath = (query: string): string => `/_/records/live?q=${encodeURIComponent(query)}`;
+const livePath = (query: string): string => `/_/records/live?list=${encodeURIComponent(query)}`;
 
 /** Opens the record stream before the first render. */
 export function prefetchRecords(query: string): void {
