@@ -13,6 +13,7 @@ import { runByName } from '../../src/cli/main.ts';
 import type { CommandParser } from '../../src/cli/runner/parser.ts';
 import type { Clock } from '../../src/common/base/clock.ts';
 import { ottlaCommandParsers } from '../support/commands.ts';
+import { ottla } from '../support/ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { TestIo, type ToolResult } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
@@ -56,6 +57,15 @@ const ownExamples = (parser: CommandParser): string[][] =>
   Object.keys(declared(parser).examples).flatMap((line) => commandsIn(line, 'ottla'));
 const tooWide = (text: string): string[] =>
   text.split('\n').filter((line) => line.length > 80 && !line.includes(directory));
+
+/** An example's command is not broken at every word, and neither is a word itself. */
+async function tooWideIn60Columns(line: string): Promise<string[]> {
+  const { stdout } = await ottla(line.trim(), { terminal: true, columns: 60 });
+  expect(stdout).toMatch(/usage: /i);
+  const text = stdout.replace(/^Examples:\n(?: .*\n|\n)+/, '');
+  return text.split('\n').filter((one) => one.length > 60 && /\S \S/.test(one) && !one.includes(directory));
+}
+
 const STACK_TRACE = /^\s+at |Exception in thread|\bundefined\b|\[object /m;
 
 /** Runs a line that must fail, in a pipe, at a terminal, and with both options for JSON. */
@@ -120,6 +130,10 @@ describe("ottla's own commands", () => {
     expect([help.code, help.stderr, tooWide(help.stdout)]).toEqual([0, '', []]);
     expect(help.stdout).toMatch(new RegExp(`^Examples:\\n[\\s\\S]*\\nUsage: ${path}\\b`));
     expect(await run(['ottla', 'help', ...words])).toEqual(help);
+  });
+
+  test.each(cases(visible))('the help of %s fits 60 columns', async (path) => {
+    expect(await tooWideIn60Columns(`${path.replace(/^ottla/, '')} --help`)).toEqual([]);
   });
 
   test.each(cases(visible))('%s gives one usage error for an unknown option', async (path, parser) => {
@@ -200,6 +214,11 @@ describe("Kafka's tools", () => {
     const { code, stdout } = await run(['ottla', 'help', name], true);
     expect([code, tooWide(stdout)]).toEqual([0, []]);
     expect(stdout).toMatch(new RegExp(`^Examples:\\n.*\\n.*${name}`));
+  });
+
+  // The tools with argparse4j keep its layout.
+  test.each(tools.filter(([, tool]) => tool.parser === undefined))('the help of %s fits 60 columns', async (name) => {
+    expect(await tooWideIn60Columns(`help ${name}`)).toEqual([]);
   });
 
   const parsing = kafkaTools.filter((tool): tool is ParsingTool => 'parse' in tool);

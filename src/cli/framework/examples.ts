@@ -42,3 +42,16 @@ export function examplesText(examples: Examples, command?: string, io?: Window):
   });
   return texts.length === 0 ? '' : `Examples:\n${texts.join('\n')}`;
 }
+
+/** Wraps a usage line outside its brackets. */
+export function wrapUsage(usage: string, columns: number): string {
+  return wrappedLines(usage, columns - 2, /\[[^\]]*\]|\S+/g).join('\n  ');
+}
+
+/** The help of one of Kafka's scripts that has no option parser. */
+export function scriptHelp(
+  { examples, description, usage }: { examples: Examples; description: string; usage: string },
+  io: Window & Pick<CommandContext, 'calledAs'>,
+): string {
+  return `${examplesText(examples, io.calledAs, io)}\n${wrapText(description, io.columns)}\n\n${wrapUsage(usage, io.columns)}\n`;
+}

@@ -33,12 +33,18 @@ export function wrapText(text: string, columns: number): string {
 
 const indentOf = (line: string): string => /^ */.exec(line)?.[0] ?? '';
 
-function wrapProse(text: string, columns: number): string {
-  return text.replaceAll(/.+(\n *\^$)?/gm, (line, pointer?: string) => {
-    if (pointer !== undefined || PREFORMATTED.test(line)) return line;
+/** Wraps each line, and keeps its indentation. */
+export function wrapIndented(text: string, columns: number): string {
+  return text.replaceAll(/.+/g, (line) => {
     const indent = indentOf(line);
     return indent + wrappedLines(line.slice(indent.length), columns - indent.length).join(`\n${indent}`);
   });
+}
+
+function wrapProse(text: string, columns: number): string {
+  return text.replaceAll(/.+(\n *\^$)?/gm, (line, pointer?: string) =>
+    pointer !== undefined || PREFORMATTED.test(line) ? line : wrapIndented(line, columns),
+  );
 }
 
 /** Wraps prose at words, and puts each command of `hintText` on a line of its own, without quotes or punctuation. */

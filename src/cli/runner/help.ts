@@ -1,5 +1,6 @@
 /** The layout of help. */
 import { Help, type HelpConfiguration } from 'commander';
+import { wrapUsage } from '../framework/examples.ts';
 import { wrapText } from '../framework/message-layout.ts';
 
 /** The fraction of the terminal width for option names. A longer option has its description on the next line. */
@@ -21,6 +22,9 @@ const defaultHelp = new Help();
 /** Wraps help to the terminal width. Commander's default stops wrapping when one option is long. */
 export const WRAPPED_HELP_CONFIG: HelpConfiguration = {
   formatItem,
+  commandUsage(command) {
+    return wrapUsage(defaultHelp.commandUsage(command), (this.helpWidth ?? 80) - 'Usage'.length);
+  },
   subcommandTerm: (command) => command.name(),
   // A repeatable option is empty by default; the help need not say so.
   optionDescription: (option) =>

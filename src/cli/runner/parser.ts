@@ -7,7 +7,7 @@ import type { CommandContext, OutputFormat } from '../framework/context.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
 import { examplesText } from '../framework/examples.ts';
-import { wrapText } from '../framework/message-layout.ts';
+import { wrapIndented, wrapText } from '../framework/message-layout.ts';
 import { option, optionGroup, storedAs, withAliases } from '../framework/options/option.ts';
 import { targetOptions } from '../targeting/options.ts';
 import { WRAPPED_HELP_CONFIG } from './help.ts';
@@ -97,7 +97,7 @@ export class CommandParser extends Command {
       .helpCommand(subcommands.length > 0 && declaration.run === undefined)
       .addHelpOption(new Option('-h, --help', 'Show this help').helpGroup('General options:'))
       .addHelpText('before', () => examplesText(examples, undefined, io))
-      .addHelpText('after', epilog.map((text) => `\n${text}`).join('\n'))
+      .addHelpText('after', () => epilog.map((text) => `\n${wrapIndented(text, io.columns)}`).join('\n'))
       .configureHelp(WRAPPED_HELP_CONFIG)
       .configureOutput({
         writeOut: (text) => io.stdout.write(wrapText(text, Math.max(io.columns, 80))),

@@ -2,7 +2,7 @@ import { hintText } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/examples.ts';
+import { scriptHelp } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { LEGACY_PACKAGES, MAIN_CLASSES, REMOVED_TOOLS } from '../legacy-options/table.ts';
@@ -58,7 +58,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   const [className, args] = [argv[at], argv.slice(at + 1)];
   if (className === undefined || className === '--help') {
     const usage = `Usage: ${io.calledAs} [-daemon] [-name NAME] [-loggc] <class> [options]`;
-    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs, io)}\n${SUMMARY}.\n\n${usage}\n`);
+    io.stdout.write(scriptHelp({ examples: EXAMPLES, description: `${SUMMARY}.`, usage }, io));
     return className === undefined ? 1 : 0;
   }
   const [currentClass, name] =

@@ -14,7 +14,7 @@ import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instan
 import { STOP_TIMEOUT_MS, shutDownNode } from '../../../local/cluster/processes/termination.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/examples.ts';
+import { scriptHelp } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { text } from '../../framework/tool-options/jopt.ts';
 import { KAFKA_VERSION } from '../../java/kafka-version.ts';
@@ -28,13 +28,12 @@ const EXAMPLES = {
   '--process-role=broker': 'Stop all brokers',
 };
 
-const HELP = `${examplesText(EXAMPLES, 'kafka-server-stop')}
-Stops the nodes that ottla serve, kafka-server-start and ottla cluster started
-on this machine. Waits until they have ended. ottla stop NAME stops only one.
-
-Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>]
-                         [server.properties ...]
-`;
+const HELP = {
+  examples: EXAMPLES,
+  description:
+    'Stops the nodes that ottla serve, kafka-server-start and ottla cluster started on this machine. Waits until they have ended. ottla stop NAME stops only one.',
+  usage: 'Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>] [server.properties ...]',
+};
 
 const OPTIONS = { 'process-role': text('', ''), 'node-id': text('', '') };
 
@@ -111,7 +110,7 @@ function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalI
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
   if (argv.includes('--help')) {
-    io.stdout.write(HELP);
+    io.stdout.write(scriptHelp(HELP, io));
     return 0;
   }
   if (argv.includes('--version')) {

@@ -1,6 +1,6 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/examples.ts';
+import { scriptHelp } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 
@@ -9,25 +9,25 @@ const EXAMPLES = {
   '-daemon zookeeper.properties': 'Run it in the background, until zookeeper-server-stop',
 };
 
-const USAGE = 'USAGE: zookeeper-server-start [-daemon] zookeeper.properties\n';
+const USAGE = 'USAGE: zookeeper-server-start [-daemon] zookeeper.properties';
 
-const HELP = `${examplesText(EXAMPLES, 'zookeeper-server-start')}
-Runs a KRaft controller in ZooKeeper's place, at the file's clientPort and with
-its data in dataDir/ottla. New brokers whose zookeeper.connect names it join one
-cluster. It answers ruok, srvr and stat, but not ZooKeeper's own protocol.
-
-${USAGE}`;
+const HELP = {
+  examples: EXAMPLES,
+  description:
+    "Runs a KRaft controller in ZooKeeper's place, at the file's clientPort and with its data in dataDir/ottla. New brokers whose zookeeper.connect names it join one cluster. It answers ruok, srvr and stat, but not ZooKeeper's own protocol.",
+  usage: USAGE,
+};
 
 /** The script of Kafka 3.9 and earlier. As there, `-daemon` must be the first argument. */
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
   const isDaemon = argv[0] === '-daemon';
   const [file, ...rest] = argv.slice(isDaemon ? 1 : 0);
   if (argv.includes('--help') || argv.includes('--version')) {
-    io.stdout.write(argv.includes('--help') ? HELP : `${KAFKA_VERSION}\n`);
+    io.stdout.write(argv.includes('--help') ? scriptHelp(HELP, io) : `${KAFKA_VERSION}\n`);
     return 0;
   }
   if (file === undefined) {
-    io.stdout.write(io.terminal.stdout ? HELP : USAGE);
+    io.stdout.write(io.terminal.stdout ? scriptHelp(HELP, io) : `${USAGE}\n`);
     return 1;
   }
   if (!isDaemon && argv.some((arg) => /^--?daemon$/.test(arg)))

@@ -7,7 +7,7 @@ import { localInstances } from '../../../instances/instances.ts';
 import { terminateNode } from '../../../instances/lifecycle/stop.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/examples.ts';
+import { scriptHelp } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { KAFKA_VERSION } from '../../java/kafka-version.ts';
@@ -17,18 +17,17 @@ const EXAMPLES = {
   'zookeeper.properties': 'Stop the one that was started with this file',
 };
 
-const HELP = `${examplesText(EXAMPLES, 'zookeeper-server-stop')}
-Stops the controllers that zookeeper-server-start started on this machine, and
-waits until they have ended. Their brokers keep running: stop them first, with
-kafka-server-stop.
-
-Usage: zookeeper-server-stop [zookeeper.properties ...]
-`;
+const HELP = {
+  examples: EXAMPLES,
+  description:
+    'Stops the controllers that zookeeper-server-start started on this machine, and waits until they have ended. Their brokers keep running: stop them first, with kafka-server-stop.',
+  usage: 'Usage: zookeeper-server-stop [zookeeper.properties ...]',
+};
 
 /** The script of Kafka 3.9 and earlier. It prints that script's text when nothing runs. */
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
   if (argv.includes('--help') || argv.includes('--version')) {
-    io.stdout.write(argv.includes('--help') ? HELP : `${KAFKA_VERSION}\n`);
+    io.stdout.write(argv.includes('--help') ? scriptHelp(HELP, io) : `${KAFKA_VERSION}\n`);
     return 0;
   }
   // Scripts often repeat the arguments of zookeeper-server-start.

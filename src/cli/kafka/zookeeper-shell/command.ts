@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/examples.ts';
+import { scriptHelp } from '../../framework/examples.ts';
 import { printMessage } from '../../framework/render.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -13,7 +13,7 @@ const EXAMPLES = {
   'localhost:2181 get /brokers/topics/orders': 'Show the replicas of a topic',
   'localhost:2181/kafka': 'Read commands from stdin, under a chroot',
 };
-const USAGE = 'USAGE: zookeeper-shell host:port[/chroot] [ls [-R] PATH | get PATH]\n';
+const USAGE = 'USAGE: zookeeper-shell host:port[/chroot] [ls [-R] PATH | get PATH]';
 
 /** The banner of ZooKeeper's shell. Scripts skip a fixed number of lines, so it must be printed. */
 const WELCOME = 'Welcome to ZooKeeper!\nJLine support is disabled\n';
@@ -47,7 +47,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     (arg, i) => !IGNORED_OPTION.test(arg) && !IGNORED_OPTION.test(argv[i - 1] ?? ''),
   );
   if (connect === undefined || argv.includes('--help')) {
-    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs, io)}\n${SUMMARY}.\n\n${USAGE}`);
+    io.stdout.write(scriptHelp({ examples: EXAMPLES, description: `${SUMMARY}.`, usage: USAGE }, io));
     return connect === undefined ? 1 : 0;
   }
   if (/^-|^(?:ls|get)$/.test(connect))

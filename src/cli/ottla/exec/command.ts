@@ -14,13 +14,11 @@ export const command = defineCommand({
   ${REGISTRY_VARIABLES.join('\n  ')}
 \nOTTLA_URL is the address of the HTTP API for tests, below /ottla/v1.
 \nWith --containers it gets these addresses for its containers:
-  OTTLA_CONTAINER_BOOTSTRAP_SERVERS, OTTLA_CONTAINER_SCHEMA_REGISTRY_URL,
-  OTTLA_CONTAINER_URL
+  OTTLA_CONTAINER_BOOTSTRAP_SERVERS, OTTLA_CONTAINER_SCHEMA_REGISTRY_URL, OTTLA_CONTAINER_URL
 \nWith --user or --tls it gets the first user's client settings:
-  OTTLA_COMMAND_CONFIG  properties file for Java clients and Kafka's tools
-  KCAT_CONFIG           properties file for kcat and librdkafka
-  OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
-  OTTLA_SASL_PASSWORD, OTTLA_CA_FILE`,
+  OTTLA_COMMAND_CONFIG: properties file for Java clients and Kafka's tools
+  KCAT_CONFIG: properties file for kcat and librdkafka
+  OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME, OTTLA_SASL_PASSWORD, OTTLA_CA_FILE`,
   arguments: { '[command...]': 'The command to run, with its arguments' },
   options: () => startOptions('exec'),
   examples: {

@@ -9,9 +9,8 @@ import { startOptions } from '../../instances/start-options.ts';
 export const command = defineCommand<ServeOptions, ReadyEvent>({
   name: 'serve',
   summary: 'Run a Kafka broker',
-  description: `The KAFKA_* variables of the official image set broker configs too, such as
-KAFKA_NUM_PARTITIONS=3. Later sources win: --config, variables, --override,
-other options.`,
+  description:
+    'The KAFKA_* variables of the official image set broker configs too, such as KAFKA_NUM_PARTITIONS=3. Later sources win: --config, variables, --override, other options.',
   options: () => [
     option('-d, --detach', 'Run in the background, and return when ready'),
     option('--name <broker-name>', 'Give it its own data directory and port; the name alone restarts it', notEmpty),

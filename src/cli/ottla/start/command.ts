@@ -9,9 +9,8 @@ import type { StartedEvent } from '../../instances/started-result.ts';
 export const command = defineCommand<ServeOptions, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
-  description: `An instance starts with the options that it had. Options of ottla serve or
-ottla cluster up add to them. To create a broker with a name, use
-ottla serve -d --name NAME.`,
+  description:
+    'An instance starts with the options that it had. Options of ottla serve or ottla cluster up add to them. To create a broker with a name, use ottla serve -d --name NAME.',
   arguments: { '[instance...]': 'Names from ottla ps (default: the default broker, which is created if needed)' },
   options: () => [
     option('-d, --detach'),
