@@ -3,21 +3,23 @@
  * Node 22's own compile cache stays off, because it is in a temporary directory that all users share.
  */
 import { isAscii } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Script } from 'node:vm';
-import { systemClock } from '../common/base/clock.ts';
-import { CodeCache } from '../common/base/system/files/code-cache.ts';
+import { systemClock, type Timer } from '../common/base/clock.ts';
+import { CodeCache, type CodeCacheWriter } from '../common/base/system/files/code-cache.ts';
 
 /** Options that make a tool exit early. Little code is compiled by then, so the code cache is not written. */
 const EARLY_EXIT_OPTIONS: ReadonlySet<string> = new Set(['--help', '--version']);
 /** Long enough for a broker to start, and short enough that V8 has not yet flushed unused bytecode. */
 const CACHE_WRITE_DELAY_MS = 2000;
+/** Limits how often a cache is rewritten. */
+const MAX_USES = 64;
 
 export interface LoadedBundle {
   readonly exports: unknown;
-  /** Writes the code cache now, unless it is already written. */
-  flushCompileCache(): void;
+  readonly codeCache: CodeCacheWriter;
 }
 
 /**
@@ -29,13 +31,14 @@ export interface LoadedBundle {
  */
 export function loadBundle(filename: string, digest: string, cacheName: string, require: NodeJS.Require): LoadedBundle {
   const cache = CodeCache.open(cacheName, digest, process.env);
-  const script = new Script(readWithModuleWrapper(filename), { filename, cachedData: cache?.read() });
+  const cached = cache?.read();
+  const script = new Script(readWithModuleWrapper(filename), { filename, cachedData: cached?.code });
   // V8 rejects code that it has compiled with other flags.
-  const flushCompileCache =
-    cache === undefined || script.cachedDataRejected === false ? () => {} : scheduleCacheWrite(cache, script);
+  const codeCache = cacheWriter(cache, script, cached === undefined || script.cachedDataRejected ? [] : cached.uses);
+  codeCache.cover('load');
   const module = { exports: {} };
   script.runInThisContext()(module.exports, require, module, filename, dirname(filename));
-  return { exports: module.exports, flushCompileCache };
+  return { exports: module.exports, codeCache };
 }
 
 /** Reads the file into a CommonJS module wrapper. Concatenating strings would leave two copies in V8's heap. */
@@ -51,21 +54,32 @@ function readWithModuleWrapper(filename: string): string {
   return text.toString(isAscii(text) ? 'latin1' : 'utf8');
 }
 
-/**
- * Writes the code cache after a successful run or a delay, once the functions in use are compiled. Returns a function
- * that does it at once.
- */
-function scheduleCacheWrite(cache: CodeCache, script: Script): () => void {
-  let isWritten = false;
-  const writeCache = (): void => {
+/** Writes the code cache after a successful run or a delay, once the functions in use are compiled. */
+function cacheWriter(cache: CodeCache | undefined, script: Script, cachedUses: readonly string[]): CodeCacheWriter {
+  const uses = new Set(cachedUses);
+  let timer: Timer | undefined;
+  const flush = (): void => {
+    if (timer === undefined) return;
+    timer.cancel();
+    timer = undefined;
     process.off('exit', onExit);
-    if (!isWritten) cache.write(script.createCachedData());
-    isWritten = true;
+    cache?.write({ code: script.createCachedData(), uses: [...uses] });
   };
   const onExit = (exitCode: number): void => {
-    if (exitCode === 0 && !process.argv.some((argument) => EARLY_EXIT_OPTIONS.has(argument))) writeCache();
+    if (exitCode === 0 && !process.argv.some((argument) => EARLY_EXIT_OPTIONS.has(argument))) flush();
   };
-  process.once('exit', onExit);
-  systemClock.schedule(CACHE_WRITE_DELAY_MS, writeCache, true);
-  return writeCache;
+  const cover = (use: string): void => {
+    const id = useId(use);
+    if (cache === undefined || uses.has(id) || uses.size >= MAX_USES) return;
+    uses.add(id);
+    if (timer !== undefined) return;
+    process.once('exit', onExit);
+    timer = systemClock.schedule(CACHE_WRITE_DELAY_MS, flush, true);
+  };
+  return { cover, flush };
+}
+
+/** A use may come from the command line, so its text is not stored. */
+function useId(use: string): string {
+  return createHash('sha1').update(use).digest('hex').slice(0, 8);
 }

@@ -17,8 +17,8 @@ export async function launch(name: string): Promise<void> {
   const cacheName = isLauncher ? `${command}-detach` : command;
   const partial = Object.keys(PARTIAL_BUNDLES).find((key) => PARTIAL_BUNDLES[key]?.includes(command));
   const bundle = `${partial ?? 'commands'}-bundle.js`;
-  const { exports, flushCompileCache } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, cacheName, require);
-  process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, flushCompileCache);
+  const { exports, codeCache } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, cacheName, require);
+  process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, codeCache);
 }
 
 /** Returns the exports of src/library.ts. */

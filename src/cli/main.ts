@@ -1,4 +1,5 @@
 /** The entry of all commands. */
+import type { CodeCacheWriter } from '../common/base/system/files/code-cache.ts';
 import { COMMAND_LIST, isScriptName, loadCommand, resolveCommandName } from './commands.ts';
 import { createContext, ioWith, type ProcessIo } from './framework/context.ts';
 import { processIo, scheduleExit } from './framework/process-io.ts';
@@ -26,9 +27,11 @@ export async function runByName(name: string, argv: readonly string[], io: Proce
  * Runs the tool `name` with this process's streams. Resolves to the exit code when all output is written. The name may also be
  * `ottla`; its first argument is then the tool's name.
  */
-export async function runTool(name: string, argv: readonly string[], flushCompileCache: () => void): Promise<number> {
+export async function runTool(name: string, argv: readonly string[], codeCache: CodeCacheWriter): Promise<number> {
   redactProcessTitle();
-  const io = ioWith(processIo(), { flushCompileCache });
+  const io = ioWith(processIo(), { codeCache });
+  codeCache.cover(io.terminal.stdout ? 'terminal' : 'pipe');
+  for (const arg of argv) if (/^--?[a-z]/i.test(arg)) codeCache.cover(arg.replace(/=.*/s, ''));
   // Scripts send SIGQUIT to get a thread dump, after which the JVM goes on.
   if (name !== 'ottla')
     process.on('SIGQUIT', () => io.stderr.write('ottla: SIGQUIT ignored; there is no JVM thread dump\n'));

@@ -48,7 +48,9 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the directory and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
-  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'isolateFrom' | 'clusterId' | 'view' | 'config'>) => void;
+  readonly onOpened?: (
+    node: Pick<BrokerServer, 'close' | 'isolateFrom' | 'clusterId' | 'view' | 'config' | 'isNew'>,
+  ) => void;
   /** Called for each accepted connection, before its first request. */
   readonly onConnection?: () => void;
   /** Writes the initial data, after the node serves clients and before it is announced. A failure aborts startup. */

@@ -3,6 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
+import type { CodeCacheWriter } from '../../common/base/system/files/code-cache.ts';
 import type { CommandList } from './command-list.ts';
 import type { TargetState } from './target-state.ts';
 import type { ToolRun } from './tool.ts';
@@ -65,8 +66,7 @@ export interface ProcessIo {
   readonly progress: { current?: { clearLine(): void } };
   /** Flushes all output and exits at once; for a tool that waits for something that will never happen. */
   readonly exit?: (exitCode: number) => void;
-  /** Flushes the V8 compile cache now; for a tool that expects to be killed. */
-  readonly flushCompileCache?: () => void;
+  readonly codeCache?: CodeCacheWriter;
   /**
    * Calls `run` on SIGINT, SIGTERM or SIGHUP; returns a function that removes the hook. Without a hook, the process
    * exits with {@link SIGNAL_EXIT_CODES}. With one, the tool has two seconds to exit, and a second signal ends it at

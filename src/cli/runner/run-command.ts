@@ -58,6 +58,7 @@ export async function withDiagnostics(io: CommandContext, action: () => Promise<
 
 /** Resolves to the exit code. */
 export async function runAction(command: CommandParser, io: CommandContext): Promise<number> {
+  io.codeCache?.cover(command.path);
   const runOnce = (context: CommandContext): Promise<number> =>
     withDiagnostics(context, async () => {
       try {

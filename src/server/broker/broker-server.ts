@@ -86,6 +86,8 @@ export class BrokerServer {
   readonly view: BrokerView;
   readonly gateway: HttpGateway;
   readonly operations: BrokerOperations;
+  /** True when this start has formatted the data directories. */
+  readonly isNew: boolean;
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
   readonly #components: NodeComponents;
@@ -187,6 +189,7 @@ export class BrokerServer {
       featureLevels: options.featureLevels,
       quorumFormat: quorumFormatMode(node, options.initialControllers, (name) => listeners.portOf(name)),
     });
+    this.isNew = dataDirs.isNew;
     this.#options = options;
     this.#pendingUserChanges = options.userChanges;
     this.#state = new NodeLifecycleState({

@@ -147,6 +147,7 @@ async function runBroker(
   };
   const onOpened: NodeOptions['onOpened'] = (node) => {
     openNode = node;
+    io.codeCache?.cover(node.isNew ? 'format' : 'recover');
     onOpen();
     registration.onOpen(node.view);
     if (needsSeeding(node.view)) endSeeding = markSeeding(node.clusterId, io.env);
@@ -157,7 +158,7 @@ async function runBroker(
   };
   const announceReady = async (node: StartedNode): Promise<void> => {
     // The parent may kill this broker as soon as it is ready.
-    if (options.untilStdinEnds === true) io.flushCompileCache?.();
+    if (options.untilStdinEnds === true) io.codeCache?.flush();
     else detachFromCaller(node, options);
     await onEvent({ type: 'ready', announcement: await registration.announce(node) });
   };

@@ -62,7 +62,9 @@ function commandLine(args: readonly string[]): string[] {
     if (process.argv.includes('--other-node')) process.execPath = ${JSON.stringify(join(folder, 'loader.cjs'))};
     const path = ${JSON.stringify(bundle())};
     const digest = process.argv.includes('--same-digest') ? 'same' : fs.readFileSync(path, 'utf8');
-    loadBundle(path, digest, 'small', require).exports().then((value) => console.log(value));
+    const { exports, codeCache } = loadBundle(path, digest, 'small', require);
+    for (const argument of process.argv) if (argument.startsWith('use-')) codeCache.cover(argument);
+    exports().then((value) => console.log(value));
     process.exitCode = Number(process.argv.find((argument) => /^\\d+$/.test(argument)) ?? 0);
     if (process.argv.includes('--linger')) setInterval(() => {}, 1000);`;
   return ['-e', program, '--', ...args];
@@ -91,6 +93,54 @@ describe('cached compiled code', () => {
     expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
     // A run that cannot use the cache replaces the file.
     expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('gains the functions of each new use, and keeps the others', async () => {
+    const [first, second] = ['first', 'second'].map((name) => `function () { return '${name} ' + 'result'; }()`);
+    writeBundle(`process.argv.includes('use-second') ? [() => ${second}][0]() : [() => ${first}][0]()`);
+    const results = () => ['first', 'second'].filter((name) => readFileSync(onlyCache()).includes(`${name} `));
+    await runBundle('use-first');
+    expect(results()).toEqual(['first']);
+    expect((await runBundle('use-second')).stdout).toBe('second result\n');
+    expect(results()).toEqual(['first', 'second']);
+    expect(readFileSync(onlyCache()).includes('use-first')).toBe(false);
+    const { ino } = statSync(onlyCache());
+    expect((await runBundle('use-first')).stdout).toBe('first result\n');
+    expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('stops growing after many uses', async () => {
+    writeBundle('6 * 7');
+    await runBundle(...Array.from({ length: 100 }, (_, i) => `use-${i}`));
+    const { ino } = statSync(onlyCache());
+    await runBundle('use-another');
+    expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('is extended by a restart on stored data, a subcommand and an option, but not by a value', async () => {
+    const contents = new Map<string, Buffer>();
+    const hasChanged = (command: string): boolean => {
+      const name = caches().find((one) => one.startsWith(`ottla-${command}-`)) ?? 'missing';
+      const [before, now] = [contents.get(command), readFileSync(join(cacheDirectory(env), name))];
+      contents.set(command, now);
+      return before?.equals(now) !== true;
+    };
+    const changes: boolean[] = [];
+    for (const lines of [
+      [],
+      [],
+      ['create a', 'create b', 'list', 'create c --partitions=2', 'create d --partitions=3'],
+    ]) {
+      const broker = await serve([], { env, dataDir: join(folder, 'data') });
+      for (const line of lines) {
+        const args = [join(repository, 'bin/ottla'), 'topics', ...line.split(' '), '-b', broker.bootstrap];
+        expect((await run(process.execPath, args, { env })).code).toBe(0);
+        changes.push(hasChanged('topics'));
+      }
+      await broker.stop();
+      changes.push(hasChanged('serve'));
+    }
+    expect(changes).toEqual([true, true, ...[true, false, true, true, false], false]);
   });
 
   test.each(['', 'no compiled code', 'cut off'])('that is broken (%j) is written again', async (content) => {

@@ -24,6 +24,20 @@ const CACHE_FILE = /-[0-9a-f]{16}-v\d.*\.cache(?:\.\d+)?$/;
 const MAX_FILES = 100;
 const CHECKSUM_BYTES = 20;
 
+/** A cache has only the functions that have run, so it grows with each new use of its command. */
+export interface CodeCacheWriter {
+  /** Adds this run's code to the cache, unless an earlier run had the same use, such as a subcommand or an option. */
+  cover(use: string): void;
+  /** Does a pending write now; for a process that expects to be killed. */
+  flush(): void;
+}
+
+interface CachedCode {
+  readonly code: Buffer;
+  /** The ids of the uses that it covers, without commas or line feeds. */
+  readonly uses: readonly string[];
+}
+
 /**
  * The path of the directory: in $XDG_CACHE_HOME, by default ~/.cache; on Windows in %LOCALAPPDATA%. A user without a home has it in
  * the temporary directory.
@@ -38,8 +52,8 @@ export function cacheDirectory(env: Environment, platform: NodeJS.Platform = pro
 }
 
 /**
- * One file of compiled code. V8 crashes on corrupt code, or that of another build of Node. So the file ends with a
- * checksum of the code, of the bundle's digest and of the Node binary's identity. No method throws: without the file,
+ * One file of compiled code. V8 crashes on corrupt code, or that of another build of Node. So after a line with its uses,
+ * the file ends with a checksum of its content, of the bundle's digest and of the Node binary's identity. No method throws: without the file,
  * the code is compiled again.
  */
 export class CodeCache {
@@ -65,15 +79,17 @@ export class CodeCache {
   }
 
   /** Returns the cached code. It gets executed, so it is ignored when another user could have written it. */
-  read(): Buffer | undefined {
+  read(): CachedCode | undefined {
     let descriptor: number | undefined;
     try {
       if (!isPrivateDirectory(dirname(this.#path))) return undefined;
       descriptor = openSync(this.#path, 'r');
       if (!isPrivate(fstatSync(descriptor))) return undefined;
-      const content = readFileSync(descriptor);
-      const code = content.subarray(0, -CHECKSUM_BYTES);
-      return this.#checksum(code).equals(content.subarray(code.length)) ? code : undefined;
+      const file = readFileSync(descriptor);
+      const content = file.subarray(0, -CHECKSUM_BYTES);
+      if (!this.#checksum(content).equals(file.subarray(content.length))) return undefined;
+      const end = content.lastIndexOf('\n');
+      return { code: content.subarray(0, end), uses: content.toString('latin1', end + 1).split(',') };
     } catch {
       return undefined;
     } finally {
@@ -81,12 +97,13 @@ export class CodeCache {
     }
   }
 
-  write(code: Buffer): void {
+  write({ code, uses }: CachedCode): void {
     const temporary = `${this.#path}.${process.pid}`;
     try {
       makePrivateDirectory(dirname(this.#path));
       removeOldest(dirname(this.#path));
-      writeFileSync(temporary, Buffer.concat([code, this.#checksum(code)]), { flag: 'wx', mode: 0o600 });
+      const content = Buffer.concat([code, Buffer.from(`\n${uses.join()}`)]);
+      writeFileSync(temporary, Buffer.concat([content, this.#checksum(content)]), { flag: 'wx', mode: 0o600 });
       renameSync(temporary, this.#path);
     } catch {
       tryToRemove(temporary);
@@ -94,8 +111,8 @@ export class CodeCache {
   }
 
   /** The checksum only detects accidental corruption; the directory's permissions keep other users out. */
-  #checksum(code: Buffer): Buffer {
-    return createHash('sha1').update(this.#cacheKey).update(code).digest();
+  #checksum(content: Buffer): Buffer {
+    return createHash('sha1').update(this.#cacheKey).update(content).digest();
   }
 }
 
