@@ -5,7 +5,7 @@ import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { ClientError, TlsError } from '../../common/network/errors.ts';
 
-const CONFIG_LOCATION = 'the profile, or in the file of --command-config or OTTLA_COMMAND_CONFIG';
+const CONFIG_LOCATION = '-X, the profile, or the file of --command-config or OTTLA_COMMAND_CONFIG';
 
 export const NAME_MISMATCH_HINT =
   'Connect to a name in the certificate; for a tunnel, keep that name and add --connect-to NAME:PORT=LOCAL_HOST:PORT';

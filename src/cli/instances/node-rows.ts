@@ -1,10 +1,13 @@
 /** The rows of the node table for a local instance, the same for every command. */
 
 import { attempt } from '../../common/base/errors.ts';
+import { plural } from '../../common/base/text/counts.ts';
+import { hintText } from '../../common/base/text/hint.ts';
 import { clusterEnvironment } from '../../instances/context.ts';
-import { clustersOf, type LocalInstance } from '../../instances/instance.ts';
+import { clustersOf, isAlive, type LocalInstance } from '../../instances/instance.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
 import { Cluster } from '../../local/cluster/cluster.ts';
+import { recoveryCommand } from '../../local/cluster/faults/recovery-command.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import { type ClusterStatus, clusterStatus, type NodeStatus } from '../../local/cluster/status.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -45,7 +48,7 @@ export function clusterRows({ nodes }: ClusterStatus): NodeRow[] {
 }
 
 /** Undefined unless `ottla cluster` has created the instance, and its files can be read. */
-export function managedClusterOf(instance: LocalInstance, io: CommandContext): Cluster | undefined {
+function managedClusterOf(instance: LocalInstance, io: CommandContext): Cluster | undefined {
   const [managed] = instance.kind === 'cluster' && !instance.isMissing ? clustersOf(instance) : [];
   return managed && attempt(() => Cluster.open(managed.path, clusterEnvironment(io)));
 }
@@ -70,3 +73,13 @@ export async function localNodeRows(
 
 /** A compose project may have several clusters, whose node ids overlap. */
 export const isOneCluster = (instance: LocalInstance): boolean => clustersOf(instance).length < 2;
+
+/** Suggests the command that brings back the nodes that do not run; empty when all do. */
+export function recoveryHint(instance: LocalInstance, io: CommandContext): string {
+  const { nodes, startCommand } = instance;
+  const ids = nodes.flatMap(({ id = -1, state }) => (state === 'running' ? [] : id));
+  if (ids.length === 0) return '';
+  const cluster = managedClusterOf(instance, io);
+  const command = cluster ? recoveryCommand(cluster, ids, io.env) : !nodes.every(isAlive) && startCommand;
+  return command ? hintText`\nTo bring the ${plural(ids.length, 'node')} back: [[${command}]]\n` : '';
+}

@@ -1,12 +1,14 @@
 /** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
 import { safeLine } from '../../common/base/text/escape.ts';
 import { isClassicClusterId } from '../../instances/classic-clusters.ts';
+import { DEFAULT_CLUSTER } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { ClientUse, Target, TargetOrigin } from '../framework/target-state.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { instancesOf } from './identity.ts';
+import { hasLocalBroker } from './local-broker.ts';
 import { addressesOf, isOnlyLocalCluster, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
 import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target.ts';
 
@@ -79,7 +81,8 @@ function announcementText(target: Target, isDefaultAddress: boolean, io: Command
   const local = isExplicit && !isDefaultAddress ? undefined : localClusterOf(target, io);
   const name = profile?.name ?? (local && nameOf(local, io));
   if (name === undefined) return `Using ${bootstrapServers} (${isDefaultAddress ? 'default' : source})`;
-  return `Using "${name}" (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
+  const label = profile === undefined && name === DEFAULT_CLUSTER ? 'the default cluster' : `"${name}"`;
+  return `Using ${label} (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
 }
 
 async function promptForCluster(io: CommandContext): Promise<LocalBrokers | undefined> {
@@ -137,10 +140,11 @@ async function announce(target: Target, usage: TargetUsage, io: CommandContext):
     warnings.push(
       ...(await import('./settings/warnings.ts')).settingWarnings(target.layers, clientKinds, usage.readsSchemas),
     );
+  const isWanted = usage.printsAddress !== true && (isAmbiguous || shouldAnnounce(target, changesData, io));
+  // Without a broker, the error names the address.
+  const isDefault = target.origin === 'the usual address' && !isKafkaTool;
   const lines = [
-    ...(usage.printsAddress !== true && (isAmbiguous || shouldAnnounce(target, changesData, io))
-      ? [announcementText(target, isDefaultAddress, io)]
-      : []),
+    ...(isWanted && (!isDefault || (await hasLocalBroker())) ? [announcementText(target, isDefaultAddress, io)] : []),
     ...warnings.map((text) => `WARNING: ${text}`),
   ];
   for (const line of lines) printOnce(io, safeLine(line));

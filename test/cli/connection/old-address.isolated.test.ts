@@ -1,8 +1,9 @@
 /** Goal: options from the time of ZooKeeper still work when a broker runs at the usual address. */
 
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
+import { freePort } from '../../support/processes.ts';
 import { answerPrompts } from '../../support/prompts.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured } from '../../support/tool-io.ts';
@@ -25,6 +26,16 @@ beforeAll(async () => {
 afterAll(() => bench.close());
 beforeEach(() => {
   local.isThere = true;
+});
+
+test.each([
+  [true, /^Using localhost:\d+ \(default\)\n/],
+  [false, /^ottla topics: no broker at localhost:\d+\./],
+])('the default address is named once (a broker is there: %s)', async (isThere, expected) => {
+  onTestFinished(() => void Object.assign(local, { address: bench.broker.bootstrapServers }));
+  if (!isThere) Object.assign(local, { isThere, address: `localhost:${await freePort()}` });
+  else local.address = local.address.replace(/.*:/, 'localhost:');
+  expect((await ottla('topics', { terminal: true })).stderr).toMatch(expected);
 });
 
 describe('--zookeeper', () => {

@@ -50,6 +50,7 @@ const at = async (columns: number, tool: Runnable, argv: readonly string[], on =
 test.each<[string, Runnable, string[]]>([
   ['topics', topics, ['--list']],
   ['the overview', overview, []],
+  ['the partitions', overview, ['describe', 'orders']],
   ['a topic', topics, ['--describe', '--topic', 'orders']],
   ['offsets', getOffsets, ['--topic', '.*']],
   ['groups', groups, ['--list']],

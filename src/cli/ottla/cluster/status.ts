@@ -1,7 +1,9 @@
+import { findInstanceIn } from '../../../instances/registry.ts';
 import { clusterStatus } from '../../../local/cluster/status.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange, tailCount } from '../../framework/options/values.ts';
 import { type LogOptions, LogTail, printLogs } from '../../instances/follow-logs.ts';
+import { recoveryHint } from '../../instances/node-rows.ts';
 import { watchStatus } from './live-status.ts';
 import { statusJson, statusTable } from './print.ts';
 import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
@@ -17,7 +19,13 @@ export const status = defineSubcommand({
   async run(context, _args, { watch }: { readonly watch?: true }) {
     if (watch) return watchStatus(context);
     const found = await clusterStatus(context.open());
-    return { json: statusJson(found), view: () => statusTable(found, context.io) };
+    const { io, directory } = context;
+    const instance = io.terminal.stdout ? findInstanceIn(directory, io.env) : undefined;
+    return {
+      json: statusJson(found),
+      view: () => statusTable(found, io),
+      notes: () => (instance?.isRunning ? recoveryHint(instance, io) : ''),
+    };
   },
 });
 

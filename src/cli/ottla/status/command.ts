@@ -5,7 +5,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 export const command = defineCommand<object, InstanceStatus>({
   name: 'status',
   summary: 'Show the state, addresses and nodes of a local broker, cluster or compose project',
-  description: 'For leaders and replicas, use ottla cluster status. For problems, use ottla doctor.',
+  description: 'To find problems, use ottla doctor.',
   arguments: { '[instance]': 'A name from ottla ps (default: the selected one, or the only one that runs)' },
   examples: {
     'ottla status': 'Show the running instance',

@@ -1,10 +1,7 @@
 /** The parts of `ottla status` that need more than the instance registry. */
-import { plural } from '../../../common/base/text/counts.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
-import { isAlive, type LocalInstance } from '../../../instances/instance.ts';
-import { recoveryCommand } from '../../../local/cluster/faults/recovery-command.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
 import { type CommandContext, createContext, NULL_OUTPUT } from '../../framework/context.ts';
-import { localNodeRows, managedClusterOf } from '../../instances/node-rows.ts';
+import { localNodeRows } from '../../instances/node-rows.ts';
 import { type NodeRow, nodeTable } from '../../terminal/node-table.ts';
 import { listBrokers } from '../admin/brokers.ts';
 import { withSession } from '../admin/session.ts';
@@ -28,12 +25,4 @@ function brokerRows({ name }: LocalInstance, io: CommandContext): Promise<readon
 export async function nodesView(instance: LocalInstance, io: CommandContext): Promise<string> {
   const rows = await localNodeRows(instance, () => brokerRows(instance, io), io, TIMEOUT_MS);
   return `\n${await nodeTable(rows, io.columns)}`;
-}
-
-export function recoveryHint(instance: LocalInstance, io: CommandContext): string {
-  const { nodes, startCommand } = instance;
-  const ids = nodes.flatMap(({ id = -1, state }) => (state === 'running' ? [] : id));
-  const cluster = managedClusterOf(instance, io);
-  const command = cluster ? recoveryCommand(cluster, ids, io.env) : !nodes.every(isAlive) && startCommand;
-  return command ? hintText`\nTo bring the ${plural(ids.length, 'node')} back: [[${command}]]\n` : '';
 }

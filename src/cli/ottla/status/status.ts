@@ -54,7 +54,7 @@ export async function status(names: readonly string[], io: CommandContext): Prom
       if (json.state === 'stopped') return hintText`\nTo start it: [[${instance.startCommand}]]\n`;
       return json.nodes.every(({ state }) => state === 'running')
         ? ''
-        : (await import('./nodes.ts')).recoveryHint(instance, io);
+        : (await import('../../instances/node-rows.ts')).recoveryHint(instance, io);
     },
     exitCode: json.state === 'stopped' ? STOPPED_EXIT_CODE : 0,
   };

@@ -103,7 +103,11 @@ async function topicText(
   // `readBy` lists the groups that consume the topic.
   const groups = overview.readBy.map((group) => groupText(group, overview.topic, true));
   if (groups.length === 0 && overview.unavailable?.groups !== undefined) groups.push('unknown');
-  const head = ['Partition', 'Leader', 'Replicas', 'In sync', 'Start offset', 'End offset'];
+  const [replicas, startOffset] = [
+    { title: 'Replicas', dropOrder: 1 },
+    { title: 'Start offset', dropOrder: 2 },
+  ];
+  const head = ['Partition', 'Leader', replicas, 'In sync', startOffset, 'End offset'];
   const parts = [
     messageText(
       io,

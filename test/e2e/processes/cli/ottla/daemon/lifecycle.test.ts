@@ -86,6 +86,22 @@ test('a restart that would lose data or fail leaves the broker running', async (
   expect(await states()).toEqual(['shop running']);
 });
 
+test('on a terminal, both status commands suggest how to bring a node back', async () => {
+  await succeeds('cluster up -n 3 -d --port 0');
+  expect((await user.runAtTerminal('cluster', 'status')).stdout).not.toContain('To bring');
+  await succeeds('cluster stop 2');
+  for (const line of ['status', 'cluster status'])
+    expect((await user.runAtTerminal(...line.split(' '))).stdout).toMatch(
+      /To bring the node back:\n .*ottla cluster start 2\n$/,
+    );
+  expect((await succeeds('cluster status')).stdout).not.toContain('To bring');
+});
+
+test('a deletion beside a stopped broker names the default cluster as its target', async () => {
+  for (const line of ['start --port 0', 'stop', 'cluster up -n 1 -d --port 0', 'topics create a']) await succeeds(line);
+  expect((await succeeds('topics delete a --yes')).stderr).toMatch(/^Using the default cluster \(/);
+});
+
 test('a line without a name says which instance it means, and never deletes one beside the selected one', async () => {
   await Promise.all(['', ' --name lab'].map((name) => succeeds(`cluster up -n 1 -d --port 0${name}`)));
   await succeeds('profile use lab');
