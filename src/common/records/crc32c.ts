@@ -7,20 +7,15 @@ type Checksum = (bytes: Buffer) => number;
 const POLYNOMIAL = 0x82f63b78;
 
 let loaded: Checksum | undefined;
-/** Loading a library takes milliseconds, which neither the start of a broker nor a few short records need to spend. */
-let bytesUntilLoad = 16 * 1024;
-let table: Int32Array | undefined;
+/** Loading a library takes milliseconds, which a tool that produces one short record need not spend. */
+let bytesUntilLoad = 512;
 
-function tableEntry(byte: number): number {
-  let crc = byte;
-  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
-  return crc;
-}
-
-function byteByByte(bytes: Buffer): number {
-  table ??= new Int32Array(256).map((_, byte) => tableEntry(byte));
+function bitByBit(bytes: Buffer): number {
   let crc = -1;
-  for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ (table[(crc ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
+  for (const byte of bytes) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
+  }
   return ~crc >>> 0;
 }
 
@@ -35,7 +30,7 @@ function load(): Checksum {
 export function crc32c(bytes: Buffer): number {
   if (loaded === undefined) {
     bytesUntilLoad -= bytes.length;
-    if (bytesUntilLoad >= 0) return byteByByte(bytes);
+    if (bytesUntilLoad >= 0) return bitByBit(bytes);
     loaded = load();
   }
   return loaded(bytes);
