@@ -1,0 +1,32 @@
+/** Goal: a consumer's fetches are followed across reconnects, while another consumer with its client id stays connected. */
+import { expect, test } from 'vitest';
+import { fetchChainsOf, matchChains } from '../../../../src/admin/inspect/consumption/fetch-chains.ts';
+
+type Connection = readonly [firstMs: number, closedMs: number | null, firstOffset: number, endOffset: number];
+
+const NEIGHBOR: Connection = [5, null, 0, 5];
+const FIRST: Connection = [10, 100, 0, 10];
+const SESSION = { groupId: 'g', memberId: '', clientId: 'app', connectedMs: 1, beforeOffset: null, beforeMs: 0 };
+
+/** The first offsets of those later connections that match the session. */
+function followed(later: readonly Connection[]): number[] {
+  const deliveries = [NEIGHBOR, FIRST, ...later].map(([firstMs, closedMs, firstOffset, endOffset], connection) => ({
+    ...{ nodeId: 1, clientId: 'app', connection, connectedMs: firstMs, closedMs, firstMs, sentMs: firstMs },
+    ...{ firstOffset, responseOffset: firstOffset, endOffset, logStartOffset: 0, isFromEnd: false },
+  }));
+  const { matching } = matchChains({ ...SESSION, firstMs: 50, lastMs: 1000 }, fetchChainsOf(deliveries, []));
+  return matching.map(({ first }) => first.firstOffset).filter((offset) => offset > 0);
+}
+
+test('a consumer is followed through several reconnects', () => {
+  const second: Connection = [110, 200, 10, 20];
+  expect(followed([second, [210, null, 20, 30]])).toEqual([10, 20]);
+});
+
+test('a connection that begins at another offset is no reconnect', () => {
+  expect(followed([[110, null, 11, 20]])).toEqual([]);
+});
+
+test('a connection that begins while the first is open is no reconnect', () => {
+  expect(followed([[90, null, 10, 20]])).toEqual([]);
+});
