@@ -63,6 +63,7 @@ function commandLine(args: readonly string[]): string[] {
     const path = ${JSON.stringify(bundle())};
     const digest = process.argv.includes('--same-digest') ? 'same' : fs.readFileSync(path, 'utf8');
     const { exports, codeCache } = loadBundle(path, digest, 'small', require);
+    if (process.argv.includes('flush')) codeCache.flush();
     for (const argument of process.argv) if (argument.startsWith('use-')) codeCache.cover(argument);
     exports().then((value) => console.log(value));
     process.exitCode = Number(process.argv.find((argument) => /^\\d+$/.test(argument)) ?? 0);
@@ -106,6 +107,26 @@ describe('cached compiled code', () => {
     expect(readFileSync(onlyCache()).includes('use-first')).toBe(false);
     const { ino } = statSync(onlyCache());
     expect((await runBundle('use-first')).stdout).toBe('first result\n');
+    expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('that V8 rejects under other flags is written again', async () => {
+    writeBundle('6 * 7');
+    await runBundle();
+    const rejected = readFileSync(onlyCache());
+    const runWithFlag = () => run(process.execPath, ['--no-opt', ...commandLine([])], { env });
+    expect((await runWithFlag()).stdout).toBe('42\n');
+    expect(readFileSync(onlyCache()).equals(rejected)).toBe(false);
+    const { ino } = statSync(onlyCache());
+    await runWithFlag();
+    expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('gains a use that comes after a write', async () => {
+    writeBundle('6 * 7');
+    await runBundle('flush', 'use-late');
+    const { ino } = statSync(onlyCache());
+    await runBundle('use-late');
     expect(statSync(onlyCache()).ino).toBe(ino);
   });
 
