@@ -221,6 +221,11 @@ describe("Kafka's tools", () => {
     expect(await tooWideIn60Columns(`help ${name}`)).toEqual([]);
   });
 
+  test('a usage line is not broken inside brackets', async () => {
+    const { stdout } = await ottla('kafka-server-stop --help', { terminal: true, columns: 40 });
+    expect(stdout).toContain('\n  [server.properties ...]\n');
+  });
+
   const parsing = kafkaTools.filter((tool): tool is ParsingTool => 'parse' in tool);
   const examplesOf = ({ name, examples = {} }: Tool): string[][] =>
     Object.keys(examples).flatMap((line) => commandsIn(`${name} ${line}`, name));

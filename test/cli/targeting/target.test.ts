@@ -62,6 +62,13 @@ describe('naming the target', () => {
     }
   });
 
+  test('a profile named "cluster" is not taken for the default cluster', async () => {
+    const env = envWithBrokers('left');
+    expect(await run(words('profile add cluster -b RIGHT'), { env })).toMatchObject({ code: 0 });
+    await run(words('profile use cluster'), { env });
+    expect((await run(words(create()), { env })).stderr).toBe(`Using "cluster" (${addressOf('right')})\n`);
+  });
+
   test('a script that has named its broker, or has only one, is not told', async () => {
     expect((await run(words(create()), { env: envWithBrokers('left') })).stderr).toBe('');
     expect((await run(words(`${create()} -b LEFT`), { env: envWithBrokers('left', 'right') })).stderr).toBe('');
