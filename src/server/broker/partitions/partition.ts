@@ -92,9 +92,10 @@ export class Partition {
     this.log = log;
     this.traffic = environment.traffic.of(topic);
     this.recentOffsets = environment.recentTraffic.replicaAdded(topic, log);
-    // An empty log has sent no record, also before a restart. Only other replicas may have.
-    const isNew = log.logEndOffset === 0 && (registration.partitionEpoch === 0 || registration.replicas.length === 1);
-    this.deliveries = new Deliveries(environment, log, isNew);
+    const isEmpty = log.logEndOffset === 0;
+    this.deliveries = new Deliveries(environment, log, isEmpty && registration.partitionEpoch === 0);
+    // An empty log may have had consumers before a restart, but has sent them no record. Only other replicas may have.
+    if (isEmpty && registration.replicas.length === 1) this.deliveries.completeFromOffset = 0;
     this.#registration = registration;
   }
 
