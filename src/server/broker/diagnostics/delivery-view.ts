@@ -26,22 +26,20 @@ export interface ReplicaDeliveriesView
 }
 
 export function deliveriesOf(
-  { clock, image, node }: NodeContext,
+  { image, node }: NodeContext,
   replicas: ReplicaManager,
   topics: readonly string[],
 ): ReplicaDeliveriesView[] {
   const { nodeId } = node;
-  const wallClockOffsetMs = clock.nowMs() - clock.monotonicMs();
   return topics.flatMap((topic) =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
       const deliveries = replicas.get(topic, partition)?.deliveries;
       if (deliveries === undefined) return [];
       const recipients = deliveries.all.map(({ recipient }) => recipient);
-      const all = deliveries.all.map(({ recipient, nextOffset: _, sentMs, ...delivery }) => {
+      const all = deliveries.all.map(({ recipient, nextOffset: _, ...delivery }) => {
         const { clientId, connectedMs, closedMs = null } = recipient;
         return {
           ...delivery,
-          sentMs: sentMs === 0 ? 0 : Math.floor(sentMs + wallClockOffsetMs),
           nodeId,
           clientId,
           connection: recipients.indexOf(recipient),

@@ -446,7 +446,7 @@ export class FetchCall {
       const nowMs = clock.monotonicMs();
       this.#fetchHistories?.find(partition.topicId, partition.partition)?.recordResponse(nextOffset, nowMs);
       if (this.#fetchHistories)
-        partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset, nowMs);
+        partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset);
       // Fetches by ottla's web UI and tools do not count as application traffic.
       if (classifyClient(this.#context.clientId) !== 'internal')
         partition.recordConsumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);

@@ -15,7 +15,7 @@ const MAX_DELETIONS = 8;
 const FULL_BACKOFF_MS = 1000;
 const NONE: readonly never[] = [];
 
-/** An offset at a time. Times are those of the wall clock, unless they say otherwise. */
+/** An offset at a time. Times are those of the wall clock. */
 type OffsetSample = readonly [timeMs: number, offset: number];
 
 export interface DeliveryEnvironment {
@@ -43,7 +43,7 @@ export interface Delivery {
   /** The fetch offset of the last response with records, and the offset after that response. */
   responseOffset: number;
   nextOffset: number;
-  /** The monotonic time of that response. */
+  /** The time of that response; 0 before the first. */
   sentMs: number;
 }
 
@@ -87,13 +87,13 @@ export class Deliveries {
   }
 
   /** Called for responses that contain records. */
-  recordResponse(recipient: FetchRecipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
+  recordResponse(recipient: FetchRecipient, fetchOffset: number, nextOffset: number): void {
     const delivery = this.#lastOf(recipient);
     // A fetch that waits for records may outlast its connection.
     if (delivery === undefined || fetchOffset !== delivery.nextOffset || recipient.closedMs !== undefined) return;
     delivery.responseOffset = fetchOffset;
     delivery.nextOffset = nextOffset;
-    delivery.sentMs = monotonicMs;
+    delivery.sentMs = this.#environment.clock.nowMs();
     if (nextOffset > delivery.endOffset) delivery.endOffset = nextOffset;
   }
 

@@ -14,8 +14,8 @@ import { CONFIG, checkHistory } from './oracle.ts';
 /** These seeds have found bugs. Most have a twin: a program of another group with the same client id. */
 const REGRESSION_SEEDS = [
   30, 46, 53, 167, 182, 191, 194, 236, 284, 398, 502, 560, 593, 611, 719, 857, 770135, 777007, 777010, 5000108, 5000123,
-  5000125, 5000137, 5000158, 5000170, 8000254, 8000384, 8000678, 9000012, 190726259, 313755031, 418230002, 695706401,
-  937165416,
+  5000125, 5000137, 5000158, 5000170, 8000254, 8000384, 8000678, 9000012, 190726259, 305588988, 313755031, 418230002,
+  695706401, 937165416,
 ];
 
 /** The last test always plays the seeds 0 to 2, one of each profile. */

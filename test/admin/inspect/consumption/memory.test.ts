@@ -17,7 +17,7 @@ describe('deliveries', () => {
     const fetch = (recipient: FetchRecipient, offset: number, count: number): void => {
       clock.advance(1);
       deliveries.recordFetch(recipient, offset);
-      deliveries.recordResponse(recipient, offset, offset + count, 0);
+      deliveries.recordResponse(recipient, offset, offset + count);
     };
     return { clock, log, deliveries, connect, fetch };
   }
@@ -29,12 +29,18 @@ describe('deliveries', () => {
     expect(deliveries).toMatchObject({ completeSinceMs: 0, all: [{ firstOffset: 0, endOffset: 10_000 }] });
   });
 
+  test('a response has its wall-clock time, because the monotonic clock stops while a laptop sleeps', () => {
+    const { clock, deliveries, connect, fetch } = replica();
+    fetch(connect(), 0, 10);
+    expect(deliveries.all).toMatchObject([{ sentMs: clock.nowMs() }]);
+  });
+
   test('the answer to a fetch whose connection has closed is no delivery', () => {
     const { clock, deliveries, connect } = replica();
     const consumer = connect();
     deliveries.recordFetch(consumer, 1);
     consumer.closedMs = clock.nowMs();
-    deliveries.recordResponse(consumer, 1, 4, 0);
+    deliveries.recordResponse(consumer, 1, 4);
     expect(deliveries.all).toMatchObject([{ firstOffset: 1, endOffset: 1 }]);
   });
 
