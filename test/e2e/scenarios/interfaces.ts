@@ -20,6 +20,8 @@ interface Look {
   readonly verdicts: Record<string, GroupStatus | null | undefined>;
   /** The problems and warnings, but those about other groups. */
   readonly alarms: Record<string, readonly Finding[]>;
+  /** The sentences of all findings of `ottla doctor`, also of its notes. */
+  readonly findings: readonly string[];
   readonly waitMessage: string;
   /** The edge in the screen Flow. It has only the words of a verdict. */
   readonly edge: FlowEdge | undefined;
@@ -64,6 +66,7 @@ async function look({ kafka }: Stage, group: string): Promise<Look> {
       'doctor()': alarmsOf(library),
       'the screen Doctor': alarmsOf(page.findings),
     },
+    findings: diagnosis.findings.map(({ sentence }) => sentence),
     waitMessage,
     edge,
     exitCode: doctor.code,
@@ -90,7 +93,7 @@ function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undef
 
 /** Returns how the fronts differ from `ottla doctor`, and what they still lack. */
 function disagreementsAt(
-  { verdicts, alarms, waitMessage, edge, exitCode }: Look,
+  { verdicts, alarms, findings: sentences, waitMessage, edge, exitCode }: Look,
   trouble: Trouble | undefined,
 ): string[] {
   const model = verdicts['ottla doctor'];
@@ -107,11 +110,15 @@ function disagreementsAt(
   }
   // A healthy group changes between its quiet verdicts faster than the fronts can be asked.
   if (trouble === undefined) return found;
+  // The doctor reports the skipped records of a verdict in a finding of their own.
+  const [cause = '', skipped] = words.split(' it skipped ');
+  if (skipped !== undefined && !sentences.some((sentence) => wordsOf(sentence).endsWith(` skipped ${skipped}`)))
+    found.push('ottla doctor has no finding about the skipped records');
   for (const [front, findings] of Object.entries(alarms)) {
     // The doctor repeats this fact of the verdict under a rule of its own.
     const causes = findings.filter(({ rule }) => rule !== 'member-does-not-fetch' || model.notFetchingSinceMs === null);
     const said = causes.map(({ rule, severity, sentence }) => `${rule} ${severity} ${wordsOf(sentence)}`).join(' + ');
-    if (said !== `${model.rule} ${model.severity} ${words}`) found.push(`${front} finds: ${said}`);
+    if (said !== `${model.rule} ${model.severity} ${cause}`) found.push(`${front} finds: ${said}`);
   }
   if (!wordsOf(waitMessage).includes(words)) found.push(`the wait says: ${waitMessage}`);
   if (edge?.verdict?.kind !== model.kind || wordsOf(edge.verdict.sentence) !== words) {
