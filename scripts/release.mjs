@@ -17,9 +17,12 @@ const USAGE = 'the arguments are FOLDER and --no-java';
 /** The README of the tarball is the page of the package in the registry. */
 const BY_NAME = '`npx ottla serve` starts a broker, and `npm install -g ottla` installs all commands. Or run these';
 const POM = 'bindings/java/pom.xml';
+/** What the package ships as it is. The build writes the rest. */
+const SHIPPED = manifest.files.map((path) => path.replace(/\/.*/, '')).filter((path) => !/^(?:bin|dist)$/.test(path));
 const SOURCES = [
   ...['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.types.json', 'bin/ottla', 'bin/package.json'],
-  ...['README.md', 'CHANGELOG.md', 'LICENSE', 'NOTICE', 'docs', 'scripts', 'src', 'bindings/python/ottla'],
+  ...SHIPPED,
+  ...['scripts', 'src', 'bindings/python/ottla'],
   ...[POM, 'bindings/java/src', 'bindings/java/start.cjs'],
 ];
 const name = `ottla-${manifest.version}`;
