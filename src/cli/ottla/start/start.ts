@@ -22,12 +22,13 @@ import type { StartEntryPoint } from '../../../node/options/table.ts';
 import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import type { CommandResult } from '../../framework/render.ts';
-import { forEachInstance, getInstanceByName } from '../../instances/choose-instance.ts';
+import { type CommandResult, printResult } from '../../framework/render.ts';
+import { getInstanceByName } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
 
 function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): CommandResult<StartedEvent> {
@@ -140,8 +141,10 @@ export async function start(
   let exitCode = 0;
   // The voters of one KRaft cluster wait for each other, so they start together.
   for (const peers of groupBy(chosen, ({ clusterId, name }) => clusterId ?? name).values()) {
-    const results = peers.map((peer) => forEachInstance([peer], io, (one) => startOne(one, flags, io)));
-    exitCode = (await Promise.all(results)).find((result) => result.exitCode)?.exitCode ?? exitCode;
+    // An error is printed at once, because the others may wait for that node. The results keep the order of the names.
+    const starts = peers.map((peer) => startOne(peer, flags, io).catch((error: unknown) => reportError(io, error)));
+    for (const result of await Promise.all(starts))
+      exitCode = (typeof result === 'number' ? result : await printResult(io, result)) || exitCode;
   }
   return { exitCode };
 }
