@@ -2,6 +2,7 @@
 
 import type { Finding } from '../admin/doctor/types.ts';
 import { type Clock, systemClock } from '../common/base/clock.ts';
+import { attempt } from '../common/base/errors.ts';
 import { settingsOfError, withOrigins } from '../common/base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../common/base/system/files/file-system.ts';
 import { makeBrokerDirectory } from '../common/base/system/files/temporary-directory.ts';
@@ -25,6 +26,7 @@ import type { ContainerOptions } from './containers.ts';
 import { EphemeralData } from './ephemeral-data.ts';
 import { HttpAcceptor, type HttpOptions } from './http/acceptor.ts';
 import { prepareSecurity, type SecurityRequest, securityDowngradeWarning } from './security/prepare.ts';
+import type { SecuredBroker } from './security/secure-broker.ts';
 
 export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' | 'beforeServing' | 'onOpened'> {
   /** The data directory, unless the properties have `log.dirs`. Without a `path` it is a new temporary directory. */
@@ -136,8 +138,9 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     await server?.close();
     ephemeral?.remove();
   };
+  let secured: SecuredBroker | undefined;
   try {
-    const secured = await prepareSecurity(properties, options.security, environment);
+    secured = await prepareSecurity(properties, options.security, environment);
     server = await BrokerServer.start({
       ...options,
       properties,
@@ -170,6 +173,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     if (warning !== undefined) server.logger.warn(warning);
     return node;
   } catch (error) {
+    attempt(() => secured?.rollBack());
     await close();
     if (error instanceof Error && environment.origins !== undefined)
       error.message = withOrigins(error.message, settingsOfError(error), environment.origins);

@@ -27,6 +27,7 @@ import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 import {
   checkSecurityDowngrade,
   featuresToRecord,
+  NO_FEATURES,
   readSecurityState,
   type SecurityState,
   securityFeaturesOf,
@@ -42,6 +43,8 @@ export interface SecuredBroker {
   checkDowngrade(view: Pick<BrokerView, 'node' | 'requiresAuthentication'>): void;
   /** The warning for a started broker that is less protected than before. */
   downgradeWarning(): string | undefined;
+  /** Called when the start has failed, while the directory is still locked. Its options are not kept, so neither is their protection. */
+  rollBack(): void;
 }
 
 /**
@@ -86,9 +89,15 @@ export function secureBroker(
   const names = users.map(({ name }) => name);
   const storedNames = previous?.userNames ?? [];
   const droppedNames = users.length === 0 ? [] : storedNames.filter((name) => !names.includes(name));
+  const before: SecurityState = previous ?? { ...NO_FEATURES, nodePassword, userNames: [], isByProperties: false };
+  const hasMetadata = [directory, userProperties.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
+  const isStored = (name: string): boolean =>
+    previous === undefined || (storedNames.includes(name) && !previous.unconfirmedNames?.includes(name));
+  const toStore = users.filter(({ name }) => !(hasMetadata && unchangedUsers.includes(name) && isStored(name)));
+  let hasServed = false;
   let stored = previous;
   const saveState = (state: SecurityState): void => {
-    const isNeeded = stored !== undefined || state.login || state.tls || state.acls;
+    const isNeeded = stored !== undefined || state.userNames.length > 0 || state.login || state.tls || state.acls;
     if (isNeeded && JSON.stringify(state) !== JSON.stringify(stored))
       writeSecurityState(fileSystem, stateDirectory, state);
     stored = state;
@@ -113,7 +122,8 @@ export function secureBroker(
   const beforeOpening = (server: BrokerServer): void => {
     checkDowngrade(server.view);
     // After a crash, the next start must know every user that may be in the log.
-    if (names.some((name) => !storedNames.includes(name))) saveState(stateOf(server, [...names, ...droppedNames]));
+    if (names.some((name) => !storedNames.includes(name)))
+      saveState({ ...before, userNames: [...names, ...droppedNames] });
   };
   const listenerSecurityOf = ({ view }: BrokerServer): ClientSecurityInfo => {
     const tls = view.firstListener.securityProtocol.endsWith('SSL');
@@ -122,6 +132,7 @@ export function secureBroker(
   const beforeServing = (server: BrokerServer): void => {
     for (const name of droppedNames)
       server.logger.warn(`${name} is no longer given with --user, and can no longer authenticate`);
+    hasServed = true;
     saveState(stateOf(server, users.length === 0 ? storedNames : names));
     withStorageErrors(() => {
       if (!hasSecurityFlags) return resetClientFiles(server, directory, environment);
@@ -135,11 +146,6 @@ export function secureBroker(
       });
     });
   };
-  const hasMetadata = [directory, userProperties.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
-  const toStore = users.filter(
-    ({ name }) =>
-      !(hasMetadata && unchangedUsers.includes(name) && (previous === undefined || storedNames.includes(name))),
-  );
   const userChanges =
     users.length === 0 ? undefined : { users: toStore, clientUser: users[0], droppedNames, storedNames };
   return {
@@ -147,6 +153,11 @@ export function secureBroker(
     listenerSecurityOf: (server) => (hasSecurityFlags ? listenerSecurityOf(server) : undefined),
     checkDowngrade,
     downgradeWarning: () => warning,
+    rollBack() {
+      if (!hasServed) return;
+      const unconfirmedNames = toStore.map(({ name }) => name);
+      saveState({ ...before, userNames: stored?.userNames ?? [], unconfirmedNames });
+    },
   };
 }
 

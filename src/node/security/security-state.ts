@@ -18,12 +18,16 @@ export interface SecurityFeatures {
   readonly acls: boolean;
 }
 
+export const NO_FEATURES: SecurityFeatures = { login: false, loginEverywhere: false, tls: false, acls: false };
+
 /** The content of ottla-security.json. */
 export interface SecurityState extends SecurityFeatures {
   /** The generated password for inter-node authentication. */
   readonly nodePassword: string;
   /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
   readonly userNames: readonly string[];
+  /** The users whose credentials a failed start may have changed. The next start stores its own again. */
+  readonly unconfirmedNames?: readonly string[] | undefined;
   /** True when security was configured with Kafka properties rather than ottla's options. */
   readonly isByProperties: boolean;
 }
@@ -80,6 +84,7 @@ export function readSecurityState(fileSystem: FileSystem, directory: string): Se
       return {
         nodePassword,
         userNames,
+        unconfirmedNames: stored.unconfirmedNames,
         login,
         loginEverywhere: stored.loginEverywhere ?? login,
         tls,
