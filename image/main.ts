@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { safeLine } from '../src/common/base/text/escape.ts';
+import { originsVariable } from '../src/common/configs/env-variables.ts';
 import { listOf, propertiesText, propertyOfVariable, readPropertiesFile } from '../src/common/configs/properties.ts';
 import { checkWritable } from './data-directory.ts';
 import { checkIsBroker, REGISTRY_ADVICE, ZOOKEEPER_ADVICE } from './other-services.ts';
@@ -34,12 +35,16 @@ async function serve(): Promise<void> {
     throw new Error(`/etc/confluent/docker/configure has not written ${PROPERTIES_FILE}`);
   const properties = readPropertiesFile(PROPERTIES_FILE, '/');
   const options = serveOptions(thisContainer(environment), properties, say);
-  // `ottla serve` would let the raw variables win over the file. Those that agree with it stay, so that an error can name them.
-  // KAFKA_OPTS names a JAAS file.
+  // `ottla serve` would let the raw variables win over the file. KAFKA_OPTS names a JAAS file.
+  const origins = new Map([...properties.keys()].map((name) => [name, PROPERTIES_FILE]));
   for (const [name, value] of Object.entries(environment)) {
     const suffix = /^KAFKA_(?!OPTS$)(.*)/s.exec(name)?.[1];
-    if (suffix !== undefined && properties.get(propertyOfVariable(suffix)) !== value) delete process.env[name];
+    if (suffix === undefined) continue;
+    delete process.env[name];
+    const property = propertyOfVariable(suffix);
+    if (properties.get(property) === value) origins.set(property, `the variable ${name}`);
   }
+  Object.assign(process.env, originsVariable(origins));
   process.argv.splice(2, Number.POSITIVE_INFINITY, 'serve', '--config', PROPERTIES_FILE, ...options);
   process.once('exit', (code) => {
     if (code === 0) writeSync(CONTAINER_STDOUT, '{"event":"stopped"}\n');

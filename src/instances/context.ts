@@ -1,7 +1,6 @@
 import type { Clock } from '../common/base/clock.ts';
 import type { Random } from '../common/base/random.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
-import { clusterVariablesIn } from '../common/configs/env-variables.ts';
 import type { ClusterEnvironment } from '../local/cluster/cluster.ts';
 import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
@@ -11,6 +10,8 @@ import { checkNotReserved } from './ports.ts';
 /** The dependencies of the instance lifecycle code, which never prints or prompts by itself. */
 export interface LifecycleContext {
   readonly env: NodeJS.ProcessEnv;
+  /** The variables of `--unset`, which a start must not take from an earlier one. `env` lacks them. */
+  readonly unsetVariables?: readonly string[] | undefined;
   readonly cwd: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -31,13 +32,15 @@ export function clusterEnvironment({
   env,
   clock,
   random,
-}: Pick<LifecycleContext, 'env' | 'clock' | 'random'>): ClusterEnvironment {
+  unsetVariables,
+}: Pick<LifecycleContext, 'env' | 'clock' | 'random' | 'unsetVariables'>): ClusterEnvironment {
   return {
     fileSystem: nodeFileSystem,
     clock,
     random,
     command: ottlaCommand(),
-    variables: clusterVariablesIn(env),
+    shell: env,
+    unsetVariables,
     formatCommand: (directory, args) => clusterCommand(directory, args, env),
     checkPorts: (ports, path) =>
       checkNotReserved(ports, { directory: canonicalDirectory(path, readInstanceRecords(env)) }, env),

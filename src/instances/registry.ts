@@ -14,7 +14,8 @@ import { removeAbandonedScopes } from '../common/base/system/files/runtime-direc
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
-import { brokerVariablesIn, clusterVariablesIn } from '../common/configs/env-variables.ts';
+import type { Environment } from '../common/configs/env-variables.ts';
+import { usedVariablesIn } from '../common/configs/node-configs.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
 import { clustersOf, restrictToDirectory } from './instance.ts';
@@ -104,9 +105,8 @@ export function unregisterDeadEphemeral(env: NodeJS.ProcessEnv): void {
  * The environment variables of a running node of an earlier release, which did not record them. Only available on
  * Linux.
  */
-function variablesOf(nodes: readonly InstanceNode[]): Record<string, string> | undefined {
-  const env = nodes.map(({ pid }) => pid && environmentOf(pid)).find(Boolean);
-  return env ? brokerVariablesIn(env) : undefined;
+function variablesOf(nodes: readonly InstanceNode[]): Environment | undefined {
+  return nodes.map(({ pid }) => pid && environmentOf(pid)).find(Boolean) || undefined;
 }
 
 /**
@@ -145,7 +145,7 @@ function syncCluster(
   const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
   if (isMissing || kind === 'broker') return;
   const legacyNodes = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
-  const variables = clusterVariablesIn(variablesOf(legacyNodes) ?? {});
+  const variables = usedVariablesIn(variablesOf(legacyNodes) ?? {});
   // Earlier releases stored neither of these in cluster.json.
   const backfilled = {
     ...(!stored?.variables && Object.keys(variables).length > 0 && { variables }),

@@ -1,8 +1,12 @@
 /** Goal: the start of a broker repeats its last options, or is rejected when they cannot be recovered. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { propertyOrigins, variableValues } from '../../src/common/configs/node-configs.ts';
 import { writeInstanceRecord } from '../../src/instances/instance-records.ts';
-import { planBroker, withAssignedPort } from '../../src/instances/lifecycle/broker-plan.ts';
+import { type BrokerPlan, planBroker } from '../../src/instances/lifecycle/broker-plan.ts';
+import { withAssignedPort } from '../../src/instances/lifecycle/broker-ports.ts';
+import { configsOf } from '../../src/instances/options/broker-options.ts';
+import { changedOptions } from '../../src/instances/options/last-start.ts';
 import { DataHome, remove, write } from './data-home.ts';
 
 const SERVE = { name: 'shop' };
@@ -10,11 +14,14 @@ const START = { ...SERVE, extendsLastOptions: true };
 const options = { users: ['alice:secret'], config: { 'num.partitions': '3' } };
 const variables = { KAFKA_LOG_RETENTION_MS: '-1' };
 
+const variablesOf = (plan: BrokerPlan) => variableValues(configsOf(plan.options, plan.context).variables);
+
 test.for([SERVE, START])('%j repeats options, variables and port after the data is deleted', async (line) => {
   const home = new DataHome();
   remove(home.addBroker('shop', { options: { ...options, topics: ['orders'] }, variables }).directory);
   const plan = planBroker(line, home.context({ KAFKA_TOPIC: 'orders' }));
-  expect(plan).toMatchObject({ options, context: { env: variables }, problem: undefined });
+  expect(plan).toMatchObject({ options, problem: undefined });
+  expect(variablesOf(plan)).toEqual(variables);
   expect(plan.options.topics).toBeUndefined();
   expect(await withAssignedPort(plan)).toMatchObject({ assignedPort: 7001 });
 });
@@ -26,7 +33,7 @@ test('the options and variables of ottla start add to the last ones, and win', (
   const plan = planBroker({ ...START, config, noUsers: true }, home.context(shell));
   expect(plan.options.config).toEqual({ ...options.config, ...config });
   expect(plan.options.users).toBeUndefined();
-  expect(plan.context.env).toMatchObject({ ...variables, ...shell });
+  expect(variablesOf(plan)).toEqual({ ...variables, ...shell });
 });
 
 test('ottla serve with other options names those that it drops', () => {
@@ -81,11 +88,66 @@ test.for([
 test.for([
   ['KAFKA_SSL_KEY_PASSWORD', 'secret'],
   ['KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG', 'PlainLoginModule required user_bob="secret";'],
-  ['KAFKA_OPTS', '-Xmx1g -Djavax.net.ssl.keyStorePassword=secret'],
+  ['KAFKA_OPTS', '-Djava.security.auth.login.config=jaas.conf -Djavax.net.ssl.keyStorePassword=secret'],
 ] as const)('a plain ottla serve does not record %s, so a start needs it again', ([name, value]) => {
   const home = new DataHome();
   const { file } = home.addBroker('shop', { options: { ...options, name: undefined }, variables: { [name]: value } });
   expect(readFileSync(file, 'utf8')).not.toContain('secret');
   expect(planBroker(START, home.context()).problem?.message).toContain(name);
   expect(planBroker(START, home.context({ [name]: value })).problem).toBeUndefined();
+});
+
+test("a broker records only the variables that take effect, and not an application's", () => {
+  const others = { KAFKA_API_SECRET: 'secret', KAFKA_PORT: '1', KAFKA_OPTS: '-Xmx1g', KAFKA_NUM_PARTITIONS: '9' };
+  const { record } = new DataHome().addBroker('shop', { options, variables: { ...variables, ...others } });
+  expect(record.start.environment).toEqual(variables);
+});
+
+test('the unused variables in a record of 0.7.0 neither block a start nor count as a change', () => {
+  const home = new DataHome();
+  const { record } = home.addBroker('shop', { options: { config: options.config, name: undefined }, variables });
+  const environment = { ...variables, KAFKA_API_SECRET: '*', KAFKA_TOPIC: 'orders', KAFKA_NUM_PARTITIONS: '9' };
+  const start = { ...record.start, environment, variables: 'another digest' };
+  writeInstanceRecord({ ...record, start }, home.env);
+  const changesIn = (shell: NodeJS.ProcessEnv) => {
+    const plan = planBroker(START, home.context(shell));
+    expect(plan.problem).toBeUndefined();
+    return changedOptions(plan.options, start, plan.context);
+  };
+  expect(changesIn({ KAFKA_QUEUE: 'other' })).toEqual([]);
+  expect(changesIn({ KAFKA_LOG_RETENTION_MS: '1' })).toEqual(['KAFKA_* variables']);
+});
+
+test('only the sources that were not given again are called remembered', () => {
+  const home = new DataHome();
+  const configFile = write(home.path('server.properties'), 'broker.rack=a');
+  home.addBroker('shop', { options: { configFile, config: { 'num.partitions': '3', 'log.roll.ms': '9' } }, variables });
+  const originsFor = (line: object) => {
+    const plan = planBroker({ ...START, ...line }, home.context());
+    return Object.fromEntries(propertyOrigins(configsOf(plan.options, plan.context)));
+  };
+  expect(originsFor({ config: { 'num.partitions': 'x' } })).toEqual({
+    'broker.rack': `${configFile}, remembered from the last start`,
+    'log.retention.ms': 'the variable KAFKA_LOG_RETENTION_MS, remembered from the last start',
+    'log.roll.ms': '--override, remembered from the last start',
+    'num.partitions': '--override',
+  });
+  expect(originsFor({ configFile })['broker.rack']).toBe(configFile);
+});
+
+test('an empty --override removes a number and its variable, as in a cluster, and stays the value of a list', () => {
+  const home = new DataHome();
+  home.addBroker('shop', { options, variables: { ...variables, KAFKA_BROKER_RACK: 'a' } });
+  const config = { 'num.partitions': '', 'log.retention.ms': '', 'log.cleanup.policy': '' };
+  const plan = planBroker({ ...START, config }, home.context());
+  expect(plan.options.config).toEqual({ 'log.cleanup.policy': '' });
+  expect(variablesOf(plan)).toEqual({ KAFKA_BROKER_RACK: 'a' });
+});
+
+test.for(['KAFKA_LOG_DIRS', 'KAFKA_LOG_DIR'])('ottla serve takes a deleted directory again from %s', (variable) => {
+  const home = new DataHome();
+  const context = home.context({ [variable]: home.addBroker('shop').directory });
+  remove(home.path('disk'));
+  for (const name of ['shop', 'Shop', 'other']) expect(planBroker({ name }, context).problem).toBeUndefined();
+  expect(() => planBroker(START, context)).toThrow('is missing');
 });

@@ -3,7 +3,6 @@ import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { userTemporaryDirectory } from '../../src/common/base/system/files/user-directories.ts';
-import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';
 import { corruptRecordFiles, writeInstanceRecord } from '../../src/instances/instance-records.ts';
@@ -57,16 +56,6 @@ test('a running node belongs to its cluster, also when cluster.json does not lis
   const home = new DataHome();
   home.addCluster('lab').run(3);
   expect(home.instance('lab').nodes.map(({ id }) => id)).toEqual([1, 2, 3]);
-});
-
-test("a cluster stores the variables of brokers, and not an application's", () => {
-  const own = {
-    KAFKA_LOG_RETENTION_MS: '-1',
-    KAFKA_OPTS: '-Da=b',
-    KAFKA_SUPER_USERS: 'User:a',
-    KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG: 'c',
-  };
-  expect(clusterEnvironment(new DataHome().context({ ...own, KAFKA_API_SECRET: 'secret' })).variables).toEqual(own);
 });
 
 test("a cluster starts neither in a broker's directory nor on an unmounted disk", async () => {

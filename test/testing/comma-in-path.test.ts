@@ -4,8 +4,9 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../src/common/base/random.ts';
 import { dataDirsOf } from '../../src/common/configs/log-dirs.ts';
+import { propertyValues } from '../../src/common/configs/node-configs.ts';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
-import { brokerProperties } from '../../src/instances/options/broker-options.ts';
+import { brokerConfigs } from '../../src/instances/options/broker-configs.ts';
 import { planCluster } from '../../src/local/cluster/spec/plan.ts';
 import { nodeProperties } from '../../src/local/cluster/spec/server-properties.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';
@@ -26,8 +27,8 @@ async function startAndStop(options: StartBrokerOptions) {
 function served(dataDir: string | undefined, cwd = root) {
   const dataHome = join(root, 'a,b');
   const io = Object.assign(new TestIo(), { cwd, env: { XDG_DATA_HOME: dataHome, LOCALAPPDATA: dataHome } });
-  const { properties, warnings } = brokerProperties(dataDir === undefined ? {} : { dataDir }, io);
-  return { directories: dataDirsOf(properties), warnings };
+  const configs = brokerConfigs(dataDir === undefined ? {} : { dataDir }, io);
+  return { directories: dataDirsOf(propertyValues(configs)), warnings: configs.warnings };
 }
 
 test('the library keeps its data in one directory, and opens it again', async () => {

@@ -128,3 +128,8 @@ export function inTopicUnits(brokerConfigName: string, value: string): string {
   const count = /^[+-]?\d+$/.test(value.trim()) ? Number(value) : 0;
   return String(count * factor);
 }
+
+/** `log.retention.ms` for `log.retention.hours`, and so on. Other names stay as they are. */
+export function inMillisecondsName(brokerConfigName: string): string {
+  return MS_PER_UNIT.has(brokerConfigName) ? brokerConfigName.replace(/\w+$/, 'ms') : brokerConfigName;
+}

@@ -9,6 +9,7 @@ import { clusterEnvironment } from '../context.ts';
 import type { LocalInstance, ManagedCluster } from '../instance.ts';
 import { rethrowWithPortOwner } from '../ports.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
+import { reportVariables } from './cluster-variables.ts';
 import { dryRun } from './detached-broker.ts';
 import type { PreparedStart } from './start.ts';
 import { lostClusterError, startCluster } from './start-cluster.ts';
@@ -24,7 +25,6 @@ export async function checkNodes(
   const { layout, securityDowngradeFlags: flags } = cluster;
   // A start writes several files, so it fails on a full disk.
   layout.writeSpec(cluster.spec);
-  const env = { ...spec.variables, ...context.env };
   const ownPorts = cluster.runningIds().flatMap((id) => portsOf(cluster.node(id)));
   const securityOptOuts = {
     noUsers: flags.includes('--no-users'),
@@ -33,9 +33,9 @@ export async function checkNodes(
   const shared = { ...securityOptOuts, clusterDir: layout.directory, clusterId: spec.clusterId, controllersAt: [] };
   const check = async (node: NodeSpec): Promise<void> => {
     clusterEnvironment(context).checkPorts?.(portsOf(node), layout.directory);
-    const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
+    const configs = { ...cluster.configsOf(node, spec), hasListeners: true, warnings: [] };
     // A busy controller port is replaced.
-    await dryRun({ ...shared, ...file }, [...ownPorts, node.controllerPort ?? 0], { ...context, env });
+    await dryRun({ ...shared, configs }, [...ownPorts, node.controllerPort ?? 0], context);
   };
   await settleAll(spec.nodes.filter(({ id }) => ids.includes(id)).map(check));
 }
@@ -61,6 +61,7 @@ export function prepareCluster(
       const [cluster, startedMs] = [open(), context.clock.nowMs()];
       const starts = ids.filter((_, i) => !responsive[i]).map((id) => cluster.startNode(id));
       await settleAll(starts).catch((error: unknown) => rethrowWithPortOwner(error, true, context.env));
+      reportVariables(cluster, context);
       return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
     },
   };

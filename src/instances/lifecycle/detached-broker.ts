@@ -10,11 +10,12 @@ import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
 import { openLog } from '../../common/base/system/files/log-file.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
 import { requestStop } from '../../common/base/system/processes/signals.ts';
+import { withoutConfigVariables } from '../../common/configs/env-variables.ts';
 import { Launch } from '../../local/cluster/processes/launch.ts';
 import { ottlaCommand } from '../../local/cluster/processes/ottla-command.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError } from '../error.ts';
-import type { ServeOptions } from '../options/broker-options.ts';
+import { configsOf, type ServeOptions } from '../options/broker-options.ts';
 import { brokerLogPath } from '../registry.ts';
 import { startedNodes } from '../running-nodes.ts';
 import { isSeeding } from '../seeding.ts';
@@ -42,7 +43,7 @@ export function beginLog(path: string, clock: Clock): number {
   }
 }
 
-/** Lets the node's own code validate a start, in a process with its variables and working directory. Throws InstanceError. */
+/** Lets the node's own code validate a start, in a process with its working directory. Throws InstanceError. */
 export async function dryRun(
   options: ServeOptions,
   ownPorts: readonly number[] | 'all',
@@ -71,11 +72,11 @@ export class DetachedBroker extends Launch<StartupInfo> {
       configFile === undefined ? [] : ['--config', configFile],
     ];
     const args = ['serve', ...labels.flat(), '--launched', '--output', 'json'];
-    const input = JSON.stringify(options);
+    const input = JSON.stringify({ ...options, configs: configsOf(options, context) });
     // The caller's directory may have been deleted.
     const cwd = existsSync(context.cwd) ? context.cwd : undefined;
     const logFd = options.dryRun ? openSync(logPath, 'w') : beginLog(logPath, context.clock);
-    super({ command: ottlaCommand(), args, env: context.env, cwd, logPath, logFd, input });
+    super({ command: ottlaCommand(), args, env: withoutConfigVariables(context.env), cwd, logPath, logFd, input });
     this.#context = context;
   }
 

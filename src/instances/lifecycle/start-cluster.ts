@@ -11,6 +11,7 @@ import { Cluster } from '../../local/cluster/cluster.ts';
 import { recoveryHint } from '../../local/cluster/faults/unavailable-nodes.ts';
 import type { ClusterSpec } from '../../local/cluster/layout.ts';
 import { ClusterError, ClusterLayout, isBroker } from '../../local/cluster/layout.ts';
+import { withoutRemovedLog } from '../../local/cluster/processes/exit-error.ts';
 import { withLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { changeSpec } from '../../local/cluster/spec/changes.ts';
 import { containerPortsOf } from '../../local/cluster/spec/container-ports.ts';
@@ -30,11 +31,12 @@ import { checkDirectoryKind } from '../instance-names.ts';
 import { removeInstanceRecord, writeInstanceRecord } from '../instance-records.ts';
 import { localInstances } from '../instances.ts';
 import { portOfAddress } from '../nodes.ts';
-import { DEFAULT_PORT } from '../options/broker-options.ts';
+import { DEFAULT_PORT } from '../options/broker-configs.ts';
 import { portsOfOtherInstances, rethrowWithPortOwner } from '../ports.ts';
 import { findInstanceIn, syncInstances, unregisterMissing } from '../registry.ts';
 import { markSeeding } from '../seeding.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
+import { reportVariables } from './cluster-variables.ts';
 import { checkParentExists, reportFreshStart } from './missing-data.ts';
 import { killNodesWithLostData } from './stop.ts';
 
@@ -161,10 +163,11 @@ export async function launchNodes(
   try {
     for (const user of await cluster.start(start.isCancelled, start.users)) context.report(passwordResetText(user));
     await writeClusterSeed(cluster, { seed, startedMs }, context);
+    reportVariables(cluster, context);
   } catch (error) {
     if (start.isNew) await cluster.purge();
     else if (wasStopped) await cluster.stop();
-    throw error;
+    throw withoutRemovedLog(error);
   } finally {
     endSeeding?.();
   }

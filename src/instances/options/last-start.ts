@@ -3,18 +3,25 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { hintText } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
+import { BROKER_TABLE } from '../../common/configs/config-tables.ts';
+import type { Environment } from '../../common/configs/env-variables.ts';
 import {
-  brokerVariablesIn,
-  clusterVariablesIn,
+  JAVA_OPTIONS_VARIABLE,
   propertiesFromEnvironment,
+  variablesOfProperties,
+  withoutConfigVariables,
+  withoutVariables,
 } from '../../common/configs/env-variables.ts';
+import { type NodeConfigs, usedVariablesIn, variableValues } from '../../common/configs/node-configs.ts';
 import type { StartOptionName } from '../../node/options/table.ts';
 import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type InstanceError, rejectionError } from '../error.ts';
 import { digestOf } from '../instance-records.ts';
 import type { StartupInfo } from '../startup-info.ts';
-import type { ServeOptions } from './broker-options.ts';
+import { brokerConfigs } from './broker-configs.ts';
+import { configsOf, type ServeOptions } from './broker-options.ts';
+import { isClassicProperty } from './zookeeper-files.ts';
 
 type Options = Partial<ServeOptions>;
 
@@ -27,7 +34,7 @@ export interface LastStart {
   /** The digests of the properties in the file and in the variables. */
   readonly file: string;
   readonly variables: string;
-  /** The KAFKA_* variables themselves, which a start by name reuses. 0.5.0 stored none. */
+  /** The KAFKA_* variables that took effect, which a start by name reuses. 0.5.0 stored none. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The startup output; undefined until the node has been ready. */
   readonly announcement?: StartupInfo | undefined;
@@ -81,10 +88,8 @@ function optionsToStore(options: ServeOptions, hasSecrets: boolean, context: Lif
   };
 }
 
-export function variablesToStore(
-  variables: Readonly<Record<string, string>>,
-  hasSecrets: boolean,
-): Record<string, string> {
+export function variablesToStore(env: Environment, hasSecrets: boolean): Record<string, string> {
+  const variables = usedVariablesIn(env, isClassicProperty);
   return hasSecrets ? variables : redact(variables);
 }
 
@@ -94,13 +99,14 @@ export function lastStartOf(
   context: LifecycleContext,
 ): LastStart {
   const hasSecrets = options.name !== undefined || options.launched === true;
+  const variables = variableValues(configsOf(options, context).variables);
   return {
     options: optionsToStore(options, hasSecrets, context),
     cwd: context.cwd,
     hasSecrets,
     file: digestOfProperties(Object.entries(options.fileProperties ?? {})),
-    variables: digestOfProperties(propertiesFromEnvironment(context.env)),
-    environment: variablesToStore(brokerVariablesIn(context.env), hasSecrets),
+    variables: digestOfProperties(propertiesFromEnvironment(variables)),
+    environment: variablesToStore(variables, hasSecrets),
     announcement: startupInfo,
   };
 }
@@ -120,13 +126,8 @@ export function reusesLastOptions(options: ServeOptions): boolean {
   return options.extendsLastOptions === true || PERSISTENT_OPTIONS.every((name) => options[name] === undefined);
 }
 
-/** The variables of the last start, unless the shell sets them. */
-export function withLastVariables({ environment = {} }: LastStart, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return { ...env, ...Object.fromEntries(Object.entries(environment).filter(([name]) => env[name] === undefined)) };
-}
-
 /** True when 0.5.0 has recorded only a digest of the variables, and the shell has other ones. */
-export function lacksVariables({ environment, variables }: LastStart, env: NodeJS.ProcessEnv): boolean {
+export function lacksVariables({ environment, variables }: LastStart, env: Environment): boolean {
   return !environment && [[], propertiesFromEnvironment(env)].every((each) => digestOfProperties(each) !== variables);
 }
 
@@ -134,29 +135,44 @@ export function lacksVariables({ environment, variables }: LastStart, env: NodeJ
 export function lostSecretError(
   options: ServeOptions,
   last: LastStart,
-  env: NodeJS.ProcessEnv,
+  configs: NodeConfigs,
 ): InstanceError | undefined {
+  // A redacted KAFKA_OPTS does not show its JAAS file any more.
+  const javaOptions = options.remembered?.variables[JAVA_OPTIONS_VARIABLE] ?? '';
+  const variables = { [JAVA_OPTIONS_VARIABLE]: javaOptions, ...variableValues(configs.variables) };
   const recorded = { ...last.options.fileProperties, ...last.options.config, ...last.environment };
   const isLost = ([name, value]: [string, string]): boolean =>
     !last.hasSecrets && value === REDACTED && recorded[name] === REDACTED;
-  const [lost] =
-    Object.entries({ ...options.fileProperties, ...options.config, ...brokerVariablesIn(env) }).find(isLost) ?? [];
+  const [lost] = Object.entries({ ...options.fileProperties, ...options.config, ...variables }).find(isLost) ?? [];
   if (lost === undefined) return undefined;
-  const hint = lost in env ? 'Set it again.' : 'Give all options again.';
+  const hint = lost in variables ? 'Set it again.' : 'Give all options again.';
   return rejectionError(`${lost} of the last start was not kept, because it is secret`, hint, 'USAGE_ERROR');
 }
 
-/** Adds the options of the last start to a command line, whose own options win. */
+/** An empty value removes a number or a boolean. For other types it is a value, as in `log.cleanup.policy=`. */
+function removesProperty([name, value]: [string, string]): boolean {
+  return value === '' && !['STRING', 'LIST', 'CLASS', 'PASSWORD'].includes(BROKER_TABLE.get(name)?.type ?? 'STRING');
+}
+
+/** Adds the options and variables of the last start to a command line, whose own options win. */
 export function withLastOptions(
   options: ServeOptions,
-  { options: last }: LastStart,
+  { options: last, environment = {} }: LastStart,
   context: LifecycleContext,
 ): ServeOptions {
   const names = activePersistentOptions(last, context).filter((name) => name !== 'users' || options.noUsers !== true);
+  const removed = Object.entries(options.config ?? {}).flatMap((entry) => (removesProperty(entry) ? entry[0] : []));
+  const overrides = Object.entries({ ...last.config, ...options.config }).filter(([name]) => !removed.includes(name));
+  const removedVariables = removed.flatMap((name) => variablesOfProperties(environment).get(name) ?? []);
   return {
     ...pick(last, [...names, 'fileProperties', 'isFilePiped', 'port', 'isZooKeeper']),
     ...options,
-    ...(last.config && options.config && { config: { ...last.config, ...options.config } }),
+    ...(options.config && { config: Object.fromEntries(overrides) }),
+    remembered: {
+      variables: withoutVariables(environment, [...removedVariables, ...(context.unsetVariables ?? [])]),
+      overrideNames: Object.keys(last.config ?? {}).filter((name) => options.config?.[name] === undefined),
+      hasFile: options.configFile === undefined,
+    },
   };
 }
 
@@ -168,18 +184,19 @@ export function optionsNotice(
   isReused: boolean,
   context: LifecycleContext,
 ): string | undefined {
-  const { options: last, environment = {} } = start;
+  const last = start.options;
+  const environment = usedVariablesIn(start.environment ?? {}, isClassicProperty);
   const missing = activePersistentOptions(last, context).filter(
     (option) => requested[option] === undefined && !(option === 'users' && requested.noUsers),
   );
   const flags = flagsOf(missing).map((flag) => (flag === '--page' && last.page === false ? '--no-page' : flag));
-  const variables = Object.keys(environment).filter((variable) => context.env[variable] === undefined);
+  const variables = isReused ? [] : Object.keys(environment).filter((variable) => context.env[variable] === undefined);
   const dropped = [
     ...(isReused ? [] : flags),
     ...(lacksVariables(start, context.env) ? ['KAFKA_* variables'] : variables),
   ];
   const values = Object.entries(
-    redact({ ...(missing.includes('config') && !isReused && last.config), ...clusterVariablesIn(environment) }),
+    redact(isReused ? {} : { ...(missing.includes('config') && last.config), ...environment }),
   )
     .filter(([key]) => key !== 'KAFKA_OPTS' && context.env[key] === undefined)
     .map((entry) => entry.join('='));
@@ -191,6 +208,20 @@ export function optionsNotice(
   return flags.length === 0 || requested.extendsLastOptions
     ? undefined
     : `${name} starts with the options of its last start: ${flags.join(', ')}`;
+}
+
+/** Compares only the variables that take effect, because 0.7.0 has also recorded others. 0.5.0 has only a digest of all. */
+function hasSameVariables(
+  options: ServeOptions,
+  { environment, variables }: LastStart,
+  context: LifecycleContext,
+): boolean {
+  const digestOfUsed = ({ variables: used }: NodeConfigs): string =>
+    digestOfProperties(propertiesFromEnvironment(variableValues(used)));
+  if (environment === undefined) return digestOfProperties(propertiesFromEnvironment(context.env)) === variables;
+  const env = { ...withoutConfigVariables(context.env), ...environment };
+  const before = brokerConfigs({ ...options, remembered: undefined }, { ...context, env });
+  return digestOfUsed(before) === digestOfUsed(configsOf(options, context));
 }
 
 /** The options in which a command line differs from that of the running broker. The port is not among them. */
@@ -211,5 +242,5 @@ export function changedOptions(options: ServeOptions, start: LastStart, context:
   const names = [...PERSISTENT_OPTIONS, ...ONE_TIME_OPTIONS.filter((name) => requested[name] !== undefined)].filter(
     differs,
   );
-  return [...flagsOf(names), ...(current.variables === start.variables ? [] : ['KAFKA_* variables'])];
+  return [...flagsOf(names), ...(hasSameVariables(options, start, context) ? [] : ['KAFKA_* variables'])];
 }

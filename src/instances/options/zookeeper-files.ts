@@ -34,6 +34,14 @@ export function invalidConfigError(message: string, hint: string): InstanceError
  */
 export const OPTIONAL_ZOOKEEPER = 'ottla.zookeeper.broker.id';
 
+/** True for a property that a broker with `zookeeper.connect` reads. */
+export function isClassicProperty(name: string): boolean {
+  const isTranslated = /^(?:zookeeper\.connect|(?:advertised\.)?(?:host\.name|port)|reserved\.broker\.max\.id)$/.test(
+    name,
+  );
+  return isTranslated || name === OPTIONAL_ZOOKEEPER || isBrokerProperty(name);
+}
+
 export function hasOptionalZooKeeper(properties: Properties): boolean {
   return properties.has(OPTIONAL_ZOOKEEPER);
 }

@@ -7,8 +7,17 @@ import type { Random } from '../../common/base/random.ts';
 import { preloadLockBinding } from '../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
 import { hintText } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
+import type { Environment } from '../../common/configs/env-variables.ts';
+import { JAVA_OPTIONS_VARIABLE, originsVariable, withoutVariables } from '../../common/configs/env-variables.ts';
+import {
+  propertyOrigins,
+  propertyValues,
+  unknownPropertyText,
+  variableValues,
+} from '../../common/configs/node-configs.ts';
 import { propertiesText } from '../../common/configs/properties.ts';
 import type { UserChanges } from '../../common/security/setup/user-changes.ts';
 import { userChangesVariable } from '../../common/security/setup/user-changes.ts';
@@ -18,6 +27,7 @@ import { NetworkPartitions } from './faults/network-partitions.ts';
 import { recoveryHint, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, lastWriteMs, type NodeSpec, portsOf } from './layout.ts';
 import { rebalanceLeaders } from './leaders.ts';
+import { withoutRemovedLog } from './processes/exit-error.ts';
 import type { Launch } from './processes/launch.ts';
 import { NodeProcess } from './processes/node-process.ts';
 import type { OttlaCommand } from './processes/ottla-command.ts';
@@ -27,9 +37,10 @@ import { certificatesOf, withSecurity, writeFilesForClients } from './security/a
 import { storeUsers, usersWithChangedPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
 import { withContainerPortIfEnabled } from './spec/container-ports.ts';
+import { type ClusterNodeConfigs, clusterNodeConfigs } from './spec/node-configs.ts';
 import { type ClusterPlan, cloneSecuredListeners, makeNode, planCluster } from './spec/plan.ts';
 import { nextFreePort, probePorts, withFreeControllerPorts } from './spec/ports.ts';
-import { initialControllers, nodeProperties } from './spec/server-properties.ts';
+import { initialControllers, nodeProperties, withContainers } from './spec/server-properties.ts';
 import { writeTestApiPermission } from './test-api-permission.ts';
 
 /** The file system, clock and random source that the launcher uses, and how it starts nodes. */
@@ -39,8 +50,10 @@ export interface ClusterEnvironment {
   readonly random: Random;
   /** The command that runs a node. */
   readonly command: OttlaCommand;
-  /** The KAFKA_* variables, which the cluster stores for later starts. */
-  readonly variables?: Readonly<Record<string, string>>;
+  /** The cluster remembers the KAFKA_* variables of this shell. Without one, those of this process apply and are not stored. */
+  readonly shell?: Environment;
+  /** The remembered variables to drop. */
+  readonly unsetVariables?: readonly string[] | undefined;
   /** Throws for a port that is free, but reserved. */
   readonly checkPorts?: (ports: readonly number[], directory: string) => void;
   /**
@@ -52,6 +65,11 @@ export interface ClusterEnvironment {
   readonly stopsWithParent?: boolean;
   /** True when the nodes need not fsync, because their data is removed with them; default false. */
   readonly skipsFsync?: boolean;
+}
+
+interface ResolvedNode {
+  readonly node: NodeSpec;
+  readonly configs: ClusterNodeConfigs;
 }
 
 const PROPERTIES_HEADER = '# Written by ottla at each start, so edits are lost. Use --override, or the compose file.\n';
@@ -68,6 +86,8 @@ export class Cluster {
   #spec: ClusterSpec;
   /** The last start of each node that this object has started. */
   readonly launches = new Map<number, Launch>();
+  /** The configs of these starts. */
+  readonly launchedConfigs = new Map<number, ClusterNodeConfigs>();
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
   /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
@@ -172,7 +192,11 @@ export class Cluster {
   /** The warnings of the nodes' start about unknown properties and native packages, each once. */
   startWarnings(): string[] {
     const warnings = [...this.launches.values()].flatMap((launch) => launch.eventsOf('message'));
-    return [...new Set(warnings.flatMap(({ message, subject }) => (subject === undefined ? [] : message)))];
+    const ofNodes = warnings.flatMap(({ message, subject }) => (subject === undefined ? [] : message));
+    const unknown = [...this.launchedConfigs.values()].flatMap((configs) => configs.unknown);
+    return [
+      ...new Set([...unknown.map(({ name, origin }) => safeLine(unknownPropertyText(name, origin))), ...ofNodes]),
+    ];
   }
 
   /** The ids of the nodes whose processes run. */
@@ -207,11 +231,13 @@ export class Cluster {
     if (moved !== undefined) this.#writeSpec({ ...this.#spec, nodes: moved });
     await probePorts(stopped.flatMap(portsOf));
     const { variables } = this.#spec;
-    if (stopped.length === this.nodes.length) this.#storeVariables(this.#variables);
     try {
+      const resolved = this.#resolveConfigs(stopped);
+      if (stopped.length === this.nodes.length && this.#environment.shell !== undefined)
+        this.#storeVariables(variableValues(resolved.flatMap(({ configs }) => configs.variables)));
       const isRestart = stopped.some(({ id }) => this.layout.fileSystem.exists(this.layout.dataDir(id)));
       const ids = this.#ids.filter((id) => !unavailable.has(id));
-      await this.#launch(stopped, fileUsers ?? this.#userChanges(), ids, isCancelled);
+      await this.#launch(resolved, fileUsers ?? this.#userChanges(), ids, isCancelled);
       const resetNames = await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
       if (isRestart) await rebalanceLeaders(this, isCancelled);
       return resetNames;
@@ -223,9 +249,8 @@ export class Cluster {
     }
   }
 
-  /** The variables of this shell add to those of earlier starts. */
-  get #variables(): Record<string, string> {
-    return { ...this.#spec.variables, ...this.#environment.variables };
+  #resolveConfigs(nodes: readonly NodeSpec[]): ResolvedNode[] {
+    return nodes.map((node) => ({ node, configs: this.configsOf(node) }));
   }
 
   #storeVariables(variables: ClusterSpec['variables'] = {}): void {
@@ -242,14 +267,14 @@ export class Cluster {
 
   /** Starts nodes, and waits for those with the ids in `awaited`. */
   async #launch(
-    nodes: readonly NodeSpec[],
+    nodes: readonly ResolvedNode[],
     changes: UserChanges | undefined,
     awaited: readonly number[],
     isCancelled: () => boolean,
   ): Promise<void> {
     const launches = new Map<number, Launch>();
     try {
-      for (const node of nodes) launches.set(node.id, this.#startNode(node, changes));
+      for (const each of nodes) launches.set(each.node.id, this.#startNode(each, changes));
       // The exit of a node is detected through its lock.
       preloadLockBinding();
       await waitUntilReady(this, awaited, launches, isCancelled);
@@ -320,20 +345,25 @@ export class Cluster {
     return changes;
   }
 
-  /** The generated properties of a node. Creates the certificates that they name. */
-  propertiesOf(node: NodeSpec, spec = this.#spec): Readonly<Record<string, string>> {
-    const baseProperties = nodeProperties(spec, node, this.layout.dataDir(node.id));
-    return withSecurity(baseProperties, spec.security, certificatesOf(spec, this.layout, this.#environment));
+  /** The configs with which a node would start now. Creates the certificates that they name. */
+  configsOf(node: NodeSpec, spec = this.#spec): ClusterNodeConfigs {
+    const { shell = process.env, unsetVariables = [] } = this.#environment;
+    const plain = nodeProperties(spec, node, this.layout.dataDir(node.id));
+    const certificates = certificatesOf(spec, this.layout, this.#environment);
+    const complete = withSecurity(withContainers(node, plain), spec.security, certificates);
+    const rememberedVariables = withoutVariables(spec.variables ?? {}, unsetVariables);
+    const isCompose = this.layout.hasComposeState();
+    return clusterNodeConfigs({ spec, node, isCompose, plain, complete, rememberedVariables, shell });
   }
 
-  #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Launch {
+  #startNode({ node, configs }: ResolvedNode, userChanges: UserChanges | undefined): Launch {
     const { fileSystem, command, stopsWithParent = false, skipsFsync = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
     writeFilesForClients(this);
-    const properties = this.propertiesOf(node);
+    this.launchedConfigs.set(node.id, configs);
     fileSystem.writeFileAtomically(
       this.layout.propertiesPath(node.id),
-      PROPERTIES_HEADER + propertiesText(properties),
+      PROPERTIES_HEADER + propertiesText(Object.fromEntries(propertyValues(configs))),
       OWNER_ONLY,
     );
     const controllers = initialControllers(this.#spec);
@@ -359,7 +389,8 @@ export class Cluster {
         : ['--no-users', '--no-acls', '--no-tls']),
     ];
     return this.process(node.id).start(command, args, stopsWithParent, {
-      ...this.#variables,
+      [JAVA_OPTIONS_VARIABLE]: variableValues(configs.variables)[JAVA_OPTIONS_VARIABLE],
+      ...originsVariable(propertyOrigins(configs)),
       ...userChangesVariable(userChanges),
     });
   }
@@ -371,7 +402,7 @@ export class Cluster {
     this.#environment.checkPorts?.(portsOf(node), this.layout.directory);
     if (this.process(id).state() === 'stopped') await probePorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
-    await this.#launch([node], this.#userChanges(), awaited, () => false);
+    await this.#launch(this.#resolveConfigs([node]), this.#userChanges(), awaited, () => false);
     if (awaited.length > 0) await this.#finishUserChanges([node]);
   }
 
@@ -423,7 +454,7 @@ export class Cluster {
       await this.stopNode(id).catch(() => {});
       this.#writeSpec(before);
       this.layout.removeNode(id);
-      throw error;
+      throw withoutRemovedLog(error);
     }
     return node;
   }

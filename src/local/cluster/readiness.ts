@@ -9,6 +9,7 @@ import type { Cluster } from './cluster.ts';
 import { nodeAdminClient } from './cluster-client.ts';
 import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from './layout.ts';
+import { nodeExitError } from './processes/exit-error.ts';
 import type { Launch } from './processes/launch.ts';
 import { livenessOf } from './processes/liveness.ts';
 
@@ -123,7 +124,7 @@ async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number>
 }
 
 function exitedError(cluster: Cluster, id: number, cause: string): ClusterError {
-  return new ClusterError(`node ${id} ended: ${cause}\n(its log: ${cluster.layout.logPath(id)})`);
+  return nodeExitError(id, cause, cluster.layout.logPath(id));
 }
 
 function throwIfFailed(cluster: Cluster, id: number, launch: Launch | undefined): void {

@@ -13,6 +13,7 @@ import { type ContainerAddresses, containerAddressesOf } from './container-addre
 import type { InitialFault } from './faults/initial-faults.ts';
 import { ClusterError } from './layout.ts';
 import { ClusterNodes, type NodeControl } from './node-control.ts';
+import { withoutRemovedLog } from './processes/exit-error.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
 import { waitForTopics } from './readiness.ts';
 import { clientSecurityOf } from './security/access.ts';
@@ -91,7 +92,7 @@ export async function launchCluster(
     await createMissingTopics(cluster, options.topics ?? []);
   } catch (error) {
     await running.close();
-    throw error;
+    throw withoutRemovedLog(error);
   }
   return { running, cluster };
 }

@@ -2,6 +2,7 @@ import { realDirectory } from '../../../common/base/system/files/real-directory.
 import { CONTAINER_HOST } from '../../../common/configs/container-listener.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
+import { reportVariables } from '../../../instances/lifecycle/cluster-variables.ts';
 import { Cluster } from '../../../local/cluster/cluster.ts';
 import { DEFAULT_BROKERS } from '../../../local/cluster/spec/plan.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -19,7 +20,7 @@ export const addBroker = defineSubcommand({
     option('--port <port>', 'Its port, or 0 for a free one (default: the next)', integerInRange(0, 65_535)),
   ],
   examples: { 'ottla cluster add-broker': 'Add a broker on the next port' },
-  async run({ io, directory, environment, open }, _args, { port }: { readonly port?: number }) {
+  async run({ io, directory, environment, lifecycle, open }, _args, { port }: { readonly port?: number }) {
     const [broker, ...others] = localInstances(io.env).filter(({ isRunning }) => isRunning);
     if (
       broker?.kind === 'broker' &&
@@ -31,7 +32,9 @@ export const addBroker = defineSubcommand({
         hint,
       });
     }
-    const node = await open().addBroker(port);
+    const cluster = open();
+    const node = await cluster.addBroker(port);
+    reportVariables(cluster, lifecycle);
     const containerSuffix =
       node.containerPort === undefined ? '' : `, for containers on ${CONTAINER_HOST}:${node.containerPort}`;
     const event = `node ${node.id} added on ${node.host}:${node.port}${containerSuffix}`;

@@ -3,7 +3,9 @@ import { nodeFileSystem, unsyncedFileSystem } from '../../../common/base/system/
 import { SECURITY_FILE_NAMES } from '../../../common/base/system/files/safe-removal.ts';
 import { clientVariables } from '../../../common/security/setup/client-settings.ts';
 import { NO_SECURITY } from '../../../common/security/setup/security-options.ts';
+import { launchedVariables } from '../../../instances/lifecycle/cluster-variables.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
+import { variableNotices } from '../../../instances/options/variable-notices.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { type ContainerAddresses, containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import { launchCluster } from '../../../local/cluster/running-cluster.ts';
@@ -50,6 +52,7 @@ export async function startTemporaryCluster(
       await writeStartSeed(target, { seed, startedMs: 0 }, createLifecycleContext(io, io.name));
     const keyStore = security.tls ? nodeFileSystem.readFile(join(dataDir, SECURITY_FILE_NAMES.keyStore)) : undefined;
     const testApi = await openTestApiPort({ target, security, keyStore, brokerUrl: () => running.url }, io);
+    for (const notice of variableNotices(launchedVariables(cluster), undefined)) report(io, notice);
     for (const warning of cluster.startWarnings()) report(io, warning);
     const access = clientSecurityOf(cluster);
     const containers = containerAddressesOf(cluster.spec);

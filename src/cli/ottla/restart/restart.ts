@@ -15,27 +15,30 @@ import {
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { type UnsetFlag, withUnsetVariables } from '../../instances/unset-option.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
+
+export type RestartOptions = UnsetFlag & { readonly yes?: true };
 
 async function restartOne(
   instance: LocalInstance,
-  yes: boolean,
+  options: RestartOptions,
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const { isRunning, nodes } = instance;
   if (isEphemeral(instance) && nodes.every(({ lastStart }) => lastStart)) {
     const warning = `${instanceLabel(instance)} is ephemeral, so a restart deletes its data`;
-    if (yes) warn(io, warning);
+    if (options.yes) warn(io, warning);
     else if (canPrompt(io) && io.output === 'text') await confirmDeletion(io, `The ${warning}. Restart it?`);
     else throw usageError(warning, 'Confirm with --yes.');
   }
-  await restartInstance(instance, createLifecycleContext(io));
+  await restartInstance(instance, withUnsetVariables(createLifecycleContext(io), options));
   return startedResult(currentInstanceName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io);
 }
 
 export async function restart(
   names: readonly string[],
-  yes: boolean,
+  options: RestartOptions,
   io: CommandContext,
 ): Promise<CommandResult<never>> {
   const all = syncInstances(io.env);
@@ -43,5 +46,5 @@ export async function restart(
   const candidates = running.length > 0 ? running : preferInstancesWithData(all);
   const chosen = await chooseInstances({ names, all, candidates, question: 'Select an instance to restart' }, io);
   if (chosen.length === 0) throw noInstanceError();
-  return forEachInstance(chosen, io, (instance) => restartOne(instance, yes, io));
+  return forEachInstance(chosen, io, (instance) => restartOne(instance, options, io));
 }

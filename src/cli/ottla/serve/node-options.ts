@@ -3,9 +3,16 @@ import type { Logger } from '../../../common/base/logger.ts';
 import { warnOfMissingNatives } from '../../../common/base/system/native-packages.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { isBrokerProperty } from '../../../common/configs/config-tables.ts';
+import { JAVA_OPTIONS_VARIABLE } from '../../../common/configs/env-variables.ts';
+import {
+  propertyOrigins,
+  propertyValues,
+  unknownPropertyText,
+  variableValues,
+} from '../../../common/configs/node-configs.ts';
 import { userChangesIn } from '../../../common/security/setup/user-changes.ts';
+import { type BrokerConfigs, DEFAULT_HOST } from '../../../instances/options/broker-configs.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
-import { brokerProperties, DEFAULT_HOST } from '../../../instances/options/broker-options.ts';
 import {
   hasOptionalZooKeeper,
   isClassicBroker,
@@ -27,9 +34,8 @@ export interface StartLogger extends Logger {
 }
 
 function warnOfUnknownProperty(name: string, origin: string | undefined, logger: StartLogger): void {
-  const from = origin === undefined ? '' : ` (from ${origin})`;
-  const message = `the property ${name} is not known to Kafka 4.4 and has no effect${from}`;
-  logger.warn(message, { kind: 'unknown-property', property: safeLine(name + from) });
+  const property = safeLine(origin === undefined ? name : `${name} (from ${origin})`);
+  logger.warn(unknownPropertyText(name, origin), { kind: 'unknown-property', property });
 }
 
 /**
@@ -38,11 +44,14 @@ function warnOfUnknownProperty(name: string, origin: string | undefined, logger:
  */
 export function nodeOptions(
   options: StartOptions & Pick<ServeOptions, 'repeatedUsers'>,
+  configs: BrokerConfigs,
   logger: StartLogger,
   io: CommandContext,
   logsChanges: boolean,
 ): NodeOptions {
-  const { properties, hasListeners, warnings, origins } = brokerProperties(options, io);
+  const { hasListeners, warnings } = configs;
+  const properties = propertyValues(configs);
+  const origins = () => propertyOrigins(configs);
   for (const warning of warnings) logger.warn(warning);
   const isTranslated = (name: string) =>
     name === OPTIONAL_ZOOKEEPER ||
@@ -68,7 +77,7 @@ export function nodeOptions(
       unchangedUsers: options.repeatedUsers,
     },
     userChanges: userChanges && { ...userChanges, onPasswordReset: logger.onPasswordReset },
-    javaOptions: io.env['KAFKA_OPTS'],
+    javaOptions: variableValues(configs.variables)[JAVA_OPTIONS_VARIABLE],
     http: options.page === false ? undefined : httpOptions(options, io),
     environment: {
       logger: { ...logger, debug: logger.info },

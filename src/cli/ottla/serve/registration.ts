@@ -12,9 +12,10 @@ import {
   writeInstanceRecord,
 } from '../../../instances/instance-records.ts';
 import { nameOfDirectory } from '../../../instances/instances.ts';
-import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import { configsOf, type ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { LastStart } from '../../../instances/options/last-start.ts';
 import { lastStartOf, optionsNotice } from '../../../instances/options/last-start.ts';
+import { variableNotices } from '../../../instances/options/variable-notices.ts';
 import {
   brokerLogPath,
   unregisterDeadEphemeral,
@@ -148,6 +149,8 @@ export class LocalNodeRegistration {
     if (isStandalone) this.#record = { name: name ?? previous?.name ?? nameOfDirectory(directory, env), directory };
     const record = this.#isRecorded ? this.#record : undefined;
     this.#log.copyTo(record && brokerLogPath(record.name, previous?.node?.logPath, env));
+    for (const notice of variableNotices(configsOf(this.#options, this.#log.io), record?.name))
+      this.#log.report(notice);
     if (!this.#isDiscoverable) return;
     // For a named broker, this notice was already printed when the start was planned.
     const notice =

@@ -9,7 +9,7 @@ import { releaseWorkingDirectory } from '../../../common/base/system/processes/w
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
-import { readInputs } from '../../../instances/options/broker-options.ts';
+import { configsOf, readInputs } from '../../../instances/options/broker-options.ts';
 import { markSeeding } from '../../../instances/seeding.ts';
 import type { StartupInfo } from '../../../instances/startup-info.ts';
 import { type StartEvent, sendToLauncher } from '../../../local/cluster/processes/launch.ts';
@@ -107,10 +107,11 @@ async function runBroker(
 ): Promise<string | undefined> {
   const { io } = log;
   const startedMs = io.clock.nowMs();
-  const { values, complete: resolvedOptions } = await readInputs(options, createLifecycleContext(io));
+  const { values, complete } = await readInputs(options, createLifecycleContext(io));
+  const resolvedOptions = { ...complete, configs: configsOf(complete, io) };
   const registration = new LocalNodeRegistration(resolvedOptions, log);
   const { seed } = values;
-  const baseOptions = nodeOptions(values, logger, io, log.isFileOnly);
+  const baseOptions = nodeOptions(values, resolvedOptions.configs, logger, io, log.isFileOnly);
   if (seed !== undefined && baseOptions.properties.get('process.roles')?.includes('broker') === false)
     throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
   if (options.dryRun) return void (await checkInCluster(baseOptions, resolvedOptions, io));

@@ -11,12 +11,12 @@ import { announce, printReady } from './announcement.ts';
 /** `ottla serve` with `--name` or `--detach`. Returns the exit code. */
 export async function startAsInstance(options: ServeOptions, io: CommandContext): Promise<number> {
   const inForeground = async (
-    { options: resolved, context: { cwd, env } }: BrokerPlan,
+    { options: resolved, context: { cwd } }: BrokerPlan,
     release: () => void,
   ): Promise<number> => {
     if (cwd !== io.cwd) process.chdir(cwd);
     const { serve } = await import('./serve.ts');
-    return serve(resolved, ioWith(io, { cwd, env }), ({ type }) => (type === 'ready' ? release() : undefined));
+    return serve(resolved, ioWith(io, { cwd }), ({ type }) => (type === 'ready' ? release() : undefined));
   };
   const starting = options.detach
     ? startBroker(options, createLifecycleContext(io))

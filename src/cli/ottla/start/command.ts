@@ -5,8 +5,9 @@ import { option } from '../../framework/options/option.ts';
 import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import { startOptions } from '../../instances/start-options.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
+import { type UnsetFlag, unsetOption } from '../../instances/unset-option.ts';
 
-export const command = defineCommand<ServeOptions, StartedEvent>({
+export const command = defineCommand<ServeOptions & UnsetFlag, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
   description:
@@ -16,6 +17,7 @@ export const command = defineCommand<ServeOptions, StartedEvent>({
     option('-d, --detach'),
     option('--name <instance>', undefined, notEmpty),
     option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', integerInRange(1, 100)),
+    unsetOption(),
     [...startOptions('serve'), ...startOptions('cluster')]
       .filter(({ long }, i, all) => long !== '--brokers' && all.findIndex((other) => other.long === long) === i)
       .map((hidden) => hidden.hideHelp()),

@@ -17,7 +17,7 @@ import { startInstance } from '../../../instances/lifecycle/start.ts';
 import { hasLostData } from '../../../instances/lifecycle/stop.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { profileNames } from '../../../instances/profile-directory.ts';
-import { syncInstances } from '../../../instances/registry.ts';
+import { findInstanceIn, syncInstances } from '../../../instances/registry.ts';
 import type { StartEntryPoint } from '../../../node/options/table.ts';
 import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -28,8 +28,20 @@ import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { type UnsetFlag, withUnsetVariables } from '../../instances/unset-option.ts';
 import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
+
+type Flags = ServeOptions & UnsetFlag;
+
+const lifecycleOf = (io: CommandContext, flags: Flags) => withUnsetVariables(createLifecycleContext(io), flags);
+
+/** Nodes that run keep their variables, so `--unset` needs a restart. */
+function checkCanUnset(instance: LocalInstance | undefined, { unset = [] }: Flags): void {
+  if (unset.length === 0 || !instance?.nodes.some(isAlive)) return;
+  const command = suggestedCommand('ottla restart', [instance.name, ...unset.flatMap((name) => ['--unset', name])]);
+  throw usageError(`${instanceLabel(instance)} is running, so --unset needs a restart`, hintText`Run: [[${command}]]`);
+}
 
 function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): CommandResult<StartedEvent> {
   printStartHints(name, !wasRunning, io);
@@ -47,10 +59,11 @@ function firstUnsupportedFlag(command: StartEntryPoint | undefined, flags: Serve
 
 async function startOne(
   instance: LocalInstance,
-  flags: ServeOptions,
+  flags: Flags,
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const { kind, name, nodes, isMissing } = instance;
+  checkCanUnset(instance, flags);
   const flag = firstUnsupportedFlag(undefined, flags);
   if (flag !== undefined && isManagedCluster(instance)) return startManagedCluster(name, flags, io);
   if (flag !== undefined && kind !== 'broker') {
@@ -61,14 +74,14 @@ async function startOne(
     throw usageError(`${flag} is for a single broker, and not for ${instanceLabel(instance)}`, hint);
   }
   const wasRunning = !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node));
-  await startInstance(instance, createLifecycleContext(io), { flags });
+  await startInstance(instance, lifecycleOf(io, flags), { flags });
   return resultOfStart(currentInstanceName(instance, io), wasRunning, io);
 }
 
 /** Starts a cluster, and creates it if needed. */
 async function startManagedCluster(
   name: string | undefined,
-  flags: ServeOptions,
+  flags: Flags,
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const { dataDir, ...others } = flags;
@@ -78,12 +91,13 @@ async function startManagedCluster(
       `${flag} is for a single broker, and not for a cluster`,
       hintText`See [[ottla cluster up --help]]`,
     );
-  const context = createLifecycleContext(io);
+  const context = lifecycleOf(io, flags);
   const directory =
     name === undefined && dataDir
       ? resolve(io.cwd, dataDir)
       : directoryOfCluster(name ?? DEFAULT_CLUSTER, dataDir, context);
   checkBrokerCount(directory, flags.brokers, io.env);
+  if (flags.unset) checkCanUnset(findInstanceIn(directory, io.env), flags);
   const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
   const { instance, runningBefore } = await startCluster(
     { directory, name, extendsLastOptions: true },
@@ -112,7 +126,7 @@ function creationHint(name: string, names: readonly string[], io: CommandContext
 
 export async function start(
   args: readonly string[],
-  { name: nameOption, detach: _, ...flags }: ServeOptions,
+  { name: nameOption, detach: _, ...flags }: Flags,
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const all = syncInstances(io.env);
@@ -134,7 +148,7 @@ export async function start(
     io.stderr.write('A broker keeps its port until a start has another --port.\n');
   if (hasCustomDirectory || isNew) {
     const { startQuietly } = await import('../../../instances/lifecycle/start-broker.ts');
-    const { name, announcement } = await startQuietly(flags, createLifecycleContext(io));
+    const { name, announcement } = await startQuietly(flags, lifecycleOf(io, flags));
     return resultOfStart(name, announcement.ready.wasRunning === true, io);
   }
   const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));

@@ -10,6 +10,7 @@ import { holdsLock } from '../../../common/base/system/processes/lock-holder.ts'
 import { isStdoutFile } from '../../../common/base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../../common/base/system/processes/process-identity.ts';
 import { CAN_PAUSE, pauseProcess, resumeProcess } from '../../../common/base/system/processes/signals.ts';
+import { withoutConfigVariables } from '../../../common/configs/env-variables.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
 import { Launch } from './launch.ts';
 import { isReadyEvent } from './log-lines.ts';
@@ -68,7 +69,7 @@ export class NodeProcess {
     const logPath = this.#layout.logPath(this.id);
     const logFd = openLog(logPath);
     this.#appendLogMarker(`node ${this.id} starts`);
-    const env = { ...process.env, ...variables };
+    const env = { ...withoutConfigVariables(process.env), ...variables };
     // Node.js reads all root certificates when this is set. That takes longer than a start, and only an identity provider needs them.
     if (env['NODE_EXTRA_CA_CERTS'] !== undefined && !this.#usesHttpsForOAuth()) env['NODE_EXTRA_CA_CERTS'] = undefined;
     let launch: Launch | undefined;

@@ -39,13 +39,13 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     if (isSecretProperty(name)) changes.push(`${name} ${value === '' ? 'is not set' : 'has a new value'}`);
     else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
   }
-  // A saved environment variable would take precedence over the new override.
-  const replaced = [...variablesOfProperties(spec.variables ?? {})].flatMap(([name, variable]) =>
-    name in overrides && !(variable in process.env) ? variable : [],
+  // An empty value also removes the variable that sets the property.
+  const removed = [...variablesOfProperties(spec.variables ?? {})].flatMap(([name, variable]) =>
+    overrides[name] === '' ? variable : [],
   );
-  changes.push(...replaced.map((variable) => `${variable} no longer applies`));
+  changes.push(...removed.map((variable) => `${variable} is not remembered any more`));
   const variables =
-    spec.variables && Object.fromEntries(Object.entries(spec.variables).filter(([name]) => !replaced.includes(name)));
+    spec.variables && Object.fromEntries(Object.entries(spec.variables).filter(([name]) => !removed.includes(name)));
   const { hasPage: hadWebUi = true } = spec;
   const { page: hasWebUi = hadWebUi } = plan;
   if (hasWebUi !== hadWebUi) changes.push(`the brokers serve ${hasWebUi ? 'the web UI again' : 'no web UI any more'}`);

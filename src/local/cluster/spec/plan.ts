@@ -44,7 +44,7 @@ function checkCount(name: string, value: number, min: number, max: number): void
 }
 
 /** Properties that differ between the nodes or follow from the plan. One value for all nodes would break the cluster. */
-const PER_NODE_PROPERTIES: ReadonlySet<string> = new Set([
+export const PER_NODE_PROPERTIES: ReadonlySet<string> = new Set([
   ...['node.id', 'broker.id', 'process.roles', 'listeners', 'log.dir', 'log.dirs', 'metadata.log.dir'],
   ...['controller.quorum.voters', 'controller.quorum.bootstrap.servers'],
 ]);

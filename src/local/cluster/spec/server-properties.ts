@@ -1,11 +1,9 @@
-import { attempt } from '../../../common/base/errors.ts';
-import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { brokerListenersOf, withContainerListener } from '../../../common/configs/container-listener.ts';
 import { internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { applicableDefaults, lenienciesOf } from '../../../common/configs/leniencies.ts';
 import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../../common/configs/log-dirs.ts';
 import { quickGroupDefaults } from '../../../common/configs/quick-groups.ts';
-import { ClusterLayout, type ClusterSpec, type NamedListener, type NodeSpec } from '../layout.ts';
+import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
 
 /** The names of the listeners, the same on every node. */
 const BROKER_LISTENER = 'PLAINTEXT';
@@ -60,7 +58,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
   const containsNodeData = ([first = '']: readonly string[]): boolean =>
     metaPropertiesIn(first)?.get('directory.id') === node.directoryId;
 
-  return withContainers(node, {
+  return {
     'process.roles': node.roles.join(','),
     'node.id': String(node.id),
     listeners: bound.map(({ name, port }) => `${name}://${node.host}:${port}`).join(','),
@@ -81,29 +79,17 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
     ...internalTopicProperties(spec.replicationFactor),
     ...(hasQuickGroups && Object.fromEntries(quickGroupDefaults(new Map(Object.entries(overrides))))),
     ...overrides,
-  });
+  };
 }
 
-function withContainers({ containerPort }: NodeSpec, properties: Record<string, string>): Record<string, string> {
+/** Adds the listener of `--containers`. */
+export function withContainers(
+  { containerPort }: NodeSpec,
+  properties: Record<string, string>,
+): Record<string, string> {
   const baseProperties = new Map(Object.entries(properties));
   const listeners = brokerListenersOf(baseProperties);
   const template = listeners.find(({ port }) => port === containerPort) ?? listeners[0];
   if (containerPort === undefined || template === undefined) return properties;
   return Object.fromEntries(withContainerListener(baseProperties, containerPort, template));
-}
-
-/** The origins of the user's properties in the generated server.properties of a node. */
-export function overrideOrigins(directory: string, nodeId: number): (readonly [name: string, origin: string])[] {
-  const layout = new ClusterLayout(directory, nodeFileSystem);
-  const spec = attempt(() => layout.readSpec());
-  if (spec === undefined) return [];
-  if (nodeFileSystem.exists(layout.composeStatePath)) {
-    const names = Object.keys(spec.nodes.find(({ id }) => id === nodeId)?.overrides ?? {});
-    // Earlier releases have stored no origins.
-    const stored = spec.nodeOrigins?.[nodeId];
-    return stored === undefined ? names.map((name) => [name, 'the compose file']) : Object.entries(stored);
-  }
-  const origin =
-    spec.configOrigin ?? (spec.isForTests === true ? '--override' : '--override, which the cluster remembers');
-  return Object.keys(spec.overrides).map((name) => [name, origin]);
 }

@@ -9,6 +9,7 @@ import { nodeOptions } from '../../../../src/cli/ottla/serve/node-options.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import { nodeFileSystem } from '../../../../src/common/base/system/files/file-system.ts';
+import { brokerConfigs } from '../../../../src/instances/options/broker-configs.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -46,6 +47,7 @@ test.each([
 ])('a node learns the folder of its cluster from %s', (_, given, expected) => {
   const { http } = nodeOptions(
     { ephemeral: true, ...given },
+    brokerConfigs({ ephemeral: true }, new TestIo()),
     { ...silentLogger, onPasswordReset() {} },
     new TestIo(),
     false,

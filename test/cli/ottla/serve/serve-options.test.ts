@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { defaultDirectory } from '../../../../src/common/base/system/files/user-directories.ts';
 import { propertiesFromEnvironment } from '../../../../src/common/configs/env-variables.ts';
 import { parseTopicSpec } from '../../../../src/common/configs/topic-spec.ts';
-import { brokerProperties } from '../../../../src/instances/options/broker-options.ts';
+import { brokerConfigs } from '../../../../src/instances/options/broker-configs.ts';
 import type { StartOptions } from '../../../../src/node/options/table.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
@@ -29,9 +29,9 @@ describe('KAFKA_* variables', () => {
 
 describe('a listener or folder that an option replaces', () => {
   const ONE = 'PLAINTEXT://localhost:9095';
-  const warningsFor = (options: StartOptions, listenersOfVariable?: string): string[] => {
+  const warningsFor = (options: StartOptions, listenersOfVariable?: string): readonly string[] => {
     const io = Object.assign(new TestIo(), { env: { HOME: '/h', KAFKA_LISTENERS: listenersOfVariable } });
-    return brokerProperties(options, io).warnings;
+    return brokerConfigs(options, io).warnings;
   };
 
   test('is named in a warning', () => {

@@ -18,7 +18,8 @@ import {
   parseZooKeeperConnect,
   resolvesToThisMachine,
 } from '../../../../instances/node-addresses.ts';
-import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-options.ts';
+import { DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-configs.ts';
+import { configsOf } from '../../../../instances/options/broker-options.ts';
 import {
   brokerListenersOf,
   CONTROLLER_ID,
@@ -186,7 +187,7 @@ function standalonePlacement(start: ClassicStartContext, reason: string): NodePl
 function legacyListeners({ node: { properties }, options, io }: ClassicStartContext): [string, string][] {
   const get = (name: string): string | undefined => properties.get(name)?.trim() || undefined;
   const hasExplicitListeners =
-    options.port !== undefined || options.host !== undefined || brokerProperties(options, io).hasListeners;
+    options.port !== undefined || options.host !== undefined || configsOf(options, io).hasListeners;
   const [name, advertisedPort] = [get('advertised.host.name'), get('advertised.port')];
   const host = get('host.name') ?? (name === undefined || name === 'localhost' ? DEFAULT_HOST : '');
   const port = get('port') ?? DEFAULT_PORT;

@@ -1,0 +1,26 @@
+import type { ConfigVariable } from '../../common/configs/node-configs.ts';
+import type { Cluster } from '../../local/cluster/cluster.ts';
+import type { LifecycleContext } from '../context.ts';
+import { variableNotices } from '../options/variable-notices.ts';
+import { findInstanceIn } from '../registry.ts';
+
+const byName = <Variable extends ConfigVariable>(variables: readonly Variable[]): Variable[] => [
+  ...new Map(variables.map((variable) => [`${variable.name} ${variable.isRemembered}`, variable])).values(),
+];
+
+/** The variables of all nodes that this object has started, each once. */
+export function launchedVariables(cluster: Cluster) {
+  const configs = [...cluster.launchedConfigs.values()];
+  return {
+    variables: byName(configs.flatMap(({ variables }) => variables)),
+    overruled: byName(configs.flatMap(({ overruled }) => overruled)),
+  };
+}
+
+/** Names the variables with which nodes have just started. */
+export function reportVariables(cluster: Cluster, { env, report }: LifecycleContext): void {
+  const launched = launchedVariables(cluster);
+  const name = launched.variables.length > 0 ? findInstanceIn(cluster.layout.directory, env)?.name : undefined;
+  const isWhole = cluster.launchedConfigs.size === cluster.nodes.length;
+  for (const notice of variableNotices(launched, name, isWhole)) report(notice);
+}
