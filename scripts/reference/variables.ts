@@ -45,6 +45,7 @@ const SET: Variables = {
 const INTERNAL: Variables = {
   'OTTLA_COMMAND_NAME OTTLA_NODE_CONFIG_ORIGINS OTTLA_NODE_USER_CHANGES OTTLA_PROCESS_MARK':
     'From ottla to the processes that it starts',
+  OTTLA_COMPOSE_NODE: 'From `ottla compose exec` to the tools inside it',
   'OTTLA_EXEC_CLUSTER_DIR OTTLA_EXEC_CLUSTER_ID': 'From `ottla exec` to the ottla commands inside it',
   [['BOOTSTRAP_SERVERS', 'CA_FILE', 'CONTAINERS', 'DATA_DIR', 'KEY', 'MARK', 'OPTIONS', 'PORT', 'PROJECT', 'URL']
     .map((name) => `OTTLA_SUITE_${name}`)

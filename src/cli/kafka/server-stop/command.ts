@@ -12,6 +12,7 @@ import { verifiedNode } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
 import { STOP_TIMEOUT_MS, shutDownNode } from '../../../local/cluster/processes/termination.ts';
+import { isInComposeExec, isInExecScope } from '../../../local/compose/exec-scope.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { scriptHelp } from '../../framework/examples.ts';
@@ -70,9 +71,9 @@ function parseNodeFilter(argv: readonly string[], io: CommandContext): NodeFilte
       unconsumed: nodeId === undefined ? unexpectedArgs : [],
       absentOptions,
     });
-    // With --node-id, other arguments are ignored, for backward compatibility.
+    // With --node-id, other arguments are ignored, for backward compatibility. So are the paths of a container.
     return strayArgProblem === undefined
-      ? { role, nodeId, files: nodeId === undefined ? files : [] }
+      ? { role, nodeId, files: nodeId === undefined && !isInComposeExec(io.env) ? files : [] }
       : reject(strayArgProblem);
   } catch (error) {
     if (!(error instanceof JoptError)) throw error;
@@ -122,6 +123,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     (node) =>
       (role === undefined || node.roles.includes(role)) &&
       (nodeId ?? String(node.nodeId)) === String(node.nodeId) &&
+      isInExecScope(node.dataDir, io.env) &&
       !isZooKeeperNode(node) &&
       isBrokerProcess(node),
   );

@@ -5,6 +5,7 @@ import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { isAlive } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { terminateNode } from '../../../instances/lifecycle/stop.ts';
+import { isInExecScope } from '../../../local/compose/exec-scope.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { scriptHelp } from '../../framework/examples.ts';
@@ -41,6 +42,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   const files = args.map((arg) => realDirectory(resolve(io.cwd, arg)));
   const controllers = localInstances(io.env)
     .flatMap(({ nodes }) => nodes.filter(isAlive))
+    .filter(({ entry }) => isInExecScope(entry?.dataDir, io.env))
     .filter(({ entry }) => isZooKeeperNode(entry) && (files.length === 0 || files.includes(entry?.configFile ?? '')));
   if (controllers.length === 0) {
     io.stdout.write('No zookeeper server to stop\n');

@@ -7,7 +7,8 @@ import { confirmDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from '../cluster/print.ts';
 import type { ComposeContext } from './context.ts';
 import { allNodes, forEachCluster, instanceOfProject, isRunning, orphansOf, processesOf } from './context.ts';
-import { type ProjectCluster, removeClusters } from './project.ts';
+import type { ProjectCluster } from './project.ts';
+import { removeClusters } from './remove-clusters.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 export const down = defineSubcommand({
@@ -68,7 +69,7 @@ async function takeDown(
   const results =
     fullClusters.length === 0
       ? []
-      : [await removeClusters(fullClusters, volumes === true, lifecycle, retainedDataLabel)];
+      : [(await removeClusters(fullClusters, volumes === true, context, retainedDataLabel)).message];
   if (sharedNodes.length > 0) {
     // The rest of the cluster belongs to another file and may need the data of these nodes.
     await forEachCluster(sharedNodes, context, stopInstance);

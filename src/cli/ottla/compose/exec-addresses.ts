@@ -1,8 +1,10 @@
 /** Translates container-network addresses in the arguments of `ottla compose exec` to host addresses. */
-import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
-import { isLocalhost } from '../../../common/base/hosts.ts';
+import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { connectsToLoopback, isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
+import { nodeOnPort } from '../../../instances/running-nodes.ts';
 import { hostPathOf } from '../../../local/compose/document/mounts.ts';
-import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
+import { CommandError } from '../../framework/error.ts';
+import { allNodes, type ComposeContext, portsInUse, registriesOf, registryUrl } from './context.ts';
 import { CONFIG_OPTION, type ToolCredentials } from './exec-credentials.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
@@ -20,13 +22,50 @@ export function splitOptions(args: readonly string[]): string[] {
   });
 }
 
-export function firstBrokerIn(args: readonly string[]): string | undefined {
+function brokersIn(args: readonly string[]): string[] {
   const lists = args.map((arg, i) => (ADDRESS_OPTION.test(args[i - 1] ?? '') ? arg : ADDRESS_PROPERTY.exec(arg)?.[0]));
   // The --broker-list of kafka-reassign-partitions has ids.
-  return lists
-    .find((list) => list && !/^[\d,\s]+$/.test(list))
-    ?.trim()
-    .split(/[,\s]/)[0];
+  return lists.flatMap((list) => (list && !/^[\d,\s]+$/.test(list) ? list.trim().split(/[,\s]+/) : []));
+}
+
+export function firstBrokerIn(args: readonly string[]): string | undefined {
+  return brokersIn(args)[0];
+}
+
+/**
+ * Throws CommandError for an address that would reach a node of another instance. In a container, `localhost` is never
+ * this machine.
+ */
+export function checkOwnBrokers(args: readonly string[], { project, io }: ComposeContext, service: string): void {
+  const clusters = project.clusters();
+  const ownPorts = allNodes(clusters).flatMap(portsInUse);
+  for (const address of brokersIn(args).flatMap((each) => normalizeAddresses(each).split(','))) {
+    const { host, port = 0 } = parseHostPort(toHostAddress(address, clusters, service)?.address ?? address) ?? {};
+    const isLocal = host !== undefined && (connectsToLoopback(host) || isWildcard(host));
+    if (isLocal && !ownPorts.includes(port) && nodeOnPort(port, io.env) !== undefined)
+      throw new CommandError(
+        'INSTANCE_ERROR',
+        `${address} would reach a broker on port ${port} that is not part of this project`,
+        {
+          hint: `Name a running broker of the compose file, such as ${addressInContainer(clusters, service)}.`,
+        },
+      );
+  }
+}
+
+/** The cluster whose ZooKeeper a tool names. `localhost` means the container of `service`. */
+export function clusterOfZooKeeper(
+  args: readonly string[],
+  { project, file }: ComposeContext,
+  service: string,
+): ProjectCluster | undefined {
+  const keys = args.flatMap((arg) => {
+    const [, host = '', port = '', chroot = ''] = /^(?:[\w.-]+=)*([\w.-]+)(:\d+)[^/]*(\/.+)?$/.exec(arg) ?? [];
+    const name = isLocalhost(host) ? service : host;
+    const hostNames = file?.services.find((each) => each.hostNames.includes(name))?.hostNames ?? [name];
+    return hostNames.map((each) => `zk ${each}${chroot && port + chroot}`);
+  });
+  return project.clusters().find(({ metadata }) => metadata.quorum?.some((key) => keys.includes(key)));
 }
 
 export function usesZooKeeper(tool: string, args: readonly string[]): boolean {

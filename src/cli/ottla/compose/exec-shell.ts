@@ -14,6 +14,8 @@ import type { ComposeOptions } from './context.ts';
 
 export interface ShellOptions extends ComposeOptions {
   readonly workdir?: string;
+  /** True for `run`, whose container has the variables of today's file, and no node. */
+  readonly isNewContainer?: true;
 }
 
 interface Shell {
@@ -22,10 +24,17 @@ interface Shell {
   /** A command for the banner. */
   readonly example: string;
   readonly env: NodeJS.ProcessEnv;
+  /** The variables of the container. */
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 const KAFKA_HOMES = ['opt/kafka', 'opt/bitnami/kafka'];
 const STARTUP_FILE = '.shrc';
+/** The shell and the tools need this machine's values of these variables. */
+const HOST_VARIABLE =
+  /^(?:(?:CD|MAIL)?PATH|HOME|(?:OLD)?PWD|TMPDIR|IFS|ENV|TERM|LANG|E?UID|PPID|SHELL\w*|PS\d|KAFKA_HOME|(?:BASH|HIST|PROMPT_|LC_|XDG_|COMPOSE_|OTTLA_|ottla_)\w*)$/;
+/** The ottla commands that change other instances, or other nodes of the project. `stop` is handled separately. */
+const LIFECYCLE_COMMANDS = ['start', 'restart', 'purge', 'cluster', 'compose'];
 
 /** Quotes for any POSIX shell. */
 const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
@@ -52,16 +61,42 @@ function projectArguments({
 }
 
 function toolScript(name: string, { service, options }: Shell, cwd: string): string {
-  // Outside a container, these would stop every node of the user, or start one beside the project.
-  if (/-server-(?:start|stop)\b/.test(name))
-    return `#!/bin/sh\necho '${name}: this shell is no container. Leave it, and use ottla compose start or stop.' >&2\nexit 1\n`;
+  // Outside a container, this would start a node beside the project.
+  if (/-server-start\b/.test(name))
+    return `#!/bin/sh\necho '${name}: this shell is no container. Leave it, and use ottla compose start.' >&2\nexit 1\n`;
   const { program, args } = ottlaCommand();
-  const exec = [program, ...args, 'compose', ...projectArguments(options), 'exec'].map(shellQuote).join(' ');
+  const exec = [program, ...args, 'compose', ...projectArguments(options), options.isNewContainer ? 'run' : 'exec']
+    .map(shellQuote)
+    .join(' ');
   return `#!/bin/sh\ncd ${shellQuote(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${shellQuote(service)} ${name} "$@"\n`;
 }
 
-/** Absolute container paths are emulated only for `cd` and for the tools themselves. */
-function startupScript(tools: readonly string[], { service, options }: Shell): string {
+/** The `ottla` of the shell. `ottla stop` stops the service's node, which is the only one that a container would have. */
+function ottlaScript(commandNames: readonly string[]): string {
+  const { program, args } = ottlaCommand();
+  const ottla = [program, ...args].map(shellQuote).join(' ');
+  return `#!/bin/sh
+case $* in stop | 'stop --all' | 'stop -a') exec ${ottla} kafka-server-stop ;; esac
+for word; do
+  case $word in
+    stop | ${LIFECYCLE_COMMANDS.join(' | ')})
+      echo "ottla $word: this shell sees only the node of its service. Leave it to manage instances." >&2
+      exit 1 ;;
+    help | ${commandNames.join(' | ')}) break ;;
+  esac
+done
+exec ${ottla} "$@"
+`;
+}
+
+/**
+ * Absolute container paths are emulated only for `cd` and for the tools themselves. The container's variables are not
+ * exported, because their paths and options are not meant for this machine. `set -u` rejects those that only the image has.
+ */
+function startupScript(tools: readonly string[], { service, options, env, variables }: Shell): string {
+  const assignments = Object.entries(variables)
+    .filter(([name, value]) => /^[A-Za-z_]\w*$/.test(name) && !HOST_VARIABLE.test(name) && value !== env[name])
+    .map(([name, value]) => `unset ${name}; ${name}=${shellQuote(value)}\n`);
   const paths = [...KAFKA_HOMES.map((home) => `/${home}/bin`), '/usr/bin', '/bin'].flatMap((bin) =>
     tools.map((name) => `${bin}/${name}`),
   );
@@ -70,7 +105,7 @@ export KAFKA_HOME="$ottla_root/opt/kafka" PATH="$ottla_root/opt/kafka/bin:$PATH"
 unset ENV HISTFILE PROMPT_COMMAND
 PS1='[your machine, as ${service.replaceAll(/[^\w.-]/g, '?')}] \${PWD##*/} $ '
 cd() {
-  case $1 in
+  case \${1-} in
     /opt | /opt/*) [ -d "$ottla_root$1" ] && set -- "$ottla_root$1" ;;
   esac
   command cd "$@"
@@ -79,6 +114,7 @@ for tool in ${paths.join(' ')}; do
   if [ -n "$BASH" ]; then eval "$tool() { \${tool##*/} \\"\\$@\\"; }"; else alias "$tool=\${tool##*/}"; fi
 done 2>/dev/null
 command cd ${shellQuote(`.${posix.resolve('/', options.workdir ?? '')}`)}
+${assignments.join('')}set -u
 `;
 }
 
@@ -89,6 +125,7 @@ function filesOf(shell: Shell, { cwd, commands }: CommandContext): Map<string, s
     /^(?:producer|consumer)\./.test(name),
   );
   const files = new Map([[STARTUP_FILE, startupScript(tools, shell)]]);
+  files.set(`${KAFKA_HOMES[0]}/bin/ottla`, ottlaScript([...commands.loaders.keys()]));
   for (const home of KAFKA_HOMES) {
     for (const name of tools) files.set(`${home}/bin/${name}`, toolScript(name, shell, cwd));
     for (const name of configs) files.set(`${home}/config/${name}`, readTextFile(packagePath('config', name)));

@@ -4,14 +4,17 @@ import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
-import { commandsOf } from '../../../local/compose/shell/shell.ts';
+import { execScopeVariables } from '../../../local/compose/exec-scope.ts';
 import { ioWith } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
+import { collect } from '../../framework/options/values.ts';
 import type { ReadyJson } from '../cluster/print.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
 import {
   addressInContainer,
+  checkOwnBrokers,
+  clusterOfZooKeeper,
   firstBrokerIn,
   rewriteArgsForHost,
   splitOptions,
@@ -19,11 +22,12 @@ import {
 } from './exec-addresses.ts';
 import { credentialsOf } from './exec-credentials.ts';
 import type { ShellOptions } from './exec-shell.ts';
+import { toolOf } from './exec-tool.ts';
+import { containerVariables, environmentAtUp } from './exec-variables.ts';
 import { toHostAddress } from './project.ts';
 import { defineSubcommand } from './subcommand.ts';
 
-const IGNORED_OPTIONS =
-  '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user> | -e, --env <env>';
+const IGNORED_OPTIONS = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user>';
 
 interface ExecOptions extends ShellOptions {
   /**
@@ -31,10 +35,12 @@ interface ExecOptions extends ShellOptions {
    * opened, then run in this one.
    */
   readonly toolDirectory?: string;
+  readonly env?: readonly string[];
 }
 
 const execOptions = () => [
   option('-w, --workdir <dir>', 'First directory of a shell, such as /opt/kafka/bin'),
+  option('-e, --env <name=value>', 'Variable for a script or a shell; repeatable', collect),
   option('--tool-directory <dir>'),
 ];
 
@@ -67,7 +73,8 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
   examples: { 'ottla compose run init-kafka': 'Create the topics of a service again' },
   configure: (command) => command.passThroughOptions(),
   async run(context, [service = '', ...command], options) {
-    if (command.length > 0) return { exitCode: await runCommand(context, service, command, options) };
+    if (command.length > 0)
+      return { exitCode: await runCommand(context, service, command, { ...options, isNewContainer: true }) };
     return (await import('./start-project.ts')).up(context, [service], { detach: true, mustRun: true });
   },
 });
@@ -83,10 +90,14 @@ async function runCommand(
   options: ExecOptions,
 ): Promise<number> {
   const clusters = context.project.clusters();
-  nodesOf(context, [service]);
+  const [node] = nodesOf(context, [service]);
   const io = ioWith(context.io, { cwd: options.toolDirectory ?? context.io.cwd });
   const isShell = isInteractiveShell(command);
-  const tool = toolOf(command);
+  const container = context.file?.services.find(({ name }) => name === service);
+  const environment =
+    container && (options.isNewContainer ? container.environment : environmentAtUp(container, clusters));
+  const variables = containerVariables(environment, options.env ?? [], io.env);
+  const tool = toolOf(command, variables, service);
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   // A piped script is written for a container, and must not run on this machine.
   if (tool === undefined && !(isShell && io.terminal.stdin && io.terminal.stdout)) {
@@ -105,7 +116,14 @@ async function runCommand(
   const argv = splitOptions(tool?.args ?? []);
   const address = firstBrokerIn(argv);
   const target = address === undefined ? undefined : toHostAddress(address, clusters, service);
-  const { cluster } = target ?? local ?? running;
+  const needsBootstrap = tool !== undefined && address === undefined && usesZooKeeper(tool.name, argv);
+  const ofZooKeeper = needsBootstrap ? clusterOfZooKeeper(argv, context, service) : undefined;
+  const { cluster } = target ?? ofZooKeeper ?? local ?? running;
+  const own =
+    ofZooKeeper === undefined || ofZooKeeper.cluster.layout.directory === local?.cluster.layout.directory
+      ? local
+      : undefined;
+  if (!container?.isOnHostNetwork) checkOwnBrokers(argv, context, service);
   const credentials = credentialsOf(argv, {
     context: { ...context, io },
     service,
@@ -113,14 +131,24 @@ async function runCommand(
     isExposed: target?.isExposed ?? true,
   });
   const brokers = credentials.usesOwnConfig
-    ? (local?.address ?? cluster.bootstrapServers)
-    : (local?.internal ?? launcherServers(cluster.spec));
-  const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: brokers, OTTLA_COMMAND_CONFIG: credentials.commandConfig };
+    ? (own?.address ?? cluster.bootstrapServers)
+    : (own?.internal ?? launcherServers(cluster.spec));
+  const dataDir = options.isNewContainer ? undefined : node?.projectCluster.cluster.layout.dataDir(node.id);
+  const env = {
+    ...io.env,
+    ...execScopeVariables(dataDir),
+    OTTLA_BOOTSTRAP_SERVERS: brokers,
+    OTTLA_COMMAND_CONFIG: credentials.commandConfig,
+  };
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-  if (tool === undefined) return (await import('./exec-shell.ts')).openShell({ service, options, example, env }, io);
+  if (tool === undefined)
+    return (await import('./exec-shell.ts')).openShell(
+      { service, options, example, env, variables: variables.values },
+      io,
+    );
   const { program, args: baseArgs } = ottlaCommand();
   // ottla runs no ZooKeeper, so a command that only has a ZooKeeper address also gets --bootstrap-server.
-  const bootstrapArgs = address === undefined && usesZooKeeper(tool.name, argv) ? ['--bootstrap-server', brokers] : [];
+  const bootstrapArgs = needsBootstrap ? ['--bootstrap-server', brokers] : [];
   const args = [...baseArgs, ...bootstrapArgs, tool.name, ...rewriteArgsForHost(credentials, context, service)];
   const child = startCommand(program, args, { cwd: io.cwd, env });
   const release = io.onInterrupt((signal) => child.forward(signal, io.terminal.stdin), 'the command to end');
@@ -135,12 +163,4 @@ function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {
 function redirectsInput([name = '', ...args]: readonly string[]): boolean {
   const unquoted = args.join(' ').replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\|\|/gs, '');
   return isInteractiveShell([name]) && /<|\|.*console-producer/s.test(unquoted);
-}
-
-function toolOf(argv: readonly string[]): { name: string; args: readonly string[] } | undefined {
-  const [[program = '', ...args] = [], ...others] = commandsOf(argv, {});
-  const name = basename(program).replace(/\.(?:sh|bat)$/, '');
-  return others.length === 0 && /^(?:(?:kafka|connect)-[a-z\d-]+|zookeeper-shell)$/.test(name)
-    ? { name, args }
-    : undefined;
 }

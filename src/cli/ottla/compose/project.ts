@@ -3,27 +3,23 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
-import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
-import type { LifecycleContext } from '../../../instances/context.ts';
-import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
-import { stopInstance } from '../../../instances/lifecycle/stop.ts';
-import { instanceIn } from '../../../instances/registry.ts';
 import { Cluster, type ClusterEnvironment } from '../../../local/cluster/cluster.ts';
 import { ClusterError, ClusterLayout, requireDefaultDirectory } from '../../../local/cluster/layout.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
+import type { KeepsData, StoredLocation } from '../../../local/compose/container/data-location.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from '../../../local/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { environmentDigest } from './exec-variables.ts';
 import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-projects.ts';
 
 /** Compose metadata of a cluster, stored in compose.json in its directory. */
-export interface ComposeMetadata {
+export interface ComposeMetadata extends StoredLocation {
   /**
-   * True when the data is in a volume and survives `down`; `always` when it also survives `down -v`. This field must
-   * come first: the start of the file identifies it as ottla's.
+   * What `dataLocation` means for `down`, or the guess of a release up to 0.7.0. This field must come first: the start
+   * of the file identifies it as ottla's.
    */
-  readonly keepsData: boolean | 'always';
+  readonly keepsData: KeepsData;
   /** The name of each service, by node ID. */
   readonly serviceNames: Readonly<Record<string, string>>;
   /** The project's name and directory (`folder`). Version 0.1.0 stored `services` instead. */
@@ -39,6 +35,8 @@ export interface ComposeMetadata {
   readonly users?: readonly ComposeUser[];
   /** True when the node IDs and roles in a mounted server.properties apply. Not written up to version 0.2.0. */
   readonly hasMountedQuorum?: boolean;
+  /** A digest of each service's variables at the last `up`. Not written up to version 0.7.0. */
+  readonly environmentDigests?: Readonly<Record<string, string>>;
 }
 
 /** The name of a user, with the compose file and the service that create it. */
@@ -78,11 +76,13 @@ export function findClusters(
     const cluster = Cluster.open(directory, environment);
     const serviceNames = new Map(Object.entries(metadata.serviceNames).map(([id, service]) => [Number(id), service]));
     const joinableQuorumKeys = cluster.runningIds().length > 0 ? (metadata.quorum ?? []) : [];
-    const { keepsData, hasMountedQuorum = false } = metadata;
+    const { keepsData, dataLocation, hasMountedQuorum = false } = metadata;
     const existing = {
       spec: cluster.spec,
       serviceNames,
       keepsData,
+      dataLocation,
+      storedAtMs: nodeFileSystem.modifiedMs(layout.composeStatePath),
       joinableQuorumKeys,
       ignoresMountedQuorum: !hasMountedQuorum,
     };
@@ -164,7 +164,8 @@ export class ComposeProject {
 
   /** Saves a new or changed cluster. Throws ClusterError when the directory contains other files. */
   write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
-    const { spec, serviceNames, keepsData } = planned;
+    const { spec, serviceNames, keepsData, dataLocation } = planned;
+    const digests = (this.#file?.allServices ?? []).map((service) => [service.name, environmentDigest(service)]);
     const directory = planned.existing?.directory ?? this.#freeDirectory(planned);
     const layout = new ClusterLayout(directory, nodeFileSystem);
     if (nodeFileSystem.exists(layout.composeStatePath) && !layout.hasComposeState()) {
@@ -174,6 +175,7 @@ export class ComposeProject {
     const previous = planned.existing?.metadata;
     const metadata: ComposeMetadata = {
       keepsData,
+      dataLocation,
       project: this.name,
       ...(this.#file === undefined ? {} : { folder: this.#file.directory }),
       serviceNames: Object.fromEntries(serviceNames),
@@ -183,49 +185,21 @@ export class ComposeProject {
       addresses: { ...previous?.addresses, ...planned.addresses },
       users: previous?.users ?? [],
       hasMountedQuorum: previous === undefined || previous.hasMountedQuorum === true,
+      environmentDigests: { ...previous?.environmentDigests, ...Object.fromEntries(digests) },
     };
     writeComposeMetadata(cluster, metadata);
-    return { directory, cluster, metadata, spec, serviceNames, keepsData, joinableQuorumKeys: [] };
+    return { directory, cluster, metadata, spec, serviceNames, keepsData, dataLocation, joinableQuorumKeys: [] };
   }
 
+  /** Never the directory of another cluster, because a failed first start removes it. */
   #freeDirectory({ serviceNames }: PlannedCluster): string {
-    if (!new ClusterLayout(this.#baseDir, nodeFileSystem).exists()) return this.#baseDir;
-    return `${this.#baseDir}.${[...serviceNames.values()][0]}`;
+    const isFree = (directory: string): boolean => !new ClusterLayout(directory, nodeFileSystem).exists();
+    if (isFree(this.#baseDir)) return this.#baseDir;
+    const named = `${this.#baseDir}.${[...serviceNames.values()][0]}`;
+    let directory = named;
+    for (let suffix = 2; !isFree(directory); suffix++) directory = `${named}.${suffix}`;
+    return directory;
   }
-}
-
-/** Stops clusters and removes the data that is not in a volume. Returns a summary message. */
-export async function removeClusters(
-  clusters: readonly ProjectCluster[],
-  removesVolumes: boolean,
-  context: LifecycleContext,
-  retainedDataLabel = 'data of volumes',
-): Promise<string> {
-  const retainedDirs: string[] = [];
-  const retainedFileNotes: (string | undefined)[] = [];
-  for (const { metadata, directory } of clusters) {
-    await stopInstance(instanceIn(directory, context.env), context);
-    if (metadata.keepsData === 'always' || (metadata.keepsData && !removesVolumes)) retainedDirs.push(directory);
-    else
-      retainedFileNotes.push(
-        remainingFilesMessage(
-          directory,
-          [...(await purgeInstance(instanceIn(directory, context.env), context)).values()].flat(),
-        ),
-      );
-  }
-  // Docker never deletes bind mounts and external volumes, not even with `down -v`.
-  const reason = hintText`, because the file keeps it outside of its own volumes; to delete it: [[ottla cluster purge --data-dir DIR]]`;
-  const retainedText =
-    retainedDirs.length > 0 &&
-    `${retainedDataLabel} stays in ${retainedDirs.join(', ')}${removesVolumes ? reason : ''}`;
-  return [
-    retainedDirs.length === clusters.length ? 'stopped' : 'stopped, data removed',
-    retainedText,
-    ...retainedFileNotes,
-  ]
-    .filter(Boolean)
-    .join('; ');
 }
 
 /** The address of a broker on this machine. */

@@ -48,7 +48,8 @@ import {
 } from './context.ts';
 import { applyGrants, existingUserChanges } from './grants.ts';
 import { logsOf, startedLines } from './print.ts';
-import { type ProjectCluster, removeClusters } from './project.ts';
+import type { ProjectCluster } from './project.ts';
+import { removeClusters } from './remove-clusters.ts';
 import { createMissingTopics } from './topics.ts';
 
 export interface UpOptions extends StartFlags {
@@ -197,7 +198,8 @@ async function startAll(
     throw new ClusterError(`no service of the file is a Kafka broker to start: ${serviceLabels.join(', ')}`);
   }
   printNotes(io, ...legacyDataNotes(context, plan.clusters));
-  await removeClusters(orphans, false, context.lifecycle);
+  const removal = await removeClusters(orphans, false, context);
+  if (removal.hasRetainedData) printNotes(io, `orphans ${removal.message}`);
   const started: StartedCluster[] = [];
   const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
     existingUserChanges(projectCluster, plan, fullFile, project.clusters());

@@ -12,6 +12,8 @@ import { waitForTopics } from '../../../local/cluster/readiness.ts';
 import type { DeclaredConfigs, DeclaredTopic } from '../../../local/compose/planning/topics.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
+const RETENTION_CONFIG = /^(?:retention\.(?:ms|bytes)|cleanup\.policy)$/;
+
 export interface TopicResults {
   readonly created: string[];
   readonly problems: string[];
@@ -25,11 +27,21 @@ export async function createMissingTopics(
 ): Promise<TopicResults> {
   const results: TopicResults = { created: [], problems: [] };
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
-  const clusterOf = ({ bootstrapServer }: DeclaredTopic | DeclaredConfigs): Cluster | undefined =>
-    (toHostAddress(bootstrapServer, running) ?? running[0])?.cluster;
+  const clusterOf = (requested: DeclaredTopic | DeclaredConfigs): Cluster | undefined => {
+    const named = toHostAddress(requested.bootstrapServer, clusters)?.cluster;
+    if (named !== undefined) return running.some(({ cluster }) => cluster === named) ? named : undefined;
+    // The first of several clusters is only a guess, which must not shorten the retention of an existing topic.
+    const mayDelete =
+      'topic' in requested && Object.keys(requested.configs).some((name) => RETENTION_CONFIG.test(name));
+    return mayDelete && clusters.length > 1 ? undefined : running[0]?.cluster;
+  };
   if (running.length === 0) {
     results.problems.push(...topics.map(({ name }) => `topic ${name} was not created: no broker is running`));
     return results;
+  }
+  for (const requested of [...topics, ...configs].filter((each) => clusterOf(each) === undefined)) {
+    const action = 'topic' in requested ? `${requested.topic} was not changed` : `${requested.name} was not created`;
+    results.problems.push(`topic ${action}: ${requested.bootstrapServer} names no running broker of the project`);
   }
   for (const targetCluster of new Set([...topics, ...configs].map(clusterOf))) {
     if (targetCluster === undefined) continue;

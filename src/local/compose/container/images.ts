@@ -52,18 +52,3 @@ export function nodeIdOf(service: ComposeService, properties: ReadonlyMap<string
 export function clusterIdVariable({ environment }: ComposeService): string | undefined {
   return environment['CLUSTER_ID'] ?? environment['KAFKA_KRAFT_CLUSTER_ID'] ?? environment['KAFKA_CLUSTER_ID'];
 }
-
-/** Directories of the images that hold secrets, settings and programs, but no records. */
-const NON_DATA_PATH =
-  /^\/(?:etc|usr|var\/run|run|docker-entrypoint[^/]*)(?:\/|$)|\/(?:secrets?|certs?|certificates|ssl|tls|keytabs?|config|conf|scripts?|plugins?|libs|jars?|logs)(?:\/|$)/;
-
-/**
- * Tells whether the data of a broker stays after `down`. True when a volume holds its records, and not a script, secrets or
- * Docker's socket; 'always' when `down -v` does not delete them either.
- */
-export function keepsData(service: ComposeService): boolean | 'always' {
-  const mounts = service.mounts.filter(
-    ({ target, isReadOnly }) => !isReadOnly && !/\.\w+$/.test(target) && !NON_DATA_PATH.test(target),
-  );
-  return mounts.some(({ isExternal }) => isExternal) ? 'always' : mounts.length > 0;
-}

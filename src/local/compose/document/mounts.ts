@@ -1,6 +1,6 @@
 /** The `volumes` of a service. */
 import { isAbsolute, join, posix, resolve } from 'node:path';
-import { booleanOf, isMap, textOf } from './yaml-values.ts';
+import { booleanOf, isMap, mapOf, textOf } from './yaml-values.ts';
 
 /** A directory, file or volume that is mounted at `target` in the container. */
 export interface VolumeMount {
@@ -38,12 +38,15 @@ export function isVolumeName(source: string): boolean {
 /** Reads `[source:]target[:mode]`, or a map with `target`. `volumes` are those of the whole file. */
 export function mountOf(volume: unknown, volumes: unknown = {}): VolumeMount {
   const { source, target, mode, isPath } = partsOf(volume);
-  const declared = isMap(volumes) ? volumes[source] : undefined;
+  const { external, driver_opts: driverOptions } = mapOf(mapOf(volumes)[source]);
+  // Removing a volume that stands for a host directory or a network share leaves the files there.
+  const { device, type } = mapOf(driverOptions);
+  const isOnDevice = textOf(device) !== '' && type !== 'tmpfs';
   return {
     source,
     target: posix.normalize(target).replace(/(?<=.)\/$/, ''),
     isReadOnly: mode.split(',').includes('ro'),
-    isExternal: isPath || (isMap(declared) && (isMap(declared['external']) || booleanOf(declared['external']))),
+    isExternal: isPath || isOnDevice || isMap(external) || booleanOf(external),
   };
 }
 
@@ -60,15 +63,25 @@ export function withAbsoluteSource(volume: unknown, directory: string, home: str
   return { type: 'bind', source: absolute, target, ...(mode.split(',').includes('ro') ? { read_only: true } : {}) };
 }
 
+/** True for a directory itself and for everything below it. Both are normalized container paths. */
+export function isWithin(path: string, directory: string): boolean {
+  return path === directory || path.startsWith(directory === '/' ? directory : `${directory}/`);
+}
+
+/** The mount through which a container sees a normalized path. */
+export function innermostMount(mounts: readonly VolumeMount[], path: string): VolumeMount | undefined {
+  return mounts
+    .filter(({ target }) => isWithin(path, target))
+    .sort((one, other) => other.target.length - one.target.length)[0];
+}
+
 /** The host path of a container path; undefined when no directory or file is mounted there. */
 export function hostPathOf(
   { mounts }: { readonly mounts: readonly VolumeMount[] },
   containerPath: string,
 ): string | undefined {
   const path = posix.normalize(containerPath);
-  const [mount] = mounts
-    .filter(({ target }) => path === target || path.startsWith(target === '/' ? target : `${target}/`))
-    .sort((one, other) => other.target.length - one.target.length);
+  const mount = innermostMount(mounts, path);
   if (mount === undefined || !isAbsolute(mount.source)) return undefined;
   return join(mount.source, path.slice(mount.target.length));
 }

@@ -9,7 +9,7 @@ import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } f
 import { makeNode } from '../../cluster/spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../container/image-variables.ts';
-import { clusterIdVariable, keepsData, nodeIdOf } from '../container/images.ts';
+import { clusterIdVariable, nodeIdOf } from '../container/images.ts';
 import { authorizerOf, hasSecurity, SECURITY_PROPERTY } from '../container/security.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ServicePorts } from './listeners.ts';
@@ -40,7 +40,7 @@ export async function planCluster<F extends ExistingCluster>(
   existing: F | undefined,
   ports: PortAllocator,
   random: Random,
-): Promise<Omit<PlannedCluster<F>, 'quorum' | 'zooKeeper'>> {
+): Promise<Omit<PlannedCluster<F>, 'quorum' | 'zooKeeper' | 'dataLocation' | 'keepsData'>> {
   // Nodes from another file of the project stay unchanged.
   const otherFileNodes = (existing?.spec.nodes ?? []).filter(
     ({ id }) => !servicesOfFile.has(existing?.serviceNames.get(id) ?? ''),
@@ -94,10 +94,6 @@ export async function planCluster<F extends ExistingCluster>(
     existing?.spec.clusterId ??
     kafkaServices.map(clusterIdOf).find((found) => found !== undefined) ??
     randomUuid(random);
-  const persistence = [
-    ...kafkaServices.map(({ service }) => keepsData(service)),
-    otherFileNodes.length > 0 && existing?.keepsData,
-  ];
   const brokerCount = nodes.filter((node) => node.port !== undefined).length;
   return {
     existing,
@@ -113,7 +109,6 @@ export async function planCluster<F extends ExistingCluster>(
     },
     serviceNames,
     addresses,
-    keepsData: persistence.includes('always') ? 'always' : persistence.includes(true),
   };
 }
 

@@ -4,6 +4,16 @@ import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
 import { Container } from '../container/container.ts';
+import {
+  type DataLocation,
+  dataLocationOf,
+  keepsDataIn,
+  locationAfterChange,
+  mostDurable,
+  type StoredCluster,
+  type StoredLocation,
+  storedLocationOf,
+} from '../container/data-location.ts';
 import { propertiesOf } from '../container/image-variables.ts';
 import { MountedFiles } from '../container/mounted-files.ts';
 import { scramUsersOfImage } from '../container/sasl.ts';
@@ -39,12 +49,8 @@ export interface ServiceAddress {
 }
 
 /** A cluster that the project already has. */
-export interface ExistingCluster {
+export interface ExistingCluster extends StoredCluster {
   readonly spec: ClusterSpec;
-  /** The service names by node id. */
-  readonly serviceNames: ReadonlyMap<number, string>;
-  /** True when a broker keeps its data in a volume; 'always' when `down -v` does not delete it. */
-  readonly keepsData: boolean | 'always';
   /** The keys of the quorum while the cluster runs; brokers of other files may then join it. Empty when it does not run. */
   readonly joinableQuorumKeys: readonly string[];
   /** True for data of the releases up to 0.2.0, which formed clusters without looking into a mounted server.properties. */
@@ -52,7 +58,7 @@ export interface ExistingCluster {
 }
 
 /** A cluster that is made of brokers of the file. */
-export interface PlannedCluster<F extends ExistingCluster = ExistingCluster> {
+export interface PlannedCluster<F extends ExistingCluster = ExistingCluster> extends StoredLocation {
   /** The earlier cluster that this one continues. */
   readonly existing: F | undefined;
   readonly spec: ClusterSpec;
@@ -62,8 +68,8 @@ export interface PlannedCluster<F extends ExistingCluster = ExistingCluster> {
   readonly zooKeeper: readonly string[];
   /** The addresses by service name. */
   readonly addresses: Readonly<Record<string, ServiceAddress>>;
-  /** True when a broker keeps its data in a volume: `down` then keeps the cluster. 'always': so does `down -v`. */
-  readonly keepsData: boolean | 'always';
+  /** The most durable location among the nodes, because `down` keeps or deletes a cluster as a whole. */
+  readonly dataLocation: DataLocation;
 }
 
 /** The result of reading a compose file. */
@@ -138,6 +144,21 @@ async function readKafkaServices(
   return kafkaServices;
 }
 
+function clusterLocationOf(
+  brokers: readonly ComposeService[],
+  existing: ExistingCluster | undefined,
+  file: ComposeFile,
+  fileSystem: FileSystem,
+): DataLocation {
+  const locations = brokers.map((service) => dataLocationOf(service, fileSystem));
+  if (existing === undefined) return mostDurable(locations);
+  const before = storedLocationOf(existing, file, fileSystem);
+  const names = file.allServices.map(({ name }) => name);
+  const isShared = [...existing.serviceNames.values()].some((name) => !names.includes(name));
+  // This file says nothing about the nodes of another file.
+  return mostDurable([...locations, isShared ? before : locationAfterChange(before)]);
+}
+
 /**
  * Plans the clusters for the Kafka services of a compose file. Nothing is changed yet. Throws ClusterError when a
  * published port is in use, when the controllers differ from the earlier ones, or when a broker cannot be configured as
@@ -186,7 +207,15 @@ export async function planCompose<F extends ExistingCluster>(
     const hostNames = file.allServices.flatMap((service) => service.hostNames);
     const allowedHosts = [...new Set([...((isShared && existing?.spec.allowedHosts) || []), ...hostNames])];
     const zooKeeper = publishedZooKeeper(group, file.allServices, settingsOf);
-    clusters.push({ ...planned, quorum, zooKeeper, spec: { ...planned.spec, allowedHosts } });
+    const dataLocation = clusterLocationOf(group, existing, file, context.fileSystem);
+    clusters.push({
+      ...planned,
+      quorum,
+      zooKeeper,
+      dataLocation,
+      keepsData: keepsDataIn(dataLocation),
+      spec: { ...planned.spec, allowedHosts },
+    });
   }
   const served: PlannedCluster<F>[] = [];
   const containerContext = {

@@ -74,7 +74,7 @@ export function effectsOfCommand(
   { name, command, environment }: ComposeService,
   readScript: ReadScript,
 ): CommandEffects {
-  const commands = commandsOf(command, environment, readScript).map((args) => ({
+  const commands = commandsOf(command, environment, { readScript }).map((args) => ({
     args,
     topics: topicOf(args),
     configs: configsOf(args),

@@ -22,6 +22,10 @@ export interface ComposeService {
   readonly hostNames: readonly string[];
   /** The `volumes`, also those of `volumes_from`, and the files of `secrets` and `configs`. */
   readonly mounts: readonly VolumeMount[];
+  /** The paths of `tmpfs`, and of the `volumes` of that type. */
+  readonly tmpfsPaths?: readonly string[];
+  /** True when `volumes_from` names a container outside the file. */
+  readonly hasUnknownMounts?: boolean;
   /** The service runs only when one of these profiles is active; without profiles it always runs. */
   readonly profiles: readonly string[];
   /** The words of `entrypoint` and `command`; empty when the image decides. */
@@ -66,6 +70,7 @@ export class ServiceReader {
   read(): ComposeService {
     const service = this.#service;
     const command = [...wordsOf(service['entrypoint']), ...wordsOf(service['command'])];
+    const { volumes, hasUnknownMounts } = this.#volumes();
     return {
       name: this.#name,
       image: textOf(service['image']),
@@ -73,7 +78,9 @@ export class ServiceReader {
       ports: this.#ports(),
       isOnHostNetwork: service['network_mode'] === 'host',
       hostNames: this.#hostNames(),
-      mounts: [...this.#volumes(), ...this.#files('secrets', '/run/secrets'), ...this.#files('configs', '/')],
+      mounts: [...volumes, ...this.#files('secrets', '/run/secrets'), ...this.#files('configs', '/')],
+      tmpfsPaths: this.#tmpfsPaths(),
+      hasUnknownMounts,
       profiles: itemsOf(service['profiles']).map(textOf),
       command,
       dependsOn: dependenciesOf(service),
@@ -103,18 +110,39 @@ export class ServiceReader {
     return [...new Set([this.#name, container, hostname, ...aliases].map(textOf).filter((name) => name !== ''))];
   }
 
-  #volumes(): VolumeMount[] {
+  #volumes(): { volumes: VolumeMount[]; hasUnknownMounts: boolean } {
     const services = mapOf(this.#document['services']);
     const byTarget = new Map<string, VolumeMount>();
-    const sourceServices = itemsOf(this.#service['volumes_from']).map((item) => textOf(item).split(':'));
-    for (const [sourceService = '', mode] of [...sourceServices, [this.#name]]) {
-      for (const volume of itemsOf(mapOf(services[sourceService])['volumes'])) {
+    const visited = new Set<string>();
+    let hasUnknownMounts = false;
+    // A service also passes on the volumes that it takes from others.
+    const add = (name: string, isReadOnly: boolean): void => {
+      if (visited.has(name)) return;
+      visited.add(name);
+      this.#context.countValues(1, `the volumes of ${this.#name}`);
+      const service = mapOf(services[name]);
+      for (const item of itemsOf(service['volumes_from'])) {
+        const [source = '', ...rest] = textOf(item).split(':');
+        const isSourceReadOnly = isReadOnly || rest.at(-1) === 'ro';
+        if (source in services) add(source, isSourceReadOnly);
+        else hasUnknownMounts ||= !isSourceReadOnly;
+      }
+      for (const volume of itemsOf(service['volumes'])) {
         this.#context.countValues(1, `the volumes of ${this.#name}`);
         const mount = mountOf(volume, this.#document['volumes']);
-        byTarget.set(mount.target, mode === 'ro' ? { ...mount, isReadOnly: true } : mount);
+        byTarget.set(mount.target, isReadOnly ? { ...mount, isReadOnly } : mount);
       }
-    }
-    return [...byTarget.values()];
+    };
+    add(this.#name, false);
+    return { volumes: [...byTarget.values()], hasUnknownMounts };
+  }
+
+  #tmpfsPaths(): string[] {
+    const { tmpfs, volumes } = this.#service;
+    return [
+      ...itemsOf(tmpfs).map((item) => textOf(item).replace(/:.*/s, '')),
+      ...itemsOf(volumes).flatMap((volume) => (mapOf(volume)['type'] === 'tmpfs' ? mountOf(volume).target : [])),
+    ].flatMap((path) => (path.startsWith('/') ? posix.resolve(path) : []));
   }
 
   /** The mounts of `secrets` or `configs`. A relative target starts at `directory`. */

@@ -5,11 +5,26 @@
  */
 import { BUILTINS } from './builtins.ts';
 import { type Command, type Commands, type InputRedirect, parseScript, wordsOf } from './syntax.ts';
-import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './words.ts';
+import {
+  expandText,
+  expandWord,
+  type Scope,
+  separatorOf,
+  splitFields,
+  UNKNOWN,
+  unknownValueOf,
+  withoutQuotes,
+} from './words.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 /** Returns the content of a file in the container; undefined when it cannot be read. */
 export type ReadScript = (path: string) => string | undefined;
+
+interface ShellOptions {
+  readonly readScript?: ReadScript | undefined;
+  /** True when a variable that is not set is unknown, and not empty. The image may set it. */
+  readonly isStrict?: boolean;
+}
 
 /** Limits for scripts that never end. */
 const MAX_COMMANDS = 10_000;
@@ -27,12 +42,8 @@ export function splitWords(text: string): string[] {
  * Returns the commands that a command line runs, as lists of words. For `sh -c '...'` and for scripts, these are the commands
  * inside. Words may contain {@link UNKNOWN}.
  */
-export function commandsOf(
-  words: readonly string[],
-  variables: Variables,
-  readScript: ReadScript = () => undefined,
-): string[][] {
-  const interpreter = new ShellInterpreter(variables, readScript);
+export function commandsOf(words: readonly string[], variables: Variables, options: ShellOptions = {}): string[][] {
+  const interpreter = new ShellInterpreter(variables, options);
   interpreter.run(words, new InputLines(UNKNOWN));
   return interpreter.commands;
 }
@@ -65,22 +76,30 @@ class ShellInterpreter implements Scope {
   readonly #variables: Map<string, readonly string[]>;
   readonly #functions = new Map<string, Command>();
   readonly #readScript: ReadScript;
+  readonly #isStrict: boolean;
   #arguments: readonly string[] = [];
   /** The result of the last `read`; undefined at the end of its input. */
   #lastLine: string | undefined;
   #commandCount = 0;
   #depth = 0;
 
-  constructor(variables: Variables, readScript: ReadScript) {
+  constructor(variables: Variables, { readScript = () => undefined, isStrict = false }: ShellOptions) {
     this.#variables = new Map(Object.entries(variables).map(([name, value]) => [name, [value ?? '']]));
     this.#readScript = readScript;
+    this.#isStrict = isStrict;
   }
 
   valuesOf(name: string): readonly string[] {
     if (name === '@' || name === '*') return this.#arguments;
     if (name === '#') return [String(this.#arguments.length)];
     if (/^[1-9]$/.test(name)) return this.#arguments.slice(Number(name) - 1, Number(name));
-    return /^[A-Za-z_]/.test(name) ? (this.#variables.get(name) ?? []) : [UNKNOWN];
+    return this.#variables.get(name) ?? (/^[A-Za-z_]/.test(name) ? [] : [UNKNOWN]);
+  }
+
+  requiredValuesOf(name: string): readonly string[] {
+    const values = this.valuesOf(name);
+    const isUnset = values.length === 0 && /^\w/.test(name) && !this.#variables.has(name);
+    return this.#isStrict && isUnset ? [unknownValueOf(name)] : values;
   }
 
   outputOf(script: string): string {
@@ -95,6 +114,11 @@ class ShellInterpreter implements Scope {
     if (body !== undefined) return this.#withArguments(args, () => this.#runOne(body, input));
     const shell = words.findIndex((word) => SHELL.test(word));
     if (shell === 0 || (shell > 0 && words.some((word, i) => i > shell && isCommandOption(word)))) {
+      // As in `env NAME=value sh -c '...'`.
+      for (const word of words.slice(0, shell)) {
+        const [, variable, value = ''] = /^(\w+)=(.*)$/s.exec(word) ?? [];
+        if (variable !== undefined) this.#variables.set(variable, [value]);
+      }
       return this.#runShell(words.slice(shell + 1), input);
     }
     const script = words.findIndex(
@@ -125,8 +149,14 @@ class ShellInterpreter implements Scope {
   // The words after `sh`: `-c 'commands'`, or a script and its arguments.
   #runShell(words: readonly string[], input: InputLines): string {
     const option = words.findIndex(isCommandOption);
-    if (option >= 0) return this.#runAll(parseScript(words.slice(option + 1).join(' ')), input);
-    return this.#runScript(words.slice(words.findIndex((word) => !word.startsWith('-'))));
+    if (option < 0) return this.#runScript(words.slice(words.findIndex((word) => !word.startsWith('-'))));
+    const [script = '', name, ...args] = words.slice(option + 1);
+    // Compose files often leave the script unquoted, so its words are joined unless they are meant as arguments.
+    const takesArguments = /\$\{?[\d@*]/.test(script) || (this.#isStrict && /\s/.test(script));
+    if (name === undefined || !takesArguments)
+      return this.#runAll(parseScript(words.slice(option + 1).join(' ')), input);
+    this.#variables.set('0', [name]);
+    return this.#withArguments(args, () => this.#runAll(parseScript(script), input));
   }
 
   #runScript([path = '', ...args]: readonly string[]): string {
@@ -223,7 +253,11 @@ class ShellInterpreter implements Scope {
       input,
     );
     // `NAME=value command` sets the variable only for this command.
-    for (const name of assigned) this.#variables.set(name, before.get(name) ?? []);
+    for (const name of assigned) {
+      const values = before.get(name);
+      if (values === undefined) this.#variables.delete(name);
+      else this.#variables.set(name, values);
+    }
     return output;
   }
 

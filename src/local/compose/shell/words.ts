@@ -4,10 +4,21 @@ import { skipWordPart } from './syntax.ts';
 /** Stands for everything that is known only when a script runs, such as the output of most programs. */
 export const UNKNOWN = '\uFFFF';
 
+/** An {@link UNKNOWN} that names the variable for which it stands. */
+export function unknownValueOf(name: string): string {
+  return `${UNKNOWN}${name}${UNKNOWN}`;
+}
+
+export function unknownVariablesIn(text: string): string[] {
+  return [...text.matchAll(/\uFFFF(\w+)\uFFFF/g)].map(([, name = '']) => name);
+}
+
 /** The variables and commands that words refer to. */
 export interface Scope {
   /** Returns the values of a variable; an array has several, an unset variable has none. */
   valuesOf(name: string): readonly string[];
+  /** Like `valuesOf`, for an expansion without a default. */
+  requiredValuesOf(name: string): readonly string[];
   /** Returns the output of the commands in `$(...)`. */
   outputOf(script: string): string;
 }
@@ -139,12 +150,12 @@ function valuesOf(part: string, scope: Scope): readonly string[] {
   if (part.startsWith('$((')) return [arithmetic(part.slice(3, -2), scope)];
   if (part.startsWith('$(')) return [scope.outputOf(part.slice(2, -1)).replace(/(?<!\n)\n+$/, '')];
   if (part.startsWith('`')) return [scope.outputOf(part.slice(1, -1)).replace(/(?<!\n)\n+$/, '')];
-  return part.startsWith('${') ? expandParameter(part.slice(2, -1), scope) : scope.valuesOf(part.slice(1));
+  return part.startsWith('${') ? expandParameter(part.slice(2, -1), scope) : scope.requiredValuesOf(part.slice(1));
 }
 
 /** Evaluates sums such as `i + 1`; everything else is {@link UNKNOWN}. */
 function arithmetic(text: string, scope: Scope): string {
-  const plain = text.replaceAll(/\$?([A-Za-z_]\w*)/g, (_, name: string) => scope.valuesOf(name)[0] ?? '0');
+  const plain = text.replaceAll(/\$?([A-Za-z_]\w*)/g, (_, name: string) => scope.requiredValuesOf(name)[0] ?? '0');
   const [, left, operator, right] = /^\s*(-?\d+)\s*(?:([-+*])\s*(\d+)\s*)?$/.exec(plain) ?? [];
   if (left === undefined) return UNKNOWN;
   const [a, b] = [Number(left), Number(right ?? 0)];
@@ -155,14 +166,17 @@ function arithmetic(text: string, scope: Scope): string {
 function expandParameter(text: string, scope: Scope): readonly string[] {
   const match = /^(?<length>#?)(?<name>\w+|[@*#])(?:\[(?<index>[^\]]*)\])?(?<rest>.*)$/s.exec(text);
   const { length = '', name = '', index, rest = '' } = match?.groups ?? {};
-  const all = scope.valuesOf(name);
+  const all = /^:?[-=+]/.test(rest) ? scope.valuesOf(name) : scope.requiredValuesOf(name);
+  if (all.some((value) => unknownVariablesIn(value).length > 0)) return all;
   const values = index !== undefined && /^\d+$/.test(index) ? all.slice(Number(index), Number(index) + 1) : all;
   if (length !== '') return [String(index === undefined ? (all[0] ?? '').length : all.length)];
   const [, fallback] = /^:?[-=](.*)$/s.exec(rest) ?? [];
   if (fallback !== undefined) return values.join('') === '' ? expandWord(`"${fallback}"`, scope) : values;
   const [, alternate] = /^:?\+(.*)$/s.exec(rest) ?? [];
   if (alternate !== undefined) return values.join('') === '' ? [] : expandWord(`"${alternate}"`, scope);
-  return rest === '' || rest.startsWith(':?') ? values : values.map((value) => applyModifier(value, rest));
+  // The shell would end with an error.
+  if (rest.startsWith(':?')) return values.join('') === '' ? [unknownValueOf(name)] : values;
+  return rest === '' ? values : values.map((value) => applyModifier(value, rest));
 }
 
 /** Applies `%pattern`, `#pattern`, `/pattern/text`, `,,` or `^^` to a value. */

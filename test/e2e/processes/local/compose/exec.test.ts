@@ -74,7 +74,7 @@ test.skipIf(!HAS_PTY)("the steps of a tutorial work in the shell, which keeps th
     'seq 41 42 > numbers',
     'bin/kafka-console-producer.sh --broker-list localhost:9092 --topic second --producer.config config/producer.properties < numbers',
     '/opt/kafka/bin/kafka-get-offsets.sh --bootstrap-server broker:9092 | cat',
-    '! kafka-server-stop.sh',
+    '! kafka-server-start.sh',
     'exit 7',
   ]);
   expect([code, screen]).toEqual([7, expect.stringMatching(/second:0:2.*no container.*Your files stay in/s)]);

@@ -1,0 +1,57 @@
+/** Goal: a script in `compose exec` gives its tool the values that the container's shell would, or the tool does not run. */
+import { expect, test } from 'vitest';
+import { toolOf } from '../../../../src/cli/ottla/compose/exec-tool.ts';
+import { containerVariables } from '../../../../src/cli/ottla/compose/exec-variables.ts';
+
+const SERVICE = { PREFIX: 'tmp-', EMPTY: '' };
+
+function argsOf(script: string, args: readonly string[] = [], options: readonly string[] = []) {
+  const variables = containerVariables(SERVICE, options, { OF_CALLER: 'mine' });
+  return toolOf(['bash', '-c', script, ...args], variables, 'kafka')?.args;
+}
+
+test.each([
+  ['kafka-topics "$PREFIX.*"', 'tmp-.*'],
+  ['kafka-topics "a$EMPTY"', 'a'],
+  [`kafka-topics \${OTHER:-b}`, 'b'],
+  [`P=\${P:-c}; kafka-topics $P "$@"`, 'c'],
+  ['export PATH=$PATH:/x; $KAFKA_HOME/bin/kafka-topics.sh d', 'd'],
+  ['kafka-topics $HOSTNAME:9092', 'localhost:9092'],
+  [`env PREFIX=e sh -c 'kafka-topics $PREFIX'`, 'e'],
+])('%s', (script, expected) => {
+  expect(argsOf(script)).toEqual([expected]);
+});
+
+test('the words after the script are its arguments', () => {
+  expect(argsOf('kafka-topics "$0" "$2" "$@"', ['sh', 'a b', 'c'])).toEqual(['sh', 'c', 'a b', 'c']);
+  expect(argsOf('kafka-topics --list', ['sh'])).toEqual(['--list']);
+  expect(argsOf('kafka-topics', ['--list'])).toEqual(['--list']);
+});
+
+test('-e beats the service, and takes the value of the caller for a bare name', () => {
+  expect(argsOf('kafka-topics $PREFIX $OF_CALLER', [], ['PREFIX=a=b', 'OF_CALLER'])).toEqual(['a=b', 'mine']);
+  expect(() => argsOf('kafka-topics "$PREFIX.*"', [], ['PREFIX'])).toThrow('$PREFIX is unknown');
+});
+
+test.each([
+  ['kafka-topics "$OTHER.*"', '$OTHER'],
+  ['kafka-topics $OTHER', '$OTHER'],
+  [`kafka-topics "\${OTHER%%-*}.*"`, '$OTHER'],
+  [`kafka-topics \${#OTHER}`, '$OTHER'],
+  [`kafka-topics "\${EMPTY:?}.*"`, '$EMPTY'],
+  [`kafka-topics "\${EMPTY:-$OTHER}.*"`, '$OTHER'],
+  ['P=$(echo $OTHER); kafka-topics "$P.*"', '$OTHER'],
+  ['P=x echo; kafka-topics "$P.*"', '$P'],
+  ['kafka-topics "$HOSTNAME.*"', '$HOSTNAME'],
+  ['kafka-topics "$1.*"', '$1'],
+  ['kafka-topics $((OTHER + 1))', 'an expression in the script'],
+  ['read P; kafka-topics "$P.*"', 'an expression in the script'],
+])('%s is rejected', (script, subject) => {
+  expect(() => argsOf(script)).toThrow(`the value of ${subject} is unknown`);
+});
+
+test("a default does not stand in for a service's variables that are unknown", () => {
+  const command = ['sh', '-c', `kafka-topics "\${PREFIX:-}.*"`];
+  expect(() => toolOf(command, containerVariables(undefined, [], {}), 'kafka')).toThrow('$PREFIX is unknown');
+  expect(toolOf(command, containerVariables(undefined, ['PREFIX=a'], {}), 'kafka')?.args).toEqual(['a.*']);
+});

@@ -1,0 +1,131 @@
+/** Goal: `compose exec` changes only what its command names in its service. Another service and another broker survive. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { localInstances } from '../../../../../src/instances/instances.ts';
+import { ottla as ottlaInProcess } from '../../../../support/ottla.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  HAS_PTY,
+  ottla,
+  removeTempDir,
+  repository,
+} from '../../../../support/processes.ts';
+import { until } from '../../../../support/wait.ts';
+
+const cwd = createTempDir();
+// A failing test must not stop the nodes of other tests.
+const env = { XDG_DATA_HOME: join(cwd, 'home'), TMPDIR: cwd, STAGE: 'tmp' };
+const ports = { west: 0, east: 0, other: 0, zooKeeper: 0 };
+
+const run = (line: string, script?: string, variables = {}) =>
+  ottla('ottla', [...line.split(' '), ...(script === undefined ? [] : [script])], {
+    cwd,
+    env: { ...env, ...variables },
+  });
+const at = (name: keyof typeof ports, line: string) => ottlaInProcess(line, { address: `localhost:${ports[name]}` });
+const topicsOf = async (name: keyof typeof ports) => (await at(name, 'kafka-topics --list')).stdout;
+const DELETE = 'kafka-topics --bootstrap-server localhost:9092 --delete --topic "$PREFIX.*"';
+
+/** The process id of each running node, by its name. */
+function running(): Record<string, number> {
+  const nodes = localInstances({ ...process.env, ...env }).flatMap((instance) => instance.nodes);
+  return Object.fromEntries(nodes.flatMap(({ name, pid, state }) => (state === 'stopped' ? [] : [[name, pid]])));
+}
+
+function writeFile(others: object = {}): void {
+  const broker = (name: 'west' | 'east') => ({
+    image: 'confluentinc/cp-kafka',
+    ports: [`${ports[name]}:9092`],
+    environment: { KAFKA_ZOOKEEPER_CONNECT: `zk-${name}:2181`, PREFIX: `\${STAGE:-}` },
+  });
+  const zooKeeper = { image: 'zookeeper' };
+  const services = { west: broker('west'), east: broker('east'), 'zk-west': zooKeeper, 'zk-east': zooKeeper };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { ...services, ...others } }));
+}
+
+beforeAll(async () => {
+  for (const name of ['west', 'east', 'other', 'zooKeeper'] as const) ports[name] = await freePort();
+  writeFile();
+  writeFileSync(join(cwd, 'zookeeper.properties'), `dataDir=zookeeper\nclientPort=${ports.zooKeeper}\n`);
+  for (const line of [
+    'compose up -d',
+    `serve -d --name other --port ${ports.other} --topic orders`,
+    'zookeeper-server-start -daemon zookeeper.properties',
+  ])
+    expect(await run(line)).toMatchObject({ code: 0 });
+  for (const name of ['west', 'east'] as const) await at(name, 'topics create orders tmp-1');
+});
+afterAll(async () => {
+  await run('stop --all');
+  removeTempDir(cwd);
+});
+
+test("a script has the service's variables of the up, or does not run", async () => {
+  expect(await run('compose exec west bash -c', DELETE, { STAGE: '' })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('$PREFIX is unknown'),
+  });
+  expect(await run('compose exec west bash -c', DELETE)).toMatchObject({ code: 0 });
+  expect([await topicsOf('west'), await topicsOf('east')]).toEqual(['orders\n', 'orders\ntmp-1\n']);
+});
+
+test('--zookeeper means the cluster of that ZooKeeper', async () => {
+  const listed = await run('compose exec zk-east kafka-topics --zookeeper localhost:2181 --list');
+  expect(listed.stdout).toBe('orders\ntmp-1\n');
+});
+
+test('localhost does not reach a broker outside the project', async () => {
+  const line = `compose exec zk-west kafka-topics --bootstrap-server localhost:${ports.other} --delete --topic orders`;
+  expect(await run(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('not part of this project') });
+  expect(await topicsOf('other')).toBe('orders\n');
+});
+
+test('the stop scripts see only the node of the service', async () => {
+  const before = running();
+  expect(Object.keys(before)).toHaveLength(4);
+  for (const line of [
+    'exec zk-east zookeeper-server-stop.sh',
+    'exec zk-east kafka-server-stop',
+    'run east kafka-server-stop',
+  ])
+    expect(await run(`compose ${line}`)).toMatchObject({ code: 1, stdout: expect.stringContaining('server to stop') });
+  expect(running()).toEqual(before);
+  const script = '$KAFKA_HOME/bin/kafka-server-stop.sh config/server.properties';
+  expect(await run('compose exec east bash -c', script)).toMatchObject({ code: 0 });
+  expect(running()).toEqual({ ...before, east: undefined });
+});
+
+test('an init container does not shorten the retention in a cluster that it does not name', async () => {
+  const alter = (host: string) =>
+    `kafka-configs --bootstrap-server ${host}:9092 --alter --topic orders --add-config retention.ms=1`;
+  writeFile({ init: { image: 'cp-kafka', command: ['sh', '-c', `${alter('east')}; ${alter('localhost')}`] } });
+  await run('compose stop east');
+  expect((await run('compose run init')).stderr.match(/topic orders was not changed/g)).toHaveLength(2);
+  expect((await at('west', 'kafka-topics --describe --topic orders')).stdout).not.toContain('retention.ms');
+});
+
+test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of the service', async () => {
+  const before = running();
+  const line = `exec ${process.execPath} ${repository}/bin/ottla compose exec -e MORE=x west bash`;
+  const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], {
+    cwd,
+    env: { ...env, TERM: 'dumb' },
+  });
+  await terminal.untilPrinted(/\[your machine, as west\]/);
+  const lines = [
+    'echo "<$PREFIX$MORE>"',
+    DELETE.replace('PREFIX', 'OTHER'),
+    'ottla topics list',
+    'ottla stop other',
+    'ottla purge --yes other',
+    'ottla stop --all',
+    `${process.execPath} ${repository}/bin/ottla kafka-server-stop`,
+  ];
+  terminal.child.stdin.write(`${lines.map((each) => `{ ${each}; } </dev/null\n`).join('')}exit\n`);
+  await until('the shell ends', () => terminal.exit);
+  expect(terminal.stdout).toMatch(/<tmpx>.*OTHER: unbound variable.*orders.*No kafka server to stop/s);
+  expect(running()).toEqual({ ...before, west: undefined });
+});
