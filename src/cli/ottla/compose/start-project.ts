@@ -311,6 +311,14 @@ async function startOne(
   }
   // Like the compose file, the environment variables are reread when all nodes start.
   const variables = running.length > restarting.length ? existing?.spec.variables : undefined;
+  const dropped = Object.keys(existing?.spec.variables ?? {}).filter(
+    (name) => (variables?.[name] ?? context.io.env[name]) === undefined,
+  );
+  if (dropped.length > 0)
+    printNotes(
+      context.io,
+      safeLine(`up reads the shell again, and drops these variables of the last start: ${dropped.join(', ')}`),
+    );
   const projectCluster = context.project.write({ ...planned, spec: { ...spec, variables } });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { projectCluster, isNew, wasRunning };

@@ -6,6 +6,7 @@ import { isUuid } from '../../../common/base/uuid.ts';
 import { internalReplicationFactor, internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { makeNodePassword } from '../../../common/security/setup/security-options.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../cluster/layout.ts';
+import { COMPOSE_LAUNCHER_PROPERTIES } from '../../cluster/spec/node-configs.ts';
 import { makeNode } from '../../cluster/spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../container/image-variables.ts';
@@ -16,14 +17,6 @@ import type { ServicePorts } from './listeners.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
 import type { PortAllocator } from './port-allocator.ts';
 import type { ServedListener } from './served-listeners.ts';
-
-/** Properties that the launcher sets itself, because addresses inside containers are useless outside. */
-const LAUNCHER_PROPERTIES = new Set([
-  ...['node.id', 'broker.id', 'process.roles', 'listeners', 'advertised.listeners', 'listener.security.protocol.map'],
-  ...['inter.broker.listener.name', 'security.inter.broker.protocol', 'controller.listener.names', 'log.dirs'],
-  ...['log.dir', 'metadata.log.dir', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers', 'broker.rack'],
-  ...['zookeeper.connect', 'port', 'host.name', 'advertised.host.name', 'advertised.port', 'cluster.id'],
-]);
 
 /** A Kafka service and the settings that were read from it. */
 export interface KafkaService {
@@ -79,7 +72,7 @@ export async function planCluster<F extends ExistingCluster>(
     const { node, address } = await planNode(kafkaService, options, ports, random);
     nodes.push(node);
     nodeOrigins[id] = Object.fromEntries(
-      [...kafkaService.container.origins].filter(([name]) => !LAUNCHER_PROPERTIES.has(name)),
+      [...kafkaService.container.origins].filter(([name]) => !COMPOSE_LAUNCHER_PROPERTIES.has(name)),
     );
     serviceNames.set(id, service.name);
     addresses[service.name] = address;
@@ -224,7 +217,8 @@ async function planNode(
   const rack = properties.get('broker.rack');
   const overrides = Object.fromEntries(
     [...properties].filter(
-      ([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSUPPORTED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
+      ([name]) =>
+        !COMPOSE_LAUNCHER_PROPERTIES.has(name) && !UNSUPPORTED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
     ),
   );
   const byContainerPort = servicePorts.listeners.map(({ name, port }) => {

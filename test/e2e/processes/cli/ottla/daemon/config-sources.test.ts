@@ -166,3 +166,12 @@ test('the failed start of a node names its log only if that is kept', async () =
   const [, path = ''] = /its log: (.*)\)/.exec((await user.spawn(['start', 'shop'])).stderr) ?? [];
   expect(readFileSync(path, 'utf8')).toContain('num.partitions');
 });
+
+test.for(KINDS.slice(2))('compose up names the variables of the last start that it drops', async ({ create }) => {
+  const up = await create(() => []);
+  await succeeds(up, { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_NUM_PARTITIONS: '2' });
+  expect(await succeeds(up)).not.toContain('drops');
+  await user.run('stop', 'shop');
+  expect(await succeeds(up, { KAFKA_NUM_PARTITIONS: '2' })).toMatch(/drops .*: KAFKA_LOG_RETENTION_MS\n/);
+  expect(await brokerConfigs()).toMatchObject({ 'log.retention.ms': 'null', 'num.partitions': '2' });
+});
