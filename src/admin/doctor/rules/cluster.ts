@@ -204,7 +204,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
           const message = `Log directory ${path} of broker ${node} is offline after a disk failure. A restart tries it again.`;
           yield { rule: 'disk-failed', severity: 'problem', about: { node }, sentence: message };
         } else if (state !== undefined) {
-          const message = `The disk of broker ${node} is ${state === 'full' ? 'full, so it rejects writes, or soon will' : state}. Delete topics or other files, or lower retention.ms.`;
+          const message = `The disk of broker ${node} is ${state === 'full' ? 'full, so it rejects writes, or soon will' : state}. Delete topics or other files, or lower retention.ms, which deletes older records.`;
           const evidence = [freeSpaceText(dir), path];
           yield { severity: state === 'full' ? 'problem' : 'warning', about: { node }, sentence: message, evidence };
         }

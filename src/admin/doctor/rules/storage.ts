@@ -104,7 +104,7 @@ function severityOf(corruption: StorageCorruption, isRecent: boolean): FindingDr
   return isRecent ? 'warning' : 'note';
 }
 
-function offsetsOf({ firstOffset, nextOffset }: StorageCorruption): string {
+function offsetsOf({ firstOffset, nextOffset }: Pick<StorageCorruption, 'firstOffset' | 'nextOffset'>): string {
   if (nextOffset === undefined) return `offsets from ${firstOffset} on`;
   return nextOffset > firstOffset + 1 ? `offsets ${firstOffset} to ${nextOffset - 1}` : `offset ${firstOffset}`;
 }
@@ -144,12 +144,21 @@ function effectOf(corruption: StorageCorruption): string {
 
 /** DeleteRecords also deletes intact records, so this is a hint and not a suggested command. */
 function deletionHint(corruption: StorageCorruption): string[] {
-  const { topic, partition, nextOffset: offset, log } = corruption;
+  const { topic, partition, kind, firstOffset, nextOffset: offset, log, isReplicated } = corruption;
   if (!blocksConsumers(corruption) || isHarmless(corruption) || !log?.config.cleanupPolicy.includes('delete'))
     return [];
+  // The records of an undecided transaction, and of others between them, are intact too.
+  const intactEnd = kind === 'undecided' ? (offset ?? firstOffset) : firstOffset;
+  const intact = offsetsOf({ firstOffset: log.logStartOffset, nextOffset: intactEnd });
+  const costs = [
+    ...(intactEnd > log.logStartOffset ? [`the intact records at ${intact}`] : []),
+    ...(isReplicated ? [`all intact records before offset ${offset} on the other replicas`] : []),
+  ];
+  const cost = costs.length === 0 ? 'and deletes no intact record' : `but also deletes ${costs.join(', and ')}`;
   const json = JSON.stringify({ partitions: [{ topic, partition, offset }] });
   return [
-    `deleting all records before offset ${offset} clears this problem: run kafka-delete-records with the --offset-json-file ${json}`,
+    'if you have a backup, stop the broker and restore the file',
+    `deleting all records before offset ${offset} clears this problem, ${cost}: run kafka-delete-records with the --offset-json-file ${json}`,
   ];
 }
 

@@ -79,7 +79,7 @@ function mismatchFinding(
     sentence: `Streams group ${nameText(groupId)} cannot run: its internal topic ${partitionCountText(name, partitionCountOf(name))} and needs ${formatCount(requiredPartitions)}. ${hint}`,
     evidence: ['state NotReady', ...existing.map((input) => partitionCountText(input, partitionCountOf(input)))],
     ...(isChangelog
-      ? suggest('To reset the application and delete its internal topics', resetLine)
+      ? suggest('To reset the application and delete its internal topics with their records', resetLine)
       : suggest('To delete the topic with its records', subcommandLine(prefix, 'topic', 'delete', name))),
   };
 }

@@ -33,5 +33,5 @@ export function newDirectoryProblem(limits: DirectoryLimits, topic: string, part
   if (problem !== undefined) return problem;
   const other = limits.ignoresCase ? limits.caseVariantOf(partitionName(topic, partition)) : undefined;
   if (other === undefined) return undefined;
-  return `the file system of ${limits.path} is case-insensitive, and the directory ${other} belongs to another topic; delete one of the two topics, or use a case-sensitive file system`;
+  return `the file system of ${limits.path} is case-insensitive, and the directory ${other} belongs to another topic; delete one of the two topics with its records, or use a case-sensitive file system`;
 }
