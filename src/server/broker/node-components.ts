@@ -11,6 +11,7 @@ import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts'
 import type { NodeContext } from './config/node-context.ts';
 import { Groups } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
+import { findCompactedTopics } from './kraft/config-history.ts';
 import { addressesOf } from './kraft/open-metadata-log.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { BrokerMetadataPublisher } from './metadata-publisher.ts';
@@ -129,7 +130,7 @@ function buildReplicaManager(
   context: NodeContext,
   logManager: LogManager,
   network: NodeNetwork,
-  { channel, lifecycle }: KraftComponents,
+  { channel, lifecycle, raft }: KraftComponents,
 ) {
   const { nodeId, node, config, loader, image, clock, loggers, fileSystem } = context;
   const { interBrokerListenerName } = node;
@@ -141,12 +142,14 @@ function buildReplicaManager(
   });
   const replication = new Replication({ ...common, fileSystem, config, channel, network, interBrokerListenerName });
   loader.addPublisher((_, changes) => replication.dataLoss.metadataChanged(changes));
+  const compactedTopics = new Lazy(() => findCompactedTopics(raft));
   return new ReplicaManager({
     ...common,
     fileSystem,
     replication,
     replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
     minInsyncReplicas: (topic) => minInsyncReplicas.of(topic),
+    wasCompacted: (topic) => compactedTopics.get().has(topic),
     fence: (isFenced) => lifecycle.fence(isFenced),
   });
 }

@@ -45,6 +45,10 @@ export class LogCore {
   config: LogConfig;
   #clientRules: ValidationRules | undefined;
   #coordinatorRules: ValidationRules | undefined;
+  /** See {@link LoadedLog.deletedGapEnd}. */
+  readonly deletedGapEnd: number;
+  /** Compaction may have left gaps below this offset. */
+  #cleanedOffset: number;
   logStartOffset: number;
   logEndOffset: number;
   highWatermark: number;
@@ -88,12 +92,21 @@ export class LogCore {
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
     this.corruptionRegistry = options.corruptionRegistry ?? new CorruptionRegistry(environment);
     this.corruptionRegistry.remove(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
-    const report = (corruption: CorruptionReport): void =>
-      this.corruptionRegistry.report(
-        this,
-        corruption,
-        corruption.kind === 'damaged' || corruption.kind === 'missing' ? 'error' : 'warn',
-      );
+    this.deletedGapEnd = loaded.deletedGapEnd;
+    this.#cleanedOffset = options.cleanedOffset ?? 0;
+    const recorded = this.corruptionRegistry.entriesOf(this);
+    for (const { entry, remaining } of loaded.restorations) {
+      if (remaining === undefined) this.corruptionRegistry.remove(this, (other) => other === entry);
+      else this.corruptionRegistry.update(this, (other) => other === entry, remaining);
+    }
+    const report = (corruption: CorruptionReport): void => {
+      const { kind, firstOffset, nextOffset = Infinity, message } = corruption;
+      // The indexes of a restored segment are missing, or belong to the damaged file.
+      if (kind === 'rebuilt' && hadCorruption(loaded.segments, firstOffset, recorded)) environment.logger.info(message);
+      else if (kind === 'missing')
+        this.corruptionRegistry.report(this, { ...corruption, isAboveCleanerOffset: nextOffset > this.#cleanedOffset });
+      else this.corruptionRegistry.report(this, corruption, kind === 'damaged' ? 'error' : 'warn');
+    };
     loaded.corruptionReports.forEach(report);
     this.segments = new SegmentList(environment, options.directory, loaded.segments, active, report);
     this.segments.onCorruption = (segment, range) => {
@@ -118,7 +131,8 @@ export class LogCore {
   }
 
   #correctEpochs(entries: readonly EpochEntry[]): readonly EpochEntry[] | undefined {
-    const { logStartOffset, logEndOffset, environment, directory } = this;
+    const { logEndOffset, environment, directory } = this;
+    const logStartOffset = Math.max(this.logStartOffset, this.deletedGapEnd);
     const source = { segments: this.segments.all, logStartOffset, logEndOffset };
     if (areEpochsConsistent(entries, source)) return undefined;
     const text = `${directory}/${LEADER_EPOCH_CHECKPOINT} contradicts the records and was rebuilt`;
@@ -152,6 +166,24 @@ export class LogCore {
     this.corruptionRegistry.remove(this, (entry) => entry === known);
     const message = `${this.directory} has no marker for the transaction of producer ${producerId} at offsets ${firstOffset} to ${nextOffset - 1}, and its outcome is unknown`;
     this.corruptionRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
+  }
+
+  /** Must be called when the cleaner replaces segments. Its offset then no longer tells a loss from compaction. */
+  markCompacted(): void {
+    this.#cleanedOffset = Infinity;
+    this.corruptionRegistry.update(this, (it) => it.kind === 'missing' && it.isAboveCleanerOffset !== false, {
+      isAboveCleanerOffset: false,
+    });
+  }
+
+  /** Starts the epoch of a new leader, whose records may reuse lost offsets. */
+  assignEpochStart(leaderEpoch: number, startOffset: number): void {
+    this.epochs.assignInMemory(leaderEpoch, startOffset);
+    this.corruptionRegistry.update(
+      this,
+      (it) => it.kind === 'truncated' && it.firstOffset >= startOffset && it.reusedFromEpoch === undefined,
+      { reusedFromEpoch: leaderEpoch },
+    );
   }
 
   /** Removes the recorded corruption that was repaired, truncated or deleted. */
@@ -287,6 +319,18 @@ export class LogCore {
     if (this.isClosed) throw new KafkaError('KAFKA_STORAGE_ERROR', `The log for ${this.topicPartition} is closed`);
     return withStorageErrors(`${action} for ${this.topicPartition} in ${this.directory}`, run);
   }
+}
+
+/** True when one of the entries is about the segment that starts at `baseOffset`. */
+function hadCorruption(
+  segments: readonly LogSegment[],
+  baseOffset: number,
+  entries: readonly CorruptionReport[],
+): boolean {
+  const endOffset = segments.find((segment) => segment.baseOffset > baseOffset)?.baseOffset ?? Infinity;
+  return entries.some(
+    ({ firstOffset, nextOffset = firstOffset + 1 }) => firstOffset < endOffset && nextOffset > baseOffset,
+  );
 }
 
 /** Turns disk errors into KAFKA_STORAGE_ERROR. */

@@ -20,6 +20,11 @@ export interface LogManagerOptions {
   readonly onDirectoryFailed?: (directory: FailedDirectory) => void;
   /** Returns the configuration for a topic's logs. */
   readonly configOf: (topic: string) => LogConfig;
+  /**
+   * Tells whether a log is known to be this broker's replica of the current topic with its name; default true. Retention
+   * and compaction skip other logs, because that topic's configuration is not theirs.
+   */
+  readonly isAssigned?: (log: PartitionLog) => boolean;
   readonly environment: LogEnvironment;
   /**
    * Once a data directory has this many logs, new ones create their directory lazily, on the first append; default: no

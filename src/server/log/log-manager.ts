@@ -80,7 +80,7 @@ export class LogManager {
     this.cleaner = new LogCleaner({
       environment: this.#environment,
       // Compaction would replace segments that a move has copied.
-      isPaused: (log) => this.futureLogs.get(log) !== undefined,
+      isPaused: (log) => this.futureLogs.get(log) !== undefined || options.isAssigned?.(log) === false,
       bytesPerSecond: options.cleanerBytesPerSecond,
       onCheckpoint: (log) => {
         this.#onLogChanged(log);
@@ -353,6 +353,27 @@ export class LogManager {
     const log = this.#openLog(dataDir, topic, partition, topicId, true);
     this.#register(dataDir, log);
     return log;
+  }
+
+  /**
+   * Looks for lost records between the segments of a log. Must be called when the topic's config is known.
+   * @param wasCompacted tells whether a topic had `cleanup.policy=compact` earlier
+   */
+  detectMissingRanges(log: PartitionLog, wasCompacted: (topic: string) => boolean): void {
+    const dataDir = this.#logs.get(log.topicPartition)?.dataDir;
+    const cleanedOffset = this.cleaner.checkpointOf(log);
+    const isOffsetLost =
+      cleanedOffset === undefined &&
+      dataDir?.hasLostCleanerOffsets === true &&
+      log.hasSealedSegments &&
+      !log.config.cleanupPolicy.includes('compact') &&
+      wasCompacted(log.topic);
+    const gapEnd = log.detectMissingRanges(isOffsetLost ? log.logEndOffset : cleanedOffset);
+    if (!isOffsetLost || gapEnd === 0) return;
+    // The cleaner had come at least this far. The next start has a checkpoint file again, and maybe no config history.
+    this.cleaner.loadCheckpoints([[log.topicPartition, gapEnd]]);
+    this.#onLogChanged(log);
+    this.#scheduleCheckpoint(dataDir);
   }
 
   isCordoned(path: string): boolean {

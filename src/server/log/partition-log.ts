@@ -142,10 +142,13 @@ export class PartitionLog {
     return findRemovedFiles(this.#core);
   }
 
-  /** Looks for lost records between the segments. Must be called when the topic's config is known. */
-  detectMissingRanges(cleanedOffset = 0): void {
-    if (this.hasSealedSegments)
-      this.#core.withStorageErrors('reading', () => detectMissingRanges(this.#core, cleanedOffset));
+  /**
+   * Looks for lost records between the segments. Must be called when the topic's config is known. Returns the end of the
+   * last gap that counts as compacted; 0 without one.
+   */
+  detectMissingRanges(cleanedOffset = 0): number {
+    if (!this.hasSealedSegments) return 0;
+    return this.#core.withStorageErrors('reading', () => detectMissingRanges(this.#core, cleanedOffset));
   }
 
   /**
@@ -314,7 +317,7 @@ export class PartitionLog {
 
   /** Starts the epoch of a new leader at `startOffset`, the log's end. It is written to the disk with the first records. */
   assignEpochStart(leaderEpoch: number, startOffset: number): void {
-    this.#core.epochs.assignInMemory(leaderEpoch, startOffset);
+    this.#core.assignEpochStart(leaderEpoch, startOffset);
   }
 
   /** The leader epoch of the record at `offset`, undefined when unknown. */

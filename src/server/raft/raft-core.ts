@@ -76,6 +76,7 @@ export class RaftCore {
     this.controlState = new KRaftControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
     checkMetadataLoss(this.log, this.controlState.voters, this.localKey, options);
+    options.onLogOpened?.((offset) => this.log.timestampAt(offset));
     if (this.log.truncation !== undefined) options.onCorruption?.(this.log.truncation);
     checkVoterIdentity(this.log, this.controlState.voters, this.localKey, options);
     const { transport, config, random, clock } = options;

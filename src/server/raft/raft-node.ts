@@ -35,6 +35,7 @@ import { handleBeginQuorumEpoch, handleEndQuorumEpoch, handleVote } from './elec
 import type { StateName } from './election/epoch-state.ts';
 import { RaftCore } from './raft-core.ts';
 import { RaftDriver } from './raft-driver.ts';
+import { decodeCommittedBatches } from './raft-listeners.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type {
   LeaderAndEpoch,
@@ -46,7 +47,7 @@ import type {
   ReplicaKey,
 } from './raft-types.ts';
 import { handleFetch, handleFetchSnapshot } from './replication/replication.ts';
-import { buildSnapshot } from './storage/snapshot-format.ts';
+import { buildSnapshot, MAX_BATCH_SIZE_BYTES } from './storage/snapshot-format.ts';
 import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
 import { VoterMonitor } from './voters/voter-monitor.ts';
 
@@ -283,6 +284,17 @@ export class RaftNode {
     const isChange = this.#voterChanges.upgradeKRaftVersion(version, isValidationOnly);
     this.#core.runPollLoop();
     return isChange;
+  }
+
+  /** Reads the values of all committed records that the log still has, also those that a snapshot covers. */
+  *committedValues(): Generator<Buffer> {
+    const { log } = this.#core;
+    for (let offset = log.startOffset; offset < log.highWatermark; ) {
+      const { chunks, nextOffset } = log.read(offset, MAX_BATCH_SIZE_BYTES, log.highWatermark);
+      if (nextOffset <= offset) return;
+      for (const { values } of chunks.flatMap(decodeCommittedBatches)) yield* values;
+      offset = nextOffset;
+    }
   }
 
   /** Checks whether another process has written to the log. Each append does that, too. */

@@ -36,6 +36,8 @@ export interface RaftNodeOptions {
   readonly bootstrap?: (() => void) | undefined;
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
+  /** Called at startup, before anything is appended. `timestampAt` returns undefined for an offset outside the log. */
+  readonly onLogOpened?: (timestampAt: (offset: number) => number | undefined) => void;
   /** Called at startup when records were lost to corruption, which is already logged. */
   readonly onCorruption?: (report: CorruptionReport) => void;
   readonly fileSystem: FileSystem;

@@ -1,5 +1,6 @@
 /** Goal: each damage gives one finding with its offsets and effect, for as long as it lasts, and the suggested command helps. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { CorruptibleBroker } from '../../support/corruptible-broker.ts';
 import { ottla } from '../../support/ottla.ts';
@@ -53,6 +54,7 @@ test('without its newest segment, the earlier records can be saved, and deleting
   const it = await withRecords();
   await it.restart('stop', () => rmSync(it.files('t-0').at(-1) ?? ''));
   expect(await follow(it, 'has lost offsets 4 to 5. A fetch fails there')).toBe('0\n1\n2\n3\n');
+  expect((await it.findings())[0]?.evidence.join()).toContain('also deletes the intact records at offsets 0 to 3:');
   const [, json = ''] = /kafka-delete-records.*?({.*})/.exec((await it.findings())[0]?.evidence.join() ?? '') ?? [];
   const path = it.path('..', 'offsets.json');
   writeFileSync(path, json);
@@ -75,6 +77,90 @@ test('a lost oldest segment is reported until later records are deleted', async 
   await it.restart('stop', () => rmSync(it.files('t-0')[0] ?? ''));
   expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 0 to 1.') }]);
   await it.broker.clear();
+  expect(await it.findings()).toEqual([]);
+});
+
+/** Returns a function that restores the segments of a partition as they are now, without their indexes. */
+function saveSegments(it: CorruptibleBroker, directory = 't-0'): (pattern?: RegExp) => void {
+  const saved = it.files(directory).map((path) => [basename(path), readFileSync(path)] as const);
+  return (pattern = /./) => {
+    for (const [name, bytes] of saved) if (pattern.test(name)) writeFileSync(it.path(directory, name), bytes);
+  };
+}
+
+test.each<[string, 'stop' | 'kill', (segments: string[]) => void]>([
+  ['the oldest segment', 'stop', ([oldest = '']) => rmSync(oldest)],
+  ['a middle segment', 'stop', ([, middle = '']) => rmSync(middle)],
+  ['the end of a middle segment', 'stop', ([, middle = '']) => truncateSync(middle, 69)],
+  ['the newest segment', 'stop', ([, , newest = '']) => rmSync(newest)],
+  ['the newest segment in a crash', 'kill', ([, , newest = '']) => rmSync(newest)],
+  ['the last batch in a crash', 'kill', ([, , newest = '']) => truncateSync(newest, 100)],
+  ['the directory', 'stop', ([oldest = '']) => rmSync(dirname(oldest), { recursive: true })],
+])('the loss of %s ends when the file is restored', async (_, mode, lose) => {
+  const it = await withRecords();
+  const restore = saveSegments(it);
+  await it.restart(mode, () => lose(it.files('t-0')));
+  expect(await it.findings()).toHaveLength(1);
+  await it.restart('stop', restore);
+  await it.broker.produce('t', ['6']);
+  expect(await it.read('t')).toEqual({ values: [...'0123456'], errors: new Map() });
+  expect(await it.findings()).toEqual([]);
+  expect(it.files('', /damage/)).toEqual([]);
+});
+
+test.each([
+  [/00\.log/, 'offsets 2 to 3.'],
+  [/02\.log/, 'offsets 0 to 1.'],
+])('of two lost oldest segments, only %s is restored', async (name, offsets) => {
+  const it = await withRecords();
+  const restore = saveSegments(it);
+  await it.restart('stop', () => {
+    for (const path of it.files('t-0').slice(0, 2)) rmSync(path);
+  });
+  await it.restart('stop', () => restore(name));
+  await it.restart();
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining(`has lost ${offsets}`) }]);
+});
+
+test('new records with old timestamps do not count as restored', async () => {
+  const it = await withRecords();
+  await it.restart('kill', () => truncateSync(it.files('t-0').at(-1) ?? '', 100));
+  await it.broker.produce('t', [{ value: 'new', timestamp: Date.now() - 60_000 }]);
+  await it.restart();
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets from 5 on') }]);
+});
+
+test('a transaction has its outcome again when its marker is restored', async () => {
+  const it = await CorruptibleBroker.start(['t']);
+  const { write, end } = await it.producer('p', 2);
+  await write('t', 'committed');
+  await end(true);
+  await it.broker.produce('t', ['later']);
+  const restore = saveSegments(it);
+  await it.restart('kill', () => {
+    it.corrupt('cut', 't-0', 1);
+    it.corrupt('cut', '__transaction_state-0', 1);
+  });
+  await it.restart();
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('transaction at offset 0.') }]);
+  await it.restart('stop', restore);
+  expect(await it.read('t')).toEqual({ values: ['committed', 'later'], errors: new Map() });
+  expect(await it.findings()).toEqual([]);
+});
+
+test('a loss of metadata ends when its directory is restored', async () => {
+  const it = await CorruptibleBroker.start(['a', 'b']);
+  await it.restart('kill', () => {
+    cpSync(it.path(), it.path('..', 'backup'), { recursive: true });
+    rmSync(it.path('recovery-point-offset-checkpoint'), { force: true });
+    it.corrupt('flip', '__cluster_metadata-0', -2);
+  });
+  expect(await it.findings()).toHaveLength(1);
+  await it.restart('stop', () => {
+    for (const name of ['__cluster_metadata-0', 'recovery-point-offset-checkpoint'])
+      rmSync(it.path(name), { recursive: true });
+    cpSync(it.path('..', 'backup'), it.path(), { recursive: true });
+  });
   expect(await it.findings()).toEqual([]);
 });
 

@@ -1,5 +1,5 @@
 /** Goal: a gap between segments is damage, also after a clean stop, unless compaction can explain it. */
-import { renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { CorruptionRegistry } from '../../../src/server/log/recovery/corruption-registry.ts';
@@ -116,4 +116,31 @@ test('recorded damage is dropped when it is malformed, belongs to an earlier top
   expect(corruptionRegistry.all).toEqual([entry]);
   log.truncateTo(0);
   expect(corruptionRegistry.all).toEqual([]);
+});
+
+test('files of the user in a partition directory are neither loaded nor deleted', () => {
+  const { open, directory, second } = stoppedLog();
+  const foreign = [`${directory}/notes.tmp`, `${directory}/notes.swap`, `${second}.old.log`, `${second}9.index`];
+  for (const path of [...foreign, `${second}.log.deleted`]) writeFileSync(path, 'text');
+  const log = open({}, CLEAN);
+  expect([log.segmentBaseOffsets, log.corruptions]).toEqual([[0, 2, 4, 6], []]);
+  expect([...foreign, `${second}.log.deleted`].filter(existsSync)).toEqual(foreign);
+});
+
+test('a wrong offset in a compacted segment does not remove the next segment', () => {
+  const { open, second } = stoppedLog(1);
+  writeFileSync(`${second}.log`, Buffer.concat([batchAt(2, T0 + 2), batchAt(5, T0 + 3)]));
+  expect(open(COMPACT, { ...CLEAN, cleanedOffset: 6 }).segmentBaseOffsets).toEqual([0, 2, 4, 6]);
+});
+
+test('a lost leader-epoch-checkpoint does not turn a lost newest segment into retention', () => {
+  const { open, directory } = stoppedLog();
+  for (const name of ['leader-epoch-checkpoint', offsetFileName(6, '.log')]) rmSync(`${directory}/${name}`);
+  const first = open({}, { ...CLEAN, highWatermark: 8 });
+  first.assignEpochStart(1, 8);
+  first.appendAsLeader(batchAt(0), 1);
+  first.close();
+  const log = open({}, { ...CLEAN, recoveryPoint: 9 });
+  log.detectMissingRanges();
+  expect(log.corruptions).toMatchObject([{ firstOffset: 6, nextOffset: 8 }]);
 });

@@ -82,6 +82,8 @@ function isSameHost(host: string, endpoint: RaftEndpoint): boolean {
   return host === endpoint.host || (isLocalhost(host) && isLocalhost(endpoint.host));
 }
 
+const METADATA_LOG = { topic: METADATA_TOPIC, partition: 0 };
+
 export interface MetadataLogOptions {
   readonly dataDirs: DataDirs;
   readonly network: NodeNetwork;
@@ -115,8 +117,13 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     })),
     recoveryPoint: logManager.metadataRecoveryPoint,
     bootstrap: dataDirs.bootstrap,
-    onCorruption: (corruption) =>
-      logManager.corruptionRegistry.record({ topic: METADATA_TOPIC, partition: 0 }, corruption),
+    // Records from before a loss were restored, or fetched again.
+    onLogOpened: (timestampAt) =>
+      logManager.corruptionRegistry.remove(
+        METADATA_LOG,
+        ({ firstOffset, foundMs }) => (timestampAt(firstOffset) ?? foundMs) < foundMs,
+      ),
+    onCorruption: (corruption) => logManager.corruptionRegistry.record(METADATA_LOG, corruption),
     onTruncation: () => logManager.checkpointMetadataLog(),
     fileSystem,
     clock,

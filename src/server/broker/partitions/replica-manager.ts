@@ -40,6 +40,8 @@ export interface ReplicaManagerOptions extends PickNodeContext<'nodeId' | 'clock
   readonly replicaLagTimeMaxMs: number;
   brokerEpoch(): number;
   minInsyncReplicas(topic: string): number;
+  /** True when the topic had `cleanup.policy=compact` earlier. */
+  wasCompacted(topic: string): boolean;
   fence(isFenced: boolean): void;
 }
 
@@ -394,7 +396,7 @@ export class ReplicaManager {
       );
     }
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);
-    log.detectMissingRanges(logManager.cleaner.checkpointOf(log));
+    logManager.detectMissingRanges(log, this.#options.wasCompacted);
     logManager.corruptionRegistry.remove(log, ({ kind }) => kind === 'unopened');
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
     log.onCorruption = () => this.replication.repair.maybeRepair(partition);

@@ -39,6 +39,10 @@ export function openLogs(
     maxEagerLogs: context.maxEagerLogs,
     onDirectoryFailed,
     configOf: sharedLogConfigs(image, config),
+    isAssigned: ({ topic, partition, topicId }) => {
+      const current = node.roles.has('broker') ? image.topic(topic) : undefined;
+      return current?.id === topicId && current?.partitions[partition]?.replicas.includes(node.nodeId) === true;
+    },
     environment: {
       fileSystem,
       clock,

@@ -138,7 +138,8 @@ export class LostMarkers {
     this.#append(partition, { ...open, producerEpoch }, isCommit);
     const marker = `the ${isCommit ? 'commit' : 'abort'} marker of the transaction at offset ${open.firstOffset}`;
     const message = `${log.directory} has lost its end with ${marker}; the marker was written again`;
-    this.#logManager.corruptionRegistry.report(log, { kind: 'truncated', firstOffset: lostOffset, message }, 'warn');
+    const loss = { firstOffset: lostOffset, reusedFromEpoch: partition.leaderEpoch, message };
+    this.#logManager.corruptionRegistry.report(log, { kind: 'truncated', ...loss }, 'warn');
   }
 
   // The abort marker only frees the last stable offset: consumers get an error instead of the records. Other replicas would take it

@@ -56,6 +56,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
     finishRenames: () => core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames()),
     replace: (oldSegments, cleaned) => {
+      core.markCompacted();
       core.withStorageErrors('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
         if (core.hasTransactions) core.deleteProducerSnapshots(oldSegments.slice(0, 1));

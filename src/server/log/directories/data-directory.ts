@@ -18,6 +18,7 @@ import {
   readOffsetCheckpoint,
 } from './checkpoint-files.ts';
 import { lockDirectory } from './directory-lock.ts';
+import { parseCheckpointRows } from './text-file.ts';
 
 const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
 const LOGS_PER_BLOCK = 64;
@@ -44,6 +45,8 @@ export class DataDirectory {
   /** The broker epoch in the clean shutdown file; -1 after an unclean shutdown. */
   readonly cleanShutdownEpoch: number;
   readonly initialOffsets: CheckpointedOffsets;
+  /** True when cleaner-offset-checkpoint was missing or malformed at startup. */
+  readonly hasLostCleanerOffsets: boolean = false;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
   hasFailed = false;
   /** The names of the logs whose directories were found renamed for deletion. */
@@ -95,7 +98,11 @@ export class DataDirectory {
     this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
     // Kafka also creates this file at once. A corrupt file is emptied, so that it is not reported at each start.
     if (this.initialOffsets.cleanerOffsets.size === 0) {
-      const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
+      const cleanerPath = `${path}/${CLEANER_OFFSET_CHECKPOINT}`;
+      this.hasLostCleanerOffsets =
+        !fileSystem.exists(cleanerPath) ||
+        parseCheckpointRows(fileSystem.readFile(cleanerPath).toString(), 3) === undefined;
+      const file = fileSystem.open(cleanerPath, 'write');
       file.truncate(0);
       file.close();
     }

@@ -98,6 +98,7 @@ export class LogMaintenance {
 
   #applyRetention(): void {
     this.#processDue(this.#retention, this.#clock.nowMs(), 'cleaning up', (log) => {
+      if (this.#options.isAssigned?.(log) === false) return Number.NEGATIVE_INFINITY;
       // An earlier release, a kill or a full disk may have left segments that have only deleted records.
       log.deleteRecordsBefore(log.logStartOffset);
       log.applyRetention();

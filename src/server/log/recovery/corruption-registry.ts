@@ -36,6 +36,13 @@ export interface CorruptionReport {
   readonly nextOffset?: number | undefined;
   /** The line for the broker's log. It names the file. */
   readonly message: string;
+  /**
+   * For `missing`: true when the gap was above the cleaner's offset, and no compaction has run since. If that offset
+   * covers it later, the checkpoint was restored. Release 0.7.0 did not store this.
+   */
+  readonly isAboveCleanerOffset?: boolean | undefined;
+  /** For `truncated`: the first leader epoch in which this broker could give the offsets to other records. */
+  readonly reusedFromEpoch?: number | undefined;
 }
 
 interface LogName {
@@ -108,10 +115,26 @@ export class CorruptionRegistry {
       topicId,
       ...report,
       nextOffset: report.nextOffset ?? existing?.nextOffset,
+      isAboveCleanerOffset: (existing ?? report).isAboveCleanerOffset,
       foundMs,
     };
     this.#entries.set(nameOfPartition(log), [...entries.filter((other) => other !== existing), entry]);
-    // Coalesces everything that a recovery finds into one write.
+    this.#saveSoon();
+  }
+
+  /** Changes the entries of a log that match. */
+  update(log: LogName, matches: (entry: CorruptionEntry) => boolean, changes: Partial<CorruptionReport>): void {
+    const entries = this.entriesOf(log);
+    if (!entries.some(matches)) return;
+    this.#entries.set(
+      nameOfPartition(log),
+      entries.map((entry) => (matches(entry) ? { ...entry, ...changes } : entry)),
+    );
+    this.#saveSoon();
+  }
+
+  // Coalesces everything that a recovery finds into one write.
+  #saveSoon(): void {
     if (this.#path === undefined || this.#isSaveScheduled) return;
     this.#isSaveScheduled = true;
     this.#environment.clock.schedule(0, () => this.save(), true);

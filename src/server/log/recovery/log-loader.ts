@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { PARTITION_FILES } from '../../../common/base/system/files/safe-removal.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { LeaderEpochCache } from '../leader-epoch-cache.ts';
@@ -11,7 +11,6 @@ import {
   DELETED_SUFFIX,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
-  logDirNameWithSuffix,
   OFFSET_INDEX_SUFFIX,
   offsetFileName,
   offsetOfFileName,
@@ -27,7 +26,14 @@ import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import type { CorruptionReport } from './corruption-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
 import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
+import {
+  findMergedSegments,
+  findSegmentsBeforeDeletedGap,
+  hasOpenTransactionAtGap,
+  moveToStrayDirectory,
+} from './leftover-segments.ts';
 import { appearsCompacted } from './missing-ranges.ts';
+import { findRestorations, type Restoration } from './restored-records.ts';
 import { hasPreallocatedTail, markCorruptFrom, markTailMissing } from './segment-tail.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
@@ -46,6 +52,12 @@ export interface LoadedLog {
    * The data loss and corruption that loading found and left no trace of, such as a truncated tail or a rebuilt index.
    */
   readonly corruptionReports: readonly CorruptionReport[];
+  readonly restorations: readonly Restoration[];
+  /**
+   * The end of the last gap that retention or DeleteRecords left behind a segment that is back; 0 without one. The leader
+   * epochs start there, which shows the next start that the gap is no loss.
+   */
+  readonly deletedGapEnd: number;
 }
 
 /**
@@ -68,6 +80,10 @@ export class LogLoader {
   readonly #corruptionReports: CorruptionReport[] = [];
   /** The names of the files that were being deleted or replaced. */
   #tempFiles: readonly string[] = [];
+  /** The log start offset according to leader-epoch-checkpoint; 0 when it is unknown. */
+  #formerStartOffset = 0;
+  #deletedGapEnd = 0;
+  #restorations: readonly Restoration[] = [];
 
   constructor(options: OpenLogOptions) {
     this.#options = options;
@@ -90,14 +106,25 @@ export class LogLoader {
     this.#loadEpochs(names);
     if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(true);
     this.#loadSegments(names);
+    this.#setAside(findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0), 'compaction has replaced');
+    this.#restorations = findRestorations(
+      this.#options.corruptionRegistry?.entriesOf(this.#options) ?? [],
+      this.#segments,
+      (segment) => !this.#withCorruptIndexes.has(segment) && !this.#truncatedSegments.has(segment),
+    );
+    const validatedStart = this.#checkpointedStartOffset();
+    this.#findDeletedGap(validatedStart);
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
-    const checkpointedStart = this.#checkpointedStartOffset();
+    const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
     const logEndOffset = this.#recover(producers, checkpointedStart);
     const logStartOffset = Math.max(checkpointedStart, this.#segments[0]?.baseOffset ?? 0);
     this.#epochs.truncateFromEnd(logEndOffset);
-    this.#correctEpochs({ segments: this.#segments, logStartOffset, logEndOffset });
-    this.#epochs.truncateFromStart(logStartOffset);
+    const epochStartOffset = Math.max(logStartOffset, this.#deletedGapEnd);
+    const source = { segments: this.#segments, logStartOffset: epochStartOffset, logEndOffset };
+    if (this.#hasRestoredHead) this.#epochs.replace(epochsInRecords(source));
+    else this.#correctEpochs(source);
+    this.#epochs.truncateFromStart(epochStartOffset);
     producers.removeStraySnapshots(this.#segments.map((segment) => segment.baseOffset));
     this.#replayProducers(producers, logStartOffset, logEndOffset, clock.nowMs());
     return {
@@ -107,6 +134,8 @@ export class LogLoader {
       logStartOffset,
       logEndOffset,
       corruptionReports: this.#corruptionReports,
+      restorations: this.#restorations,
+      deletedGapEnd: this.#deletedGapEnd,
       recoveryPoint: this.#options.hadCleanShutdown
         ? logEndOffset
         : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
@@ -125,6 +154,8 @@ export class LogLoader {
       logEndOffset: 0,
       recoveryPoint: 0,
       corruptionReports: [],
+      restorations: [],
+      deletedGapEnd: 0,
     };
   }
 
@@ -138,11 +169,15 @@ export class LogLoader {
     this.#environment.fileSystem.remove(`${this.#options.directory}/${name}`);
   }
 
+  // Other files, such as a user's copy of a segment, are neither read nor deleted.
+  #listOwnFiles(): string[] {
+    const names = this.#environment.fileSystem.list(this.#options.directory);
+    return names.filter((name) => PARTITION_FILES.some(([pattern]) => pattern.test(name)));
+  }
+
   // Removes temporary files and completes interrupted swaps. Returns the names of the remaining files.
   #cleanUpTempFiles(): string[] {
-    const { fileSystem } = this.#environment;
-    const { directory } = this.#options;
-    const names = fileSystem.list(directory);
+    const names = this.#listOwnFiles();
     const isTempFile = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
     if (!names.some(isTempFile)) return names;
     this.#tempFiles = names.filter(isTempFile);
@@ -154,7 +189,7 @@ export class LogLoader {
     const isValid = (name: string): boolean => (offsetOfFileName(name) ?? -1) < minCleaned;
     for (const name of swaps) if (!isValid(name)) this.#remove(name);
     this.#finishSwaps(swaps.filter(isValid));
-    return fileSystem.list(directory);
+    return this.#listOwnFiles();
   }
 
   #finishSwaps(swaps: readonly string[]): void {
@@ -164,7 +199,7 @@ export class LogLoader {
       const start = offsetOfFileName(name);
       if (start === undefined) continue;
       const end = this.#endOfSwap(name, start);
-      for (const other of fileSystem.list(directory)) {
+      for (const other of this.#listOwnFiles()) {
         const offset = offsetOfFileName(other);
         if (offset !== undefined && !other.endsWith(SWAP_SUFFIX) && offset >= start && offset < end) {
           this.#remove(other);
@@ -193,17 +228,54 @@ export class LogLoader {
 
   #loadEpochs(names: readonly string[]): void {
     if (!names.includes(LEADER_EPOCH_CHECKPOINT)) return;
-    const path = `${this.#options.directory}/${LEADER_EPOCH_CHECKPOINT}`;
-    this.#epochs = LeaderEpochCache.read(this.#environment.fileSystem, path) ?? this.#epochs;
+    const { fileSystem } = this.#environment;
+    const { directory, hadCleanShutdown, recoveryPoint = 0 } = this.#options;
+    const path = `${directory}/${LEADER_EPOCH_CHECKPOINT}`;
+    const epochs = LeaderEpochCache.read(fileSystem, path);
+    if (epochs === undefined) return;
+    this.#epochs = epochs;
+    this.#formerStartOffset = epochs.earliest?.startOffset ?? 0;
+    const active = names.findLast((name) => name.endsWith(LOG_SUFFIX));
+    if (epochs.earliest !== undefined || active === undefined) return;
+    // A log without records has no epochs. But a power failure may empty this file, or undo its latest change.
+    const baseOffset = offsetOfFileName(active) ?? 0;
+    const isCurrent = (hadCleanShutdown || baseOffset <= recoveryPoint) && baseOffset > 0;
+    if (isCurrent && fileSystem.fileSizeBytes(path) > 0 && fileSystem.fileSizeBytes(`${directory}/${active}`) === 0)
+      this.#formerStartOffset = baseOffset;
+  }
+
+  /** True when lost oldest segments are back, and only their loss had moved the log start. */
+  get #hasRestoredHead(): boolean {
+    return this.#restorations.some(
+      ({ entry: { kind, nextOffset = 0 } }) => kind === 'deleted' && nextOffset >= this.#formerStartOffset,
+    );
+  }
+
+  // The records before such a gap stay readable, as in Kafka, unless the gap may hide that a transaction has aborted.
+  #findDeletedGap(logStartOffset: number): void {
+    if (this.#hasRestoredHead) return;
+    const leftovers = findSegmentsBeforeDeletedGap(this.#segments, this.#formerStartOffset);
+    this.#deletedGapEnd = leftovers.at(-1)?.nextSegment?.baseOffset ?? 0;
+    if (this.#deletedGapEnd > logStartOffset && hasOpenTransactionAtGap(leftovers))
+      this.#setAside(leftovers, 'retention or DeleteRecords has deleted');
+  }
+
+  #setAside(leftovers: readonly LogSegment[], cause: string): void {
+    if (leftovers.length === 0) return;
+    const stray = moveToStrayDirectory(this.#options, leftovers);
+    this.#environment.logger.warn(`${this.#options.directory} had segments that ${cause}; they were moved to ${stray}`);
+    this.#segments = this.#segments.filter((segment) => !leftovers.includes(segment));
+    for (const [i, segment] of this.#segments.entries()) segment.nextSegment = this.#segments[i + 1];
   }
 
   // The latest epoch matters most: followers use it to find where they diverge from the leader. The others are checked
   // later.
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
-    if (last === undefined || last.health.corruptRanges.length > 0) return;
-    if (last.lastEpoch === undefined) last.readNextOffset();
     const { latestEpoch = -1 } = this.#epochs;
+    // Without any entry, the next leader's epoch would become the first, and the log would seem to start there.
+    if (last === undefined || (last.health.corruptRanges.length > 0 && latestEpoch >= 0)) return;
+    if (last.lastEpoch === undefined) last.readNextOffset();
     if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
     const epochs = epochsInRecords(source);
     // Deleted records stay in the file until their segment is removed, but they have no epochs any more.
@@ -259,6 +331,7 @@ export class LogLoader {
     const name = offsetFileName(firstOffset, LOG_SUFFIX);
     const message = `${directory}/${name} is missing, though its index was there: its records are lost`;
     const nextOffset = offsetOfFileName(names.find((other) => other > name && other.endsWith(LOG_SUFFIX)) ?? '');
+    if (nextOffset !== undefined && nextOffset <= this.#formerStartOffset) return;
     const previous = this.#segments.at(-1);
     if (previous !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
       this.#environment.logger.warn(message);
@@ -277,16 +350,26 @@ export class LogLoader {
     );
     // After a clean shutdown the recovery point is the log end offset, unless records were missing before.
     const hasRecoveryPoint = !hadCleanShutdown || recoveryPoint > 0;
+    const retainedOffset = Math.max(logStartOffset, this.#deletedGapEnd);
+    const restoredOffset = this.#restoredTailOffset;
     for (const [i, segment] of this.#segments.entries()) {
+      const nextOffset = segment.nextSegment?.baseOffset ?? Infinity;
       const isUnflushed = i >= firstUnflushedIndex && hasRecoveryPoint;
-      const needsRecovery = (isUnflushed && !hadCleanShutdown) || this.#hasInvalidIndex(segment);
+      const needsRecovery =
+        (isUnflushed && !hadCleanShutdown) || nextOffset > restoredOffset || this.#hasInvalidIndex(segment);
       if (needsRecovery && !isEmptySegment(segment)) {
         this.#truncateOverlap(segment, this.#segments[i + 1]);
         this.#recoverSegment(segment, producers, logStartOffset);
       }
-      if (isUnflushed || this.#truncatedSegments.has(segment)) this.#detectMissingTail(segment, this.#segments[i + 1]);
+      if (nextOffset > retainedOffset && (isUnflushed || this.#truncatedSegments.has(segment)))
+        this.#detectMissingTail(segment, this.#segments[i + 1]);
     }
     return this.#endOffset(producers, logStartOffset);
+  }
+
+  /** Indexes, snapshots and checkpoints do not know the restored records from this offset on; Infinity without any. */
+  get #restoredTailOffset(): number {
+    return Math.min(...this.#restorations.flatMap(({ entry }) => (entry.kind === 'deleted' ? [] : entry.firstOffset)));
   }
 
   // A power failure may undo a truncation that was not synced, but not the creation of the next segment. Then the truncated
@@ -331,7 +414,8 @@ export class LogLoader {
     const last = this.#segments.at(-1);
     if (last === undefined) return this.#startAt(logStartOffset);
     const scannedEnd = last.readNextOffset();
-    const end = this.#cleanShutdownEndOffset(producers) ?? scannedEnd;
+    const closedEnd = this.#cleanShutdownEndOffset(producers) ?? scannedEnd;
+    const end = Number.isFinite(this.#restoredTailOffset) ? Math.max(closedEnd, scannedEnd) : closedEnd;
     if (end !== scannedEnd) {
       // The records there must be rejected, and their offsets must not be given to other records.
       if (end > scannedEnd) markTailMissing(last, scannedEnd);
@@ -374,24 +458,14 @@ export class LogLoader {
     return offset;
   }
 
-  // Records below the start offset were deleted on purpose if the high watermark confirms that offset. Other records are
-  // moved to a directory that neither this broker nor Apache Kafka reads.
+  // Records below the start offset were deleted on purpose if the high watermark confirms that offset.
   #dropSegments(logStartOffset: number): void {
-    const { fileSystem, random, logger } = this.#environment;
-    const { directory, topic, partition, highWatermark = 0 } = this.#options;
-    const hasRecords = this.#segments.some(({ sizeBytes }) => sizeBytes > 0);
-    const name = logDirNameWithSuffix(topic, partition, random.bytes(16).toString('hex'), 'stray');
-    const stray = `${dirname(directory)}/${name}`;
-    const movesToStray = hasRecords && logStartOffset > highWatermark;
-    if (movesToStray) {
-      fileSystem.makeDirectory(stray);
-      logger.warn(`the segments of ${directory} were moved to ${stray}`);
-    }
-    for (const path of this.#segments.splice(0).flatMap((segment) => segment.renameForDeletion())) {
-      const original = path.slice(path.lastIndexOf('/') + 1, -DELETED_SUFFIX.length);
-      if (movesToStray) fileSystem.rename(path, `${stray}/${original}`);
-      else fileSystem.remove(path);
-    }
+    const { fileSystem, logger } = this.#environment;
+    const { directory, highWatermark = 0 } = this.#options;
+    const segments = this.#segments.splice(0);
+    if (logStartOffset > highWatermark && segments.some(({ sizeBytes }) => sizeBytes > 0))
+      logger.warn(`the segments of ${directory} were moved to ${moveToStrayDirectory(this.#options, segments)}`);
+    else for (const path of segments.flatMap((segment) => segment.renameForDeletion())) fileSystem.remove(path);
   }
 
   // A wrong start offset would delete records. The high watermark is never below it, and the first leader epoch starts there.

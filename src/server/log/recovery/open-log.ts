@@ -5,11 +5,15 @@ import { LogLoader } from './log-loader.ts';
 import { markTailMissing } from './segment-tail.ts';
 
 /** Rechecks the corruption that an earlier run recorded, because the files may have been restored since. */
-function recheckRecordedCorruption(core: LogCore): void {
+function recheckRecordedCorruption(core: LogCore, cleanedOffset: number): void {
   const { segments, corruptionRegistry } = core;
-  for (const { kind, firstOffset, nextOffset } of corruptionRegistry.entriesOf(core)) {
+  const deletedEnd = Math.max(core.logStartOffset, core.deletedGapEnd);
+  const compactedOrDeletedEnd = Math.max(deletedEnd, cleanedOffset);
+  for (const { kind, firstOffset, nextOffset, isAboveCleanerOffset } of corruptionRegistry.entriesOf(core)) {
     const segment = segments.all[segments.floorIndex(firstOffset)];
     if (segment === undefined || (kind !== 'damaged' && kind !== 'missing')) continue;
+    const endOffset = nextOffset ?? Infinity;
+    if (kind === 'missing' && endOffset <= (isAboveCleanerOffset ? compactedOrDeletedEnd : deletedEnd)) continue;
     const isAbsent = segment.findBatch(Math.max(firstOffset, segment.baseOffset)) === undefined;
     if (isAbsent && nextOffset !== undefined && segment.nextSegment?.baseOffset === nextOffset)
       markTailMissing(segment, firstOffset);
@@ -38,7 +42,7 @@ export function openLogCore(options: OpenLogOptions): LogCore {
         : PartitionMetadataFile.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'existing', metadata);
-    recheckRecordedCorruption(core);
+    recheckRecordedCorruption(core, options.cleanedOffset ?? 0);
     // Apache Kafka's recovery truncates a segment at the first bad bytes. New records go to a new segment, so they are
     // not lost.
     if (core.segments.active.health.corruptRanges.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);

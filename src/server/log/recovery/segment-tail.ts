@@ -1,5 +1,26 @@
 import * as batch from '../../../common/records/record-batch.ts';
+import { type BatchHeaderInfo, parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
+
+const headerBytes = Buffer.alloc(batch.BATCH_HEADER_SIZE);
+
+/**
+ * Reads only the headers of a segment's last batches, and checks no CRC. Returns `incomplete` when the file is empty or
+ * ends within a batch.
+ */
+export function readLastHeader(
+  { file, offsetIndex, sizeBytes }: LogSegment,
+  maxBatchBytes: number,
+): (BatchHeaderInfo & { readonly crc: number }) | 'incomplete' | 'corrupt' {
+  for (let position = Math.max(0, offsetIndex.lastPosition); position + headerBytes.length <= sizeBytes; ) {
+    file.handle().read(headerBytes, 0, headerBytes.length, position);
+    const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
+    if (header === undefined) return 'corrupt';
+    position += header.sizeBytes;
+    if (position === sizeBytes) return { ...header, crc: batch.storedCrc(headerBytes, 0) };
+  }
+  return 'incomplete';
+}
 
 /** Marks records after the last valid batch of a segment as missing. */
 export function markTailMissing({ health, sizeBytes }: LogSegment, firstOffset: number, mayBeCompacted = false): void {

@@ -317,6 +317,13 @@ export class MetadataLog {
     return this.#log.read(fromOffset, maxBytes, maxOffset, true);
   }
 
+  /** The timestamp of the batch that contains `offset`; undefined when the log does not have it. */
+  timestampAt(offset: number): number | undefined {
+    if (offset < this.startOffset || offset >= this.endOffset) return undefined;
+    const [chunk] = this.read(offset, 1, this.endOffset).chunks;
+    return chunk === undefined ? undefined : batch.maxTimestamp(chunk, 0);
+  }
+
   /** The highest offset that is known to be committed, in any state of the node; the log start while it is unknown. */
   get highWatermark(): number {
     return this.#log.highWatermark;

@@ -116,6 +116,7 @@ export class SimulatedBroker {
         },
       }),
       replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
+      wasCompacted: () => false,
       minInsyncReplicas: () => cluster.minInsyncReplicas,
     });
     this.services = {

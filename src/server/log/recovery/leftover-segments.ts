@@ -1,0 +1,71 @@
+/**
+ * Recognizes segments that the broker had deleted, and that are back. A backup has them when it is refreshed without
+ * deleting files, as with `cp -a`. They must not make the live records look corrupt or incomplete.
+ */
+import { dirname } from 'node:path';
+import * as batch from '../../../common/records/record-batch.ts';
+import { suffixedLogDirPath } from '../directories/directory-removal.ts';
+import type { OpenLogOptions } from '../partition-log-types.ts';
+import type { LogSegment } from '../segments/log-segment.ts';
+import { readLastHeader } from './segment-tail.ts';
+
+/** The segments that the cleaner has merged into an earlier one, which therefore reaches into their offsets. */
+export function findMergedSegments(segments: readonly LogSegment[], cleanedOffset: number): LogSegment[] {
+  const merged = new Set<LogSegment>();
+  for (const segment of segments) {
+    const nextOffset = segment.nextSegment?.baseOffset ?? cleanedOffset;
+    if (nextOffset >= cleanedOffset || merged.has(segment)) continue;
+    const last = readLastHeader(segment, segment.sizeBytes);
+    if (typeof last === 'string' || last.lastOffset < nextOffset || last.lastOffset >= cleanedOffset) continue;
+    const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
+    // The CRC does not cover the offsets of a batch, so an index or a copy of that batch must confirm them.
+    const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
+    const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
+    const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));
+    const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
+    if (!isIndexed && !isCopied) continue;
+    for (const other of covered) if (other.nextSegment !== undefined) merged.add(other);
+  }
+  return [...merged];
+}
+
+/** The segments before the last gap that ends at or below `formerStartOffset`. Retention or DeleteRecords left that gap. */
+export function findSegmentsBeforeDeletedGap(segments: readonly LogSegment[], formerStartOffset: number): LogSegment[] {
+  const last = segments.findLastIndex(
+    (segment) => (segment.nextSegment?.baseOffset ?? Infinity) <= formerStartOffset && endsInGap(segment),
+  );
+  return segments.slice(0, last + 1);
+}
+
+/** True when a transaction is open at a gap after one of the segments, so that its marker may be gone. */
+export function hasOpenTransactionAtGap(segments: readonly LogSegment[]): boolean {
+  const open = new Set<number>();
+  return segments.some((segment) => {
+    for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
+      const { buffer, at } = scanner;
+      if (batch.isControl(buffer, at)) open.delete(batch.producerId(buffer, at));
+      else if (batch.isTransactional(buffer, at)) open.add(batch.producerId(buffer, at));
+    }
+    return open.size > 0 && endsInGap(segment);
+  });
+}
+
+function endsInGap(segment: LogSegment): boolean {
+  return segment.readNextOffset() < (segment.nextSegment?.baseOffset ?? 0);
+}
+
+/** Moves the files of segments to a new directory that neither this broker nor Apache Kafka reads. Returns its path. */
+export function moveToStrayDirectory(log: OpenLogOptions, segments: readonly LogSegment[]): string {
+  const { environment, directory } = log;
+  const { fileSystem } = environment;
+  const stray = suffixedLogDirPath(environment, dirname(directory), log, 'stray');
+  fileSystem.makeDirectory(stray);
+  for (const segment of segments) {
+    segment.close();
+    const { offsetIndex, timeIndex, transactionIndex, file } = segment;
+    // The records go last: after a crash, an index without its segment would count as a loss.
+    for (const { path } of [offsetIndex.entries.file, timeIndex.entries.file, transactionIndex.file, file])
+      if (fileSystem.exists(path)) fileSystem.rename(path, stray + path.slice(directory.length));
+  }
+  return stray;
+}

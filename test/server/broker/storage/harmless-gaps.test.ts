@@ -1,0 +1,180 @@
+/** Goal: offsets that retention, DeleteRecords or compaction removed are no damage, and a real loss beside them is. */
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { CorruptibleBroker } from '../../../support/corruptible-broker.ts';
+import { ottla } from '../../../support/ottla.ts';
+import { until } from '../../../support/wait.ts';
+
+const TWO_PER_SEGMENT = { 'internal.segment.bytes': '150' };
+
+async function produce(it: CorruptibleBroker, values: string): Promise<void> {
+  for (const value of values) await it.broker.produce('t', [{ key: value, value }]);
+}
+
+async function expectIntact(it: CorruptibleBroker, values: string): Promise<void> {
+  const startOffset = Number((await ottla('kafka-get-offsets --topic t --time -2', it)).stdout.split(':')[2]);
+  const result = await it.read('t');
+  expect(result.values.join('')).toBe(values);
+  expect([...result.errors].filter(([offset]) => offset >= startOffset)).toEqual([]);
+  expect(await it.findings()).toEqual([]);
+}
+
+/** Refreshes a backup as `cp -a` does, without deleting files. */
+const backUp = (it: CorruptibleBroker) => cpSync(it.path(), it.path('..', 'backup'), { recursive: true });
+
+function openBackup(it: CorruptibleBroker): void {
+  backUp(it);
+  rmSync(it.path(), { recursive: true });
+  renameSync(it.path('..', 'backup'), it.path());
+}
+
+function removeSegment(it: CorruptibleBroker, baseOffset: number): void {
+  for (const path of it.files('t-0', new RegExp(`^0+${baseOffset}\\.`))) rmSync(path);
+}
+
+async function deleteRecords(it: CorruptibleBroker, offset: number): Promise<void> {
+  const path = it.path('..', 'offsets.json');
+  writeFileSync(path, JSON.stringify({ partitions: [{ topic: 't', partition: 0, offset }] }));
+  await ottla('kafka-delete-records', { args: ['--offset-json-file', path], address: it.address });
+}
+
+/** The backup has the offsets 0 and 1. The broker has the offsets 0 to 7. */
+async function withBackup(): Promise<CorruptibleBroker> {
+  const it = await CorruptibleBroker.start([{ name: 't', configs: TWO_PER_SEGMENT }]);
+  await produce(it, 'ab');
+  await it.restart('stop', () => backUp(it));
+  await produce(it, 'cdefgh');
+  return it;
+}
+
+test.each([
+  [4, 'abefgh'],
+  [5, 'fgh'],
+  [8, 'ab'],
+])('a backup has a segment from before DeleteRecords to offset %i', async (offset, values) => {
+  const it = await withBackup();
+  await deleteRecords(it, offset);
+  await it.restart();
+  await it.restart('stop', () => openBackup(it));
+  await expectIntact(it, values);
+  await it.restart('kill');
+  await produce(it, 'i');
+  await it.restart();
+  await expectIntact(it, `${values}i`);
+});
+
+test('a backup has expired segments on both sides of a gap', async () => {
+  const it = await withBackup();
+  await deleteRecords(it, 6);
+  await it.restart('stop', () => backUp(it));
+  await it.broker.applyRetention('t', { after: '8d' });
+  await produce(it, 'ij');
+  await it.restart('stop', () => openBackup(it));
+  await expectIntact(it, 'abghij');
+  await it.restart();
+  await expectIntact(it, 'abghij');
+});
+
+test('a live segment that such a backup lacks is reported', async () => {
+  const it = await withBackup();
+  await deleteRecords(it, 4);
+  await produce(it, 'ij');
+  await it.restart('stop', () => {
+    openBackup(it);
+    removeSegment(it, 6);
+  });
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 6 to 7.') }]);
+});
+
+test('an expired segment whose abort marker is gone is moved aside', async () => {
+  const it = await CorruptibleBroker.start([{ name: 't', configs: TWO_PER_SEGMENT }]);
+  const { write, end } = await it.producer('p', 2);
+  await write('t', 'x');
+  await it.restart('stop', () => backUp(it));
+  await produce(it, 'ab');
+  await end(false);
+  await it.broker.applyRetention('t', { after: '8d' });
+  await write('t', 'y');
+  await end(true);
+  await it.restart('stop', () => openBackup(it));
+  await expectIntact(it, 'y');
+  const [stray = ''] = it.files('', /-stray$/);
+  expect(readFileSync(`${stray}/00000000000000000000.log`).includes('x')).toBe(true);
+});
+
+test('a backup has segments that compaction has merged', async () => {
+  const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
+  const it = await CorruptibleBroker.start([{ name: 't', configs }]);
+  await produce(it, 'aabbcdd');
+  await it.restart('stop', () => backUp(it));
+  await ottla('kafka-configs --alter --topic t --delete-config internal.segment.bytes', it);
+  await it.broker.compact('t');
+  await produce(it, 'e');
+  await it.restart('stop', () => openBackup(it));
+  await expectIntact(it, 'abcde');
+  expect(it.files('', /-stray$/)).toHaveLength(1);
+});
+
+/** Compaction has removed offset 1, the end of the first segment. The topic is not compacted any more. */
+async function formerlyCompacted(): Promise<CorruptibleBroker> {
+  const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
+  const it = await CorruptibleBroker.start([{ name: 't', configs }]);
+  await produce(it, 'abbcde');
+  await it.broker.compact('t');
+  await ottla('topics alter t -c cleanup.policy=delete', it);
+  return it;
+}
+
+test('without cleaner-offset-checkpoint, the config history explains a gap', async () => {
+  const it = await formerlyCompacted();
+  await it.restart('stop', () => rmSync(it.path('cleaner-offset-checkpoint')));
+  await expectIntact(it, 'abcde');
+  await produce(it, 'fghij');
+  await it.restart('stop', () => removeSegment(it, 8));
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 8 to 9.') }]);
+});
+
+test('without cleaner-offset-checkpoint, a gap in a topic that was never compacted is reported', async () => {
+  const it = await withBackup();
+  await it.restart('stop', () => {
+    rmSync(it.path('cleaner-offset-checkpoint'));
+    removeSegment(it, 2);
+  });
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 2 to 3.') }]);
+});
+
+test.each(['this release', '0.7.0'])('a restored cleaner-offset-checkpoint ends a finding of %s', async (release) => {
+  const it = await formerlyCompacted();
+  const [checkpoint, damage] = [it.path('cleaner-offset-checkpoint'), it.path('ottla-damage.json')];
+  const saved = readFileSync(checkpoint);
+  await it.restart('stop', () => writeFileSync(checkpoint, ''));
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offset 1.') }]);
+  await it.restart('stop', () => {
+    writeFileSync(checkpoint, saved);
+    if (release === '0.7.0') writeFileSync(damage, readFileSync(damage, 'utf8').replace(/"isAbove\w+":true,/, ''));
+  });
+  await expectIntact(it, 'abcde');
+  expect(it.files('', /damage/)).toEqual([]);
+});
+
+test('a loss stays reported when the cleaner passes it', async () => {
+  const it = await withBackup();
+  await it.restart('stop', () => removeSegment(it, 2));
+  await ottla('topics alter t -c cleanup.policy=compact', it);
+  await it.broker.compact('t');
+  await ottla('topics alter t -c cleanup.policy=delete', it);
+  await it.restart();
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 2 to 3.') }]);
+});
+
+test('retention leaves a log alone whose topic is unknown', async () => {
+  const config = { 'log.retention.check.interval.ms': '10', 'log.initial.task.delay.ms': '0' };
+  const it = await CorruptibleBroker.start(['t', 'other'], config);
+  for (const topic of ['t', 'other']) await it.broker.produce(topic, ['a']);
+  await it.restart('stop', () => rmSync(it.path('t-0', 'partition.metadata')));
+  const segments = it.files('t-0');
+  for (const topic of ['t', 'other'])
+    await ottla(`kafka-configs --alter --topic ${topic} --add-config retention.ms=1`, it);
+  await until('the other topic has expired', () => it.files('other-0', /00\.log$/).length === 0);
+  expect(it.files('t-0')).toEqual(segments);
+});
