@@ -96,6 +96,9 @@ export function instanceLabel(instance: LocalInstance): string {
 
 export const isAlive = ({ state }: InstanceNode): boolean => state !== 'stopped';
 
+export const hasProcessOf = ({ nodes }: LocalInstance, node: RunningNode): boolean =>
+  nodes.some(({ pid, id }) => pid === node.pid && id === node.nodeId);
+
 export const isEphemeral = ({ nodes }: LocalInstance): boolean => nodes.some(({ entry }) => entry?.isEphemeral);
 
 /** True when only the record of an instance is left. Its name is free for other data. */

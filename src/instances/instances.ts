@@ -1,6 +1,6 @@
 /** The brokers, clusters and compose projects of this user on this machine, each with its name. `ottla ps` prints this list. */
 import { statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { groupBy } from '../common/base/get-or-insert.ts';
 import { realDirectory } from '../common/base/system/files/real-directory.ts';
@@ -17,9 +17,10 @@ import {
   listDirectory,
   readInstanceRecords,
 } from './instance-records.ts';
+import { clusterPathOf, projectDirectoryOf } from './node-groups.ts';
 import { readClusterNodes, readNode } from './nodes.ts';
 import { profileNames } from './profile-directory.ts';
-import { clusterDirectoryOf, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
+import { isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 
 /** Generic directory names. The instance is named after the parent directory instead. */
 const COMMON_DIRECTORY = /^(?:\..*|data|kafka|ottla|broker|cluster|logs|(?:kafka|ottla)[-_](?:data|logs))$/i;
@@ -101,11 +102,6 @@ function findBrokerCandidates(
     });
 }
 
-/** The cluster directory to which a node would belong. */
-function clusterPathOf({ name, dataDir = '' }: RunningNode): string | undefined {
-  return name === undefined ? clusterDirectoryOf(dataDir) : undefined;
-}
-
 function findClusterCandidates(
   newPaths: readonly string[],
   running: readonly RunningNode[],
@@ -138,9 +134,7 @@ function findClusterCandidates(
     cluster?.composeNotes !== undefined ||
     (isMissing &&
       (recorded.get(directory)?.cluster?.kind === 'compose' || dirname(directory) === realDirectory(projects ?? '')));
-  // The further clusters of a project add `.SERVICE` to the directory of its first.
-  const keyOf = (node: InstanceNode): string =>
-    isCompose(node) ? join(dirname(node.directory), basename(node.directory).replace(/\..*/, '')) : node.directory;
+  const keyOf = (node: InstanceNode): string => (isCompose(node) ? projectDirectoryOf(node.directory) : node.directory);
   const createdAtMs = (directory: string): number => attempt(() => statSync(directory).birthtimeMs) ?? 0;
   const reserved = [DEFAULT_BROKER, DEFAULT_CLUSTER, ...profileNames(env)];
   // When two projects without a record have one name, the older gets it.

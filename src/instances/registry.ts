@@ -32,6 +32,7 @@ import {
 import { localInstances, nameOfDirectory } from './instances.ts';
 import { lacksVariables, variablesToStore } from './options/last-start.ts';
 import { adoptNode, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
+import { syncUptimes } from './uptime.ts';
 
 function logOfName(name: string, env: NodeJS.ProcessEnv): string | undefined {
   const parent = defaultDirectory('logs', env);
@@ -174,7 +175,9 @@ function syncCluster(
  */
 export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
   unregisterDeadEphemeral(env);
-  for (const node of startedNodes(env)) adoptNode(node, env);
+  const running = startedNodes(env);
+  for (const node of running) adoptNode(node, env);
+  syncUptimes(env, running);
   const all = localInstances(env, newClusters);
   const records = new Map(readInstanceRecords(env).map((record) => [record.directory, record]));
   for (const instance of all)

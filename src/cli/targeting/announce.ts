@@ -1,13 +1,12 @@
 /** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
 import { safeLine } from '../../common/base/text/escape.ts';
 import { isClassicClusterId } from '../../instances/classic-clusters.ts';
-import { DEFAULT_CLUSTER } from '../../instances/instance.ts';
+import { DEFAULT_CLUSTER, hasProcessOf } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { ClientUse, Target, TargetOrigin } from '../framework/target-state.ts';
 import { printOnce } from '../framework/warnings.ts';
-import { instancesOf } from './identity.ts';
 import { hasLocalBroker } from './local-broker.ts';
 import { addressesOf, isOnlyLocalCluster, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
 import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target.ts';
@@ -58,9 +57,8 @@ function isInteractive({ terminal, isWatching }: CommandContext): boolean {
 
 /** The name in `ottla ps` of a running cluster. */
 function nameOf([node]: LocalBrokers, { env }: CommandContext): string | undefined {
-  return node?.name !== undefined && !isClassicClusterId(node.clusterId)
-    ? node.name
-    : instancesOf(node?.clusterId ?? '', env)[0]?.name;
+  if (node?.name !== undefined && !isClassicClusterId(node.clusterId)) return node.name;
+  return node && localInstances(env).find((instance) => hasProcessOf(instance, node))?.name;
 }
 
 /** The running local cluster at the address that ottla has chosen. */

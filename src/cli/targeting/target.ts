@@ -34,7 +34,14 @@ import type {
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
 import { LOCAL_BROKER } from './local-broker.ts';
-import { addressesOf, isAddressSubset, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
+import {
+  addressesOf,
+  isAddressSubset,
+  type LocalBrokers,
+  localClusters,
+  responsiveBrokers,
+  sharesAddress,
+} from './local-default.ts';
 import { namedCluster, namedClusterAt } from './named-cluster.ts';
 import { readOnlyProfileOf } from './profile-file.ts';
 import { mergedOptions, TargetError } from './target-options.ts';
@@ -77,7 +84,7 @@ function localAddress(env: TargetContext['env'], chosen: LocalBrokers | undefine
   const cluster = chosen ?? likeliest;
   if (cluster === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
   const found = {
-    bootstrapServers: addressesOf(cluster),
+    bootstrapServers: addressesOf(responsiveBrokers(cluster)),
     clusterId: cluster[0]?.clusterId,
     instanceName: cluster[0]?.name,
   };
@@ -236,6 +243,12 @@ function readLayer(path: string, isFromEnv: boolean, io: TargetContext): Setting
     reportInvalidSettings([path]);
     throw error;
   }
+}
+
+/** The address of a command without options. It makes no connection. Throws like {@link findTarget}. */
+export async function findDefaultAddress(io: TargetContext): Promise<TargetAddress> {
+  const path = commandConfigPath(undefined, io);
+  return chooseAddress({}, { commandLine: undefined, file: path === undefined ? undefined : fileLayer(path, io) }, io);
 }
 
 /**

@@ -4,7 +4,8 @@ import { option } from '../../framework/options/option.ts';
 export const command = defineCommand({
   name: 'ps',
   summary: 'List local brokers, clusters and compose projects',
-  description: 'ottla start, stop, restart, status, logs and purge take a name from this list.',
+  description:
+    'ottla start, stop, restart, status, logs and purge take a name from this list. On a terminal, * marks the instance that commands without an address use.',
   // `docker ps` needs this option to show stopped containers.
   options: () => [option('-a, --all')],
   examples: {

@@ -15,6 +15,7 @@ import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
+import { targetInstances } from '../../targeting/target-instances.ts';
 import { plainTable, type TableColumn } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 
@@ -77,27 +78,26 @@ function cellsOf(row: Row): string[] {
   );
 }
 
-function tableAtTerminal(rows: readonly Row[], io: CommandContext): Promise<string> {
+function tableAtTerminal(rows: readonly Row[], targets: readonly string[], io: CommandContext): Promise<string> {
   const home = `${homeDirectory(io.env)}${sep}`;
   const cells = rows.map((row) => {
     const [name = '', kind = '', state = '', addresses = '', ui = '', size = '', path = ''] = cellsOf(row);
     const [first = '', ...others] = addresses.split(',');
     const address = others.length === 0 ? first : `${first} +${others.length}`;
     const data = path.startsWith(home) ? `~${sep}${path.slice(home.length)}` : path;
-    return [row.isSelected ? `${name} *` : name, kind, state, address, ui, size, data];
+    return [targets.includes(row.name) ? `${name} *` : name, kind, state, address, ui, size, data];
   });
   return terminalTable(COLUMNS, cells, io.columns);
 }
 
-/** The lines below the table about one instance. */
-function noticesOf(row: Row, io: CommandContext): string[] {
-  const { name, version } = row;
-  const hint =
-    row.startCommand === null ? 'Start it again to upgrade.' : hintText`To upgrade: [[ottla restart ${name}]]`;
-  return [
-    row.isSelected && io.terminal.stdout ? '* Selected: commands without an address use it.' : [],
-    row.isOlderVersion ? `${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}` : [],
-  ].flat();
+function targetNotice(rows: readonly Row[], targets: readonly string[]): string[] {
+  const target = rows.find(({ name }) => targets.includes(name));
+  return target ? [`* ${target.isSelected ? 'Selected' : 'Default target'}: commands without an address use it.`] : [];
+}
+
+function versionNotice({ name, version, startCommand, isOlderVersion }: Row): string[] {
+  const hint = startCommand === null ? 'Start it again to upgrade.' : hintText`To upgrade: [[ottla restart ${name}]]`;
+  return isOlderVersion ? [`${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}`] : [];
 }
 
 /** One notice for all instances whose data is gone. */
@@ -112,7 +112,7 @@ function missingNotice(rows: readonly Row[]): string[] {
       ];
 }
 
-export function list(io: CommandContext): CommandResult<Row[]> {
+export async function list(io: CommandContext): Promise<CommandResult<Row[]>> {
   const instances = syncInstances(io.env);
   // A list must also work when the file of `profile use` cannot be read.
   const selected = attempt(() => selectedProfile(io.env));
@@ -120,13 +120,12 @@ export function list(io: CommandContext): CommandResult<Row[]> {
   for (const text of corruptRecordWarnings(io.env)) warn(io, text);
   if (json.length === 0) return { json, text: hintText`No local instances. Start a broker with: [[ottla start]]` };
   const head = COLUMNS.map(({ title }) => title);
+  const targets = io.terminal.stdout ? (await targetInstances(instances, io)).map(({ name }) => name) : [];
   return {
     json,
-    view: () => (io.terminal.stdout ? tableAtTerminal(json, io) : plainTable([head, ...json.map(cellsOf)])),
+    view: () => (io.terminal.stdout ? tableAtTerminal(json, targets, io) : plainTable([head, ...json.map(cellsOf)])),
     notes: () =>
-      json
-        .flatMap((row) => noticesOf(row, io))
-        .concat(missingNotice(json))
+      [...targetNotice(json, targets), ...json.flatMap(versionNotice), ...missingNotice(json)]
         .map((line) => `${safeLine(line)}\n`)
         .join(''),
   };

@@ -6,9 +6,9 @@ export const command = defineCommand<object, InstanceStatus>({
   name: 'status',
   summary: 'Show the state, addresses and nodes of a local broker, cluster or compose project',
   description: 'To find problems, use ottla doctor.',
-  arguments: { '[instance]': 'A name from ottla ps (default: the selected one, or the only one that runs)' },
+  arguments: { '[instance]': 'A name from ottla ps (default: the one marked with *)' },
   examples: {
-    'ottla status': 'Show the running instance',
+    'ottla status': 'Show the instance that commands use by default',
     'ottla status shop || ottla start shop': 'Start the instance named shop if it is stopped',
   },
   exitCodes: { 0: 'At least one node runs', 1: 'The instance does not exist', 3: 'The instance is stopped' },

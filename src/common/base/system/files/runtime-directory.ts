@@ -1,7 +1,7 @@
 /**
- * The directory for state that ends with a process: the registry entries of running nodes, start locks, and the markers
- * of clusters that are loading `--seed` data. It is `ottla/run/SCOPE` in the user's data home (XDG_DATA_HOME), so it
- * does not depend on TMPDIR, and two data homes share nothing.
+ * The directory for state that ends with a process: the registry entries and uptimes of running nodes, start locks,
+ * and the markers of clusters that are loading `--seed` data. It is `ottla/run/SCOPE` in the user's data home
+ * (XDG_DATA_HOME), so it does not depend on TMPDIR, and two data homes share nothing.
  */
 
 import { createHash } from 'node:crypto';
@@ -19,7 +19,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60 * 1000;
 const FALLBACK_PREFIX = 'ottla-run-';
 const SCOPE_NAME = /^[\da-f]{12}$/;
-const RUNTIME_FILE = /^(?:\d+\.json|[\da-f]{16}\.lock|.+\.seeding)(?:\.\d+)?$/;
+const RUNTIME_FILE = /^(?:\d+\.json|[\da-f]{16}\.lock|.+\.seeding|\d+-[\da-f]{16}\.uptime)(?:\.\d+)?$/;
 
 function shortDigest(...parts: unknown[]): string {
   return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 12);
