@@ -9,6 +9,7 @@ import type { LocalInstance } from '../instance.ts';
 import { clustersOf, instanceLabel, isAlive, isEphemeral, selectNodes } from '../instance.ts';
 import { localInstances } from '../instances.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
+import { keepingUptime } from '../uptime.ts';
 import { checkParentExists } from './missing-data.ts';
 import { hasLostData, stopInstance } from './stop.ts';
 
@@ -121,7 +122,9 @@ export async function restartInstance(
     checkControllers(instance, context);
     await settleAll(starts.map((start) => start.check()));
   }
-  if (!(await stopInstance(instance, context, ids)))
-    context.warn(`${instanceLabel(instance)} did not stop in time and was killed`);
-  await run(starts, instance, context);
+  await keepingUptime(instance, context.env, async () => {
+    if (!(await stopInstance(instance, context, ids)))
+      context.warn(`${instanceLabel(instance)} did not stop in time and was killed`);
+    await run(starts, instance, context);
+  });
 }

@@ -29,6 +29,7 @@ import {
   registerNode,
 } from '../../../instances/running-nodes.ts';
 import type { StartupInfo } from '../../../instances/startup-info.ts';
+import { syncUptimes } from '../../../instances/uptime.ts';
 import { INTERNAL_LISTENER } from '../../../local/cluster/spec/server-properties.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
@@ -127,6 +128,7 @@ export class LocalNodeRegistration {
     };
     this.close();
     process.once('exit', renew());
+    syncUptimes(env);
   }
 
   close(): void {
