@@ -1,7 +1,7 @@
 /**
- * Goal: after each step of a random sequence over local instances of all kinds, `ottla ps` matches the model, and each running
- * broker has its configs, users and records. OTTLA_LIFECYCLE_SEEDS=FIRST,COUNT chooses other seeds. A failure prints its steps
- * as a script for scripts.test.ts.
+ * Goal: after each step of a random sequence over local instances of all kinds, `ottla ps` and the default target match the
+ * model, and each running broker has its configs, users and records. That includes a bystander, which no step means.
+ * OTTLA_LIFECYCLE_SEEDS=FIRST,COUNT chooses other seeds. A failure prints its steps as a script for scripts.test.ts.
  */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';

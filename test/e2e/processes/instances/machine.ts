@@ -97,6 +97,12 @@ export class Machine {
     return JSON.parse((await this.call(['ps', '--json'])).stdout);
   }
 
+  /** The names that `ps` marks on a terminal. */
+  async markedInstances(): Promise<string[]> {
+    const { stdout } = await ottla('ps', { cwd: this.root, env: this.#variables(), terminal: true, columns: 200 });
+    return stdout.match(/^\S+(?= \* )/gm) ?? [];
+  }
+
   /** The nodes that a status command lists. */
   async nodes(words: Command, shell?: Shell): Promise<NodeStatus[]> {
     const { stdout, stderr } = await this.call([...words, '--json'], shell);

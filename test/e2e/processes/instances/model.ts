@@ -4,6 +4,8 @@ import type { Setup } from './setups.ts';
 export const ADMIN_PASSWORD = 'admin-secret';
 /** Bob gets the first from `--user`, and the second from `ottla users update`. */
 export const BOB_PASSWORDS = ['first-secret', 'second-secret'] as const;
+/** The topics that steps create and delete. All instances share the names. */
+export const TOPICS = ['orders', 'payments'] as const;
 
 /** What the user gives when creating an instance. */
 export interface Plan {
@@ -44,7 +46,7 @@ export interface ModelInstance extends Plan {
   bobPassword: string | undefined;
   /** The earlier release that started it last. */
   release: string | undefined;
-  /** Higher for an instance that was started later. */
+  /** Higher for an instance that was started later. A restart does not count. */
   startOrder: number;
 }
 
@@ -85,5 +87,12 @@ export class Model {
     if (instance.state !== 'degraded') Object.assign(instance, { release: undefined, startOrder: ++this.#startCount });
     instance.state = 'running';
     instance.pids = undefined;
+  }
+
+  /** Applies a successful restart of a live instance, after its processes have ended. */
+  restart(instance: ModelInstance): void {
+    const { startOrder } = instance;
+    this.start(instance);
+    instance.startOrder = startOrder;
   }
 }

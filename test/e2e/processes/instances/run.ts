@@ -2,6 +2,7 @@
 import { expect } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { freePort } from '../../../support/processes.ts';
+import { createBystander } from './bystander.ts';
 import { checkAsClient } from './client-checks.ts';
 import { Machine } from './machine.ts';
 import { isMissing, Model, type ModelInstance } from './model.ts';
@@ -43,7 +44,10 @@ export class Run {
 
   static async create(seed: number, chooser: Chooser): Promise<Run> {
     const ports = { 'port A': await freePort(), 'port B': await freePort(), 'port C': await freePort() };
-    return new Run(seed, ports, chooser);
+    const run = new Run(seed, ports, chooser);
+    await createBystander(run);
+    await run.check();
+    return run;
   }
 
   /** The first option is the default of scripts. An option is listed as often as it should happen. */
@@ -95,6 +99,15 @@ export class Run {
       expect(pids, `the processes of ${name}`).toHaveLength(liveNodeCount(instance));
       if (instance.state === 'running') await checkAsClient(instance);
     }
+    await this.checkTarget();
+  }
+
+  /** Compares the mark in `ps` and the instance of `status` with the model's default target. */
+  async checkTarget(): Promise<void> {
+    const { name } = this.model.defaultTarget ?? expect.unreachable();
+    expect(await this.machine.markedInstances(), 'the target in ottla ps').toEqual([name]);
+    const { stdout } = await this.machine.call(['status', '--json']);
+    expect(JSON.parse(stdout), 'ottla status').toMatchObject({ name });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -208,6 +208,29 @@ describe('a name', () => {
   ]);
 });
 
+describe('the default target', () => {
+  script('stays when the nodes of an older instance restart', 'lab | shop', [
+    'create',
+    'beta: create, port B',
+    'restart a node, node 2',
+    'kill broker 1',
+    'start',
+    'beta: change a topic',
+  ]);
+  script('stays when an older instance restarts', 'alpha | lab shop kraft classic', [
+    'create',
+    'beta: create, port B',
+    'restart',
+    'beta: change a topic',
+  ]);
+  script('stays when the nodes of an earlier release restart', '| lab shop', [
+    'create, 0.6.0',
+    'beta: create, port B',
+    'restart a node, node 2',
+    'restart a node, node 1',
+  ]);
+});
+
 describe('with another instance selected', () => {
   const selectBeta = ['beta: create, port B', 'beta: select', 'beta: kill'];
   script('only purge needs a name', 'cluster', [

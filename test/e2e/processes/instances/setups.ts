@@ -248,6 +248,9 @@ export function firstLogDir({ setup, directory }: Plan): string {
 /** The cluster that `ottla cluster` means without a name. */
 export const DEFAULT_CLUSTER = cluster('cluster', true);
 
+/** No step chooses it. */
+export const BYSTANDER = broker('bystander', true);
+
 export const SETUPS: readonly Setup[] = [
   ...[broker('default', true), broker('alpha', false), broker('beta', true)],
   ...[DEFAULT_CLUSTER, cluster('lab', false), COMPOSE, KRAFT, CLASSIC],

@@ -56,7 +56,7 @@ export const deleteDirectory: Step = async (run, instance) => {
 const tryRestart: Step = async (run, instance) => {
   if ((await runAction(run, instance, 'restart')).code !== 0) return true;
   await expectStopped(instance);
-  run.model.start(instance);
+  run.model.restart(instance);
   return true;
 };
 

@@ -148,8 +148,10 @@ async function startByName(run: Run, instance: ModelInstance, action: 'start' | 
     await expectPortError(run, result, holder);
   } else {
     expectSuccess(result);
+    const wasLive = isLive(instance);
     if (action === 'restart' || state === 'deleted') await expectStopped(instance);
-    model.start(instance);
+    if (action === 'restart' && wasLive) model.restart(instance);
+    else model.start(instance);
   }
   return true;
 }
@@ -158,16 +160,21 @@ export const start: Step = (run, instance) => startByName(run, instance, 'start'
 export const restart: Step = (run, instance) => startByName(run, instance, 'restart');
 
 /** One step of a rolling restart. */
-export const restartNode: Step = async ({ model, machine }, instance) => {
+export const restartNode: Step = async (run, instance) => {
+  const { model, machine } = run;
   const { setup, state, name, project } = instance;
   if (state !== 'running' || (setup.family !== 'cluster' && setup.family !== 'compose')) return false;
-  const target = setup.family === 'compose' ? ['kafka-1'] : ['1', ...(setup.isInDataHome ? [] : ['--name', name])];
-  const [first, second] = await machine.nodes(['status', name]);
+  const id = run.chooseValue({ 'node 1': 1, 'node 2': 2 });
+  const target =
+    setup.family === 'compose' ? [`kafka-${id}`] : [`${id}`, ...(setup.isInDataHome ? [] : ['--name', name])];
+  const before = await machine.nodes(['status', name]);
   const result = await machine.run([['ottla', setup.family, 'restart', ...target]], { cwd: project });
   expectSuccess(result);
   if (setup === DEFAULT_CLUSTER && (model.selected ?? instance) !== instance)
     expect(result.stderr).toContain('Using the default cluster');
-  expect(await machine.nodes(['status', name])).toEqual([expect.not.objectContaining({ pid: first?.pid }), second]);
+  expect(await machine.nodes(['status', name])).toEqual(
+    before.map((node) => (node.id === id ? expect.not.objectContaining({ pid: node.pid }) : node)),
+  );
   instance.pids = undefined;
   return true;
 };

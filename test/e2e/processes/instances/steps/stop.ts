@@ -6,6 +6,7 @@ import { removeTempDir } from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { isLive, isMissing, type ModelInstance } from '../model.ts';
 import type { Run, Step } from '../run.ts';
+import { BYSTANDER } from '../setups.ts';
 import { expectFailure, expectStopped, expectSuccess, runAction, untilEnded } from './commands.ts';
 
 export const stop: Step = async (run, instance) => {
@@ -15,20 +16,38 @@ export const stop: Step = async (run, instance) => {
   return true;
 };
 
-export const stopAll: Step = async ({ model, machine }, instance) => {
+function bystanderOf({ model }: Run): ModelInstance {
+  return model.instances.get(BYSTANDER) ?? expect.unreachable();
+}
+
+async function startBystander(run: Run): Promise<void> {
+  expectSuccess(await run.machine.run([['ottla', 'start', BYSTANDER.label]]));
+  run.model.start(bystanderOf(run));
+}
+
+/** This command also means the bystander, which must keep its records and configs. */
+export const stopAll: Step = async (run, instance) => {
   if (!isLive(instance)) return false;
-  expectSuccess(await machine.run([['ottla', 'stop', '--all']]));
-  for (const each of model.live) await expectStopped(each);
+  expectSuccess(await run.machine.run([['ottla', 'stop', '--all']]));
+  for (const each of run.model.live) await expectStopped(each);
+  await startBystander(run);
   return true;
 };
 
-/** `ottla stop` means the only running instance, and names it unless it is the selected or the only one. */
-export const stopWithoutName: Step = async ({ model, machine }, instance) => {
-  if (!isLive(instance) || model.live.length > 1) return false;
+/** `ottla stop` never chooses among several running instances. It means the only one, and names it unless it is selected. */
+export const stopWithoutName: Step = async (run, instance) => {
+  const { model, machine } = run;
+  if (!isLive(instance)) return false;
+  expectFailure(await machine.run([['ottla', 'stop']]), 'missing instance name');
+  if (model.live.length > 2) return true;
+  await run.check();
+  expectSuccess(await machine.run([['ottla', 'stop', BYSTANDER.label]]));
+  await expectStopped(bystanderOf(run));
   const result = await machine.run([['ottla', 'stop']]);
   expectSuccess(result);
-  if (model.all.length > 1 && model.selected !== instance) expect(result.stderr).toContain(instance.name);
+  if (model.selected !== instance) expect(result.stderr).toContain(instance.name);
   await expectStopped(instance);
+  await startBystander(run);
   return true;
 };
 
@@ -110,6 +129,7 @@ export const suspend: Step = async (run, instance) => {
     state: paused.length === pids.length ? 'paused' : 'running',
   });
   for (const words of [['ps'], ['status', name]]) expect((await machine.call(words)).stdout).toContain('paused');
+  await run.checkTarget();
   const resume: Step = async () => paused.every((pid) => process.kill(pid, 'SIGCONT'));
   return run.chooseValue({ resume, stop, purge })(run, instance);
 };

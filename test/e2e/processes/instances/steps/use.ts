@@ -1,7 +1,7 @@
 /** The steps that use an instance, and neither start nor stop it. */
 import { expect } from 'vitest';
 import { saslProperties } from '../../../../support/sasl-clients.ts';
-import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, isMissing, type ModelInstance } from '../model.ts';
+import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, isMissing, type ModelInstance, TOPICS } from '../model.ts';
 import type { Step } from '../run.ts';
 import { expectFailure, expectSuccess } from './commands.ts';
 
@@ -19,7 +19,7 @@ function credentialsFor({ setup, security }: ModelInstance): string[] {
   return Object.entries(properties).flatMap(([name, value]) => ['-X', `${name}=${value}`]);
 }
 
-/** Creates a topic that the instance lacks, or deletes one that it has. All instances share the names. */
+/** Creates a topic that the instance lacks, or deletes one that it has. */
 export const changeTopic: Step = async (run, instance) => {
   const { model, machine } = run;
   const { name, state, topics } = instance;
@@ -27,7 +27,7 @@ export const changeTopic: Step = async (run, instance) => {
   // Only a named or selected instance lends its credentials.
   const implicit = instance.security === 'plaintext' ? model.defaultTarget : model.selected;
   const isNamed = implicit !== instance || run.chooseValue({ 'without a name': false, '--profile': true });
-  const topic = run.choose(['orders', 'payments']);
+  const topic = run.choose(TOPICS);
   const isDeletion = topics.has(topic);
   const options = [...(isNamed ? ['--profile', name] : []), ...credentialsFor(instance)];
   const result = await machine.call(['topics', isDeletion ? 'delete' : 'create', topic, ...options]);
@@ -37,7 +37,7 @@ export const changeTopic: Step = async (run, instance) => {
   }
   expectSuccess(result);
   if (!topics.delete(topic)) topics.add(topic);
-  if (isDeletion && !isNamed && model.all.length > 1) expect(result.stderr).toContain(name);
+  if (isDeletion && !isNamed) expect(result.stderr).toContain(name);
   return true;
 };
 
