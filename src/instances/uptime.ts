@@ -3,7 +3,7 @@
  * ends. That outlasts any single node, so the time is passed on in files of the runtime directory. Each file is valid
  * while one process lives. Commands also write them for the nodes of earlier releases.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { parseObject } from '../common/base/json-object.ts';
@@ -18,6 +18,7 @@ import {
   isSameProcess,
   type ProcessIdentity,
 } from '../common/base/system/processes/process-identity.ts';
+import { readTextFile } from '../common/base/text/decode.ts';
 import type { LocalInstance } from './instance.ts';
 import { digestOf, listDirectory } from './instance-records.ts';
 import { groupByInstance } from './node-groups.ts';
@@ -46,7 +47,7 @@ const FILE_NAME = /^(\d+)-[\da-f]{16}\.uptime$/;
 const keyOf = ({ name, dataDir, bootstrapServers }: RunningNode): string => name ?? dataDir ?? bootstrapServers;
 
 function readUptimeFile(path: string): UptimeFile | [] {
-  const text = attempt(() => readFileSync(path, 'utf8')) ?? '';
+  const text = attempt(() => readTextFile(path)) ?? '';
   const { pid, startedAt, nodeKey, instanceSinceMs, clusterSinceMs } = parseObject(text) ?? {};
   if (typeof pid !== 'number' || typeof startedAt !== 'string' || typeof nodeKey !== 'string') return [];
   if (typeof instanceSinceMs !== 'number' || typeof clusterSinceMs !== 'number') return [];

@@ -13,7 +13,6 @@ import { CommandError, usageError } from '../framework/error.ts';
 import { type CommandResult, printResult } from '../framework/render.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { reportError } from '../runner/run-command.ts';
-import { targetInstances } from '../targeting/target-instances.ts';
 import { canPrompt, promptChoice } from '../terminal/terminal.ts';
 
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
@@ -153,15 +152,18 @@ export function preferInstancesWithData(all: readonly LocalInstance[]): readonly
   return all.every(isStaleInstance) ? all : all.filter((instance) => !isStaleInstance(instance));
 }
 
-/** The instance of a command that changes nothing: the named or the selected one, else the default target. */
+/**
+ * The instance of a command that changes nothing: the named or the selected one, else the only one that runs.
+ * @param preferred the choice among several, instead of a prompt
+ */
 export async function chooseInstanceToInspect(
   names: readonly string[],
   all: readonly LocalInstance[],
   io: CommandContext,
+  preferred?: LocalInstance,
 ): Promise<LocalInstance> {
   const running = all.filter(({ isRunning }) => isRunning);
   const candidates = running.length === 1 ? running : preferInstancesWithData(all);
-  const [preferred] = names.length === 0 && running.length > 1 ? await targetInstances(all, io) : [];
   const [instance] = await chooseInstances(
     { names, all, candidates, preferred, question: 'Select an instance', isReadOnly: true },
     io,
