@@ -75,7 +75,7 @@ export function checkDirectory(
   if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isStaleInstance(named))
     throw alreadyExistsError(
       `${instanceLabel(named)} keeps its data in ${named.directory}`,
-      hintText`Use that directory, also in log.dirs. For other data, choose another name, or remove that ${named.kind} with: [[ottla purge ${name}]]`,
+      hintText`Use that directory, also in log.dirs. For other data, choose another name, or delete that ${named.kind} and its data: [[ottla purge ${name}]]`,
     );
   const derivedName = directory && nameOfDirectory(directory, env);
   if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && derivedName !== name)

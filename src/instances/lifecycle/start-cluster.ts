@@ -67,7 +67,7 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
   if (!isMissing)
     return rejectionError(
       `the options of ${instanceLabel(instance)} are lost with its cluster.json`,
-      hintText`Restore that file in ${directory}, or run: [[ottla purge ${name}]]`,
+      hintText`Restore that file in ${directory}, or delete the cluster and its data: [[ottla purge ${name}]]`,
     );
   const hint =
     kind === 'compose'
@@ -105,7 +105,7 @@ function optionsToReuse(
   if (!existing.isMissing || (hasOnlyName && isReused && last.spec === undefined)) throw lostClusterError(existing);
   if (last.spec && !last.composeNotes && isReused) {
     report(
-      hintText`${existing.name} starts with the options of its last start; to forget them, run "[[ottla purge ${existing.name}]]"`,
+      hintText`${existing.name} starts with the options of its last start; to delete it with them and its new data, run "[[ottla purge ${existing.name}]]"`,
     );
     return last;
   }

@@ -105,7 +105,7 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
   )
     throw rejectionError(
       `${problem} the metadata log in ${first.directory} is gone`,
-      hintText`Restore it, or run: [[ottla purge ${instance.name}]]`,
+      hintText`Restore it, or delete the instance and its data: [[ottla purge ${instance.name}]]`,
     );
   if (first && isZooKeeperNode(first.entry) && !isAlive(first) && first.directory !== instance.directory)
     throw rejectionError(`${problem} its controller is stopped`, hintText`First run: [[ottla start ${first.name}]]`);

@@ -126,7 +126,7 @@ export class Cluster {
     const layout = new ClusterLayout(directory, environment.fileSystem);
     if (layout.exists())
       throw new ClusterError(
-        hintText`${directory} already has a cluster; to remove it: [[${suggestedCommand('ottla cluster purge --data-dir', [directory])}]]`,
+        hintText`${directory} already has a cluster; to delete it and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [directory])}]]`,
       );
     const spec = await planCluster(plan, environment.random);
     return Cluster.fromSpec(directory, spec, environment);

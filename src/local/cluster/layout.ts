@@ -298,13 +298,13 @@ export class ClusterLayout {
       // The parser's error is left out, because it may quote a password.
       this.checkIsOttlaCluster();
       throw new ClusterError(
-        hintText`${this.specPath} is not valid JSON; to remove the cluster: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
+        hintText`${this.specPath} is not valid JSON; to delete the cluster and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
       );
     }
     if (isClusterSpec(value)) return migrateSpec(value);
     this.checkIsOttlaCluster();
     throw new ClusterError(
-      hintText`${this.specPath} was not written by this version of ottla; to remove the cluster: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
+      hintText`${this.specPath} was not written by this version of ottla; to delete the cluster and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
     );
   }
 
