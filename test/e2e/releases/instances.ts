@@ -1,4 +1,4 @@
-/** One local instance of every kind, created with the commands of 0.6.0. */
+/** One local instance of every kind, created with the commands of a release. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -14,6 +14,8 @@ const CLUSTER_UP = `ottla cluster up -d --override ${PROPERTY} --override ${LONG
 
 export interface InstanceKind {
   readonly title: string;
+  /** The first release that stores all of it. The default is 0.6.0. */
+  readonly since?: string;
   /** What `ottla ps` lists for it, as `KIND NAME`, in the order in which to start them. Clients use the last. */
   readonly listed: readonly RegExp[];
   /** Creates and starts it on `port` and the next three ports. It may return a check of its further options. */
@@ -111,6 +113,17 @@ export const INSTANCE_KINDS: readonly InstanceKind[] = [
       const security = '--user admin:secret --tls --acls';
       await machine.run(`${CLUSTER_UP} --name lab --brokers 1 --controllers 1 --port ${port} ${security}`);
       return addReader(machine, 'lab');
+    },
+  },
+  {
+    title: 'a cluster with KAFKA_* variables and --allow-control',
+    since: '0.7.0',
+    listed: [/^cluster staging$/],
+    async create(machine, port) {
+      const env = { KAFKA_NUM_PARTITIONS: CONFIG.value, KAFKA_API_SECRET: 'unused' };
+      const options = `--brokers 1 --port ${port} --allow-control --override ${LONG_SESSION}`;
+      await machine.run(`ottla cluster up -d --name staging ${options}`, { env });
+      return async () => void (await machine.run('ottla clear --profile staging'));
     },
   },
   {

@@ -1,5 +1,5 @@
 /** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
-import { copyFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createKafka } from '../../../support/kafkajs.ts';
@@ -53,6 +53,12 @@ async function expectLikeKafka(machine: Machine): Promise<void> {
     await producer.disconnect();
   }
 }
+
+const untilFinding = (machine: Machine, rule: string, sentence: RegExp) =>
+  until(`the doctor reports ${rule}`, async () => {
+    const { findings } = await machine.http<{ findings: { rule: string; sentence: string }[] }>('GET /ottla/v1/doctor');
+    return findings.find((finding) => finding.rule === rule && sentence.test(finding.sentence));
+  });
 
 describe.each(RELEASES)('data of %s', (version) => {
   const upgrade = (name: string, use: (machine: Machine) => Promise<void>): void => {
@@ -269,14 +275,6 @@ describe.each(RELEASES)('data of %s', (version) => {
   }
 
   if (releasesUpTo({ name: version }).includes('0.6.0')) {
-    const untilFinding = (machine: Machine, rule: string, sentence: RegExp) =>
-      until(`the doctor reports ${rule}`, async () => {
-        const { findings } = await machine.http<{ findings: { rule: string; sentence: string }[] }>(
-          'GET /ottla/v1/doctor',
-        );
-        return findings.find((finding) => finding.rule === rule && sentence.test(finding.sentence));
-      });
-
     upgrade('a rejected write that was never retried', async (machine) => {
       const broker = await machine.serve('--topic orders --fault {"api":"Produce","error":"NOT_ENOUGH_REPLICAS"}');
       const producer = createKafka(machine.expand('$BROKER'), { clientId: 'shop' }).producer({ retry: { retries: 0 } });
@@ -313,6 +311,33 @@ describe.each(RELEASES)('data of %s', (version) => {
       machine.build = today;
       await control('up -d');
       expect(await untilFinding(machine, 'records-truncated', /offset 1\b/)).toMatchObject(truncated);
+    });
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.7.0')) {
+    upgrade('lost records in ottla-damage.json', async (machine) => {
+      const first = await machine.serve('--topic orders');
+      await machine.run('ottla produce orders $AT', { input: 'kept' });
+      const segment = machine.expand(`$DATA/orders-0/${'0'.repeat(20)}.log`);
+      const keptBytes = statSync(segment).size;
+      await machine.run('ottla produce orders $AT', { input: 'lost' });
+      await first.stop();
+      truncateSync(segment, keptBytes);
+      const second = await machine.serve();
+      await untilFinding(machine, 'storage-damaged', /offset 1\b/);
+      await machine.run('ottla produce orders $AT', { input: 'later' });
+      await second.stop();
+      const storedDamage = () => JSON.parse(readFileSync(machine.expand('$DATA/ottla-damage.json'), 'utf8'));
+      const [{ foundMs }] = storedDamage();
+
+      machine.build = today;
+      await machine.serve();
+      expect(await untilFinding(machine, 'storage-damaged', /offset 1\b/)).toMatchObject({
+        about: { topic: 'orders', partition: 0 },
+      });
+      expect(storedDamage()).toMatchObject([{ firstOffset: 1, nextOffset: 2, foundMs }]);
+      expect(await machine.run('ottla consume orders $AT --exit', { code: 1 })).toBe('kept\n');
+      expect(await machine.run('ottla consume orders $AT -p 0 -o 2 --exit')).toBe('later\n');
     });
   }
 

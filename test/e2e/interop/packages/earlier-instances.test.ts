@@ -2,7 +2,7 @@
  * Goal: today's package lists every kind of instance that a release has created, under the same name. It starts each by that name
  * with its options, addresses and data, and purges it without touching the others. earlier-data.test.ts has the releases before 0.6.0.
  */
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
@@ -11,7 +11,7 @@ import {
   removeTempDir as removeFolder,
   createTempDir as temporaryFolder,
 } from '../../../support/processes.ts';
-import { type Build, buildRelease, RELEASES } from '../../releases/builds.ts';
+import { type Build, buildRelease, RELEASES, releasesUpTo } from '../../releases/builds.ts';
 import type { Check } from '../../releases/data.ts';
 import { Machine, onMachine } from '../../releases/harness.ts';
 import { CONFIG, INSTANCE_KINDS, type InstanceKind } from '../../releases/instances.ts';
@@ -69,7 +69,11 @@ async function create(machine: Machine, kind: InstanceKind) {
   return { names, target, statuses, checkOrders, checkOptions };
 }
 
-describe.each(RELEASES.slice(RELEASES.indexOf('0.6.0')))('instances of %s', { timeout: SLOW_MS }, (version) => {
+const VERSIONS = RELEASES.slice(IS_FULL_RUN ? RELEASES.indexOf('0.6.0') : -1);
+
+describe.each(VERSIONS)('instances of %s', { timeout: SLOW_MS }, (version) => {
+  const isAtLeast = (other: string): boolean => releasesUpTo({ name: version }).includes(other);
+  const kinds = INSTANCE_KINDS.filter(({ since = '0.6.0' }) => isAtLeast(since));
   let release: Build;
   beforeAll(async () => {
     release = await buildRelease(version, { hasTypes: false });
@@ -82,7 +86,7 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.6.0')))('instances of %s', { ti
     let rows: Row[];
     beforeAll(async () => {
       machine = new Machine(release);
-      for (const kind of INSTANCE_KINDS) created.set(kind, await create(machine, kind));
+      for (const kind of kinds) created.set(kind, await create(machine, kind));
       if (state === 'stopped') await machine.run('ottla stop --all');
       rows = await list(machine);
       machine.build = today;
@@ -90,11 +94,11 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.6.0')))('instances of %s', { ti
     afterAll(() => machine.close());
 
     test('are listed as before', async () => {
-      expect(rows.map((row) => row.state)).toEqual(INSTANCE_KINDS.flatMap(({ listed }) => listed.map(() => state)));
+      expect(rows.map((row) => row.state)).toEqual(kinds.flatMap(({ listed }) => listed.map(() => state)));
       expect(await list(machine)).toMatchObject(rows);
     });
 
-    for (const kind of INSTANCE_KINDS) {
+    for (const kind of kinds) {
       test(kind.title, async () => {
         const { names, target, statuses, checkOrders, checkOptions } = created.get(kind) ?? expect.unreachable();
         // Relative paths in the stored options must not depend on the working directory.
@@ -143,6 +147,24 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.6.0')))('instances of %s', { ti
       await checkOrders();
     }),
   );
+
+  if (isAtLeast('0.7.0')) {
+    test('a cluster that has lost its cluster.json starts with its options and variables', () =>
+      onMachine(release, async (machine) => {
+        const options = `--brokers 1 --data-dir nodes --port ${await freePort()} --user admin:secret`;
+        await machine.run(`ottla cluster up -d --name lab ${options}`, { env: { KAFKA_NUM_PARTITIONS: CONFIG.value } });
+        const checkOrders = await writeOrders(machine, 'lab');
+        const status = await statusOf(machine, 'lab');
+        await machine.run('ottla stop lab');
+        rmSync(join(machine.cwd, 'nodes/cluster.json'));
+
+        machine.build = today;
+        expect(await machine.json('ottla start lab --json')).toMatchObject(without(status, ['pid']));
+        const getConfig = `ottla configs get ${CONFIG.name} --broker 1 --profile lab --json`;
+        expect(await machine.json(getConfig)).toMatchObject([CONFIG]);
+        await checkOrders();
+      }));
+  }
 
   test('a running ephemeral broker is found, and leaves nothing when it stops', () =>
     onMachine(release, async (machine) => {
