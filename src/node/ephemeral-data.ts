@@ -1,7 +1,7 @@
 import { type Logger, silentLogger } from '../common/base/logger.ts';
 import { FileInUseError } from '../common/base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
-import { remainingFilesMessage, removeDataDir } from '../common/base/system/files/safe-removal.ts';
+import { hasDataDirFiles, remainingFilesMessage, removeDataDir } from '../common/base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../server/broker/index.ts';
 
 /** One listener serves all nodes of the process, because Node warns of more than ten. */
@@ -20,13 +20,14 @@ function removeAllAtExit(): void {
 
 /** The data of a node that is removed when the node is closed, or when the process ends before that. */
 export class EphemeralData {
+  /** Undefined while the directory has earlier data that the node has not started on: that may be another node's. */
   path: string | undefined;
   /** The broker on the directory. Its files are closed first, because Windows removes no directory with an open file. */
   broker: Pick<BrokerServer, 'abandon'> | undefined;
   readonly #logger: Logger;
 
   constructor(path: string | undefined, logger: Logger) {
-    this.path = path;
+    this.path = path !== undefined && hasDataDirFiles(nodeFileSystem, path) ? undefined : path;
     this.#logger = logger;
     if (toRemoveAtExit.size === 0) process.on('exit', removeAllAtExit);
     toRemoveAtExit.add(this);

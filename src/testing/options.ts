@@ -125,7 +125,8 @@ export function rethrowAsConfigError(error: unknown): never {
 /** Tolerates JavaScript idioms: `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
 function coerceOption(entryPoint: StartFunction, name: StartOptionName, value: unknown): unknown {
   if (value === undefined || value === null || (name === 'onFatal' && !value)) return undefined;
-  return name === 'ephemeral' && entryPoint === 'startCluster' ? Boolean(value) : value;
+  if (name !== 'ephemeral' || entryPoint !== 'startCluster') return value;
+  return Boolean(value) && !/^(?:false|0|no|off)$/i.test(String(value));
 }
 
 /** Checks the options, and reads the seed, before anything starts. Throws KafkaError INVALID_CONFIG. */
@@ -145,6 +146,8 @@ export async function readOptions(entryPoint: StartFunction, object: unknown): P
     }
   }
   warnOfUnknownNames(entryPoint, input);
+  // An empty variable must not make the working directory ephemeral.
+  if (values['dataDir'] === '' && values['ephemeral'] === true) delete values['dataDir'];
   const { users, noUsers, brokers = 3, replicationFactor = 1, seed }: StartOptions = values;
   if (noUsers === true && users !== undefined) throwInvalidConfig('noUsers cannot be used with users');
   if (replicationFactor > brokers)

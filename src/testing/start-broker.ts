@@ -5,6 +5,7 @@ import { messageOf } from '../common/base/errors.ts';
 import { hostAndPort } from '../common/base/hosts.ts';
 import { KafkaError } from '../common/base/kafka-error.ts';
 import { type Logger, silentLogger } from '../common/base/logger.ts';
+import { makeKeptDirectory } from '../common/base/system/files/temporary-directory.ts';
 import { warnOfMissingNatives } from '../common/base/system/native-packages.ts';
 import { workingDirectory } from '../common/base/system/processes/working-directory.ts';
 import { applicableDefaults, lenienciesOf } from '../common/configs/leniencies.ts';
@@ -42,7 +43,8 @@ export interface StartBrokerOptions extends CommonOptions, SecurityOptions, Seed
   readonly dataDir?: string;
   /**
    * True to remove the data in `dataDir` when the broker is closed. The default is true without a dataDir, unless `log.dirs` has
-   * data already. Only the broker's own files are removed; a directory that holds other files is kept.
+   * data already. Only the broker's own files are removed; a directory that holds other files is kept. So is earlier data on which
+   * the broker fails to start.
    */
   readonly ephemeral?: boolean;
   /** The cluster id for a new directory; an existing directory must have the same id. The default is a random id. */
@@ -159,9 +161,11 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
       : { allowsRemote: false, isDiagnosticsOnly: true, allowedHosts: [], command: () => 'ottla' };
   const capsFetchWait = !keepAlive && lenienciesOf(options.likeKafka).has('short-fetch');
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
+  const isEphemeral = options.ephemeral ?? (dataDir === undefined && !hasData);
+  const path = dataDir ?? (isEphemeral || properties.has('log.dirs') ? undefined : makeKeptDirectory());
   return nodeOptionsOf(options, {
     properties,
-    dataDirectory: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
+    dataDirectory: { path, isEphemeral },
     security: { hasExplicitListeners: 'listeners' in config, optionStyle: 'library' },
     http: hasHttp ? { allowsRemote: true, allowedHosts: extraHostsOf(options), command } : cliOnlyHttp,
     isForTests: !keepAlive,

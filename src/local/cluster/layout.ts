@@ -6,14 +6,14 @@ import { type ErrorCause, KafkaError } from '../../common/base/kafka-error.ts';
 import { FileInUseError } from '../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import {
+  commonFiles,
   DATA_DIR_FILES,
   diskUsageBytes,
   type FilePatterns,
+  GENERATED_FILE_HEADER,
   OWNER_ONLY,
   removeDataDir,
   removeOwnFiles,
-  SECURITY_FILES,
-  TEST_API_FILES,
 } from '../../common/base/system/files/safe-removal.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
 import { hintText } from '../../common/base/text/hint.ts';
@@ -174,25 +174,48 @@ const NODE_FILES: FilePatterns = [
   [/^(node\.log(\.older)?|(server\.properties|process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
 ];
 
-/** Tells a node's directory from a user's copy of one, such as `node-1` copied to `node-100`. */
+/** Empty for a file that cannot be read. */
+function textOf(fileSystem: FileSystem, ...path: string[]): string {
+  return attempt(() => fileSystem.readFile(join(...path)).toString()) ?? '';
+}
+
+function propertyIn(text: string, name: 'node.id' | 'cluster.id'): string | undefined {
+  return new RegExp(`^${name}=(\\S+)$`, 'm').exec(text)?.[1];
+}
+
+/** What cluster.json says of its nodes; undefined when it cannot be read. */
+function storedNodes(fileSystem: FileSystem, directory: string): { clusterId: Uuid; ids: number[] } | undefined {
+  return attempt(() => {
+    const { clusterId, nodes } = JSON.parse(textOf(fileSystem, directory, 'cluster.json')) as ClusterSpec;
+    return { clusterId, ids: nodes.map(({ id }) => id) };
+  });
+}
+
+/**
+ * True when a node's properties are those of this node and this cluster. Early releases wrote no header.
+ * @param clusterId undefined when it is not known
+ */
+function hasOwnProperties(fileSystem: FileSystem, nodeDirectory: string, id: string, clusterId?: Uuid): boolean {
+  const properties = textOf(fileSystem, nodeDirectory, 'server.properties');
+  if (propertyIn(properties, 'node.id') !== id) return false;
+  if (clusterId === undefined || properties.startsWith(GENERATED_FILE_HEADER)) return true;
+  return propertyIn(textOf(fileSystem, nodeDirectory, 'data', 'meta.properties'), 'cluster.id') === clusterId;
+}
+
+/** Tells a node's directory from one of the user's, such as `node-1` copied to `node-100`. */
 function nodeDirectoryFilter(fileSystem: FileSystem, directory: string): (name: string) => boolean {
-  const textOf = (...path: string[]): string =>
-    attempt(() => fileSystem.readFile(join(directory, ...path)).toString()) ?? '';
-  const specNodes = attempt(() =>
-    (JSON.parse(textOf('cluster.json')) as ClusterSpec).nodes.map(({ id }) => `node-${id}`),
-  );
+  const stored = storedNodes(fileSystem, directory);
   return (name) =>
-    specNodes?.includes(name) === true ||
-    `node-${/^node\.id=(\d+)$/m.exec(textOf(name, 'server.properties'))?.[1]}` === name;
+    stored?.ids.some((id) => name === `node-${id}`) === true ||
+    hasOwnProperties(fileSystem, join(directory, name), name.slice('node-'.length), stored?.clusterId);
 }
 
 /** The files of a cluster's directory. cluster.json is removed last, so that an interrupted removal can be repeated. */
 const CLUSTER_FILES: FilePatterns = [
   [/^node-\d+$/, NODE_FILES, nodeDirectoryFilter],
-  ...SECURITY_FILES,
-  ...TEST_API_FILES,
+  ...commonFiles('meta.properties'),
   [/^control-consent\.json(\.tmp)?$/],
-  [/^fault-rules\.jsonl$/],
+  [/^(fault-rules\.jsonl|ottla-ephemeral\.lock)$/],
   [/^cluster\.json(\.tmp)?$/],
 ];
 
@@ -233,6 +256,11 @@ export class ClusterLayout {
   /** The file in which the brokers share their fault rules and count the hits. */
   get faultRulesPath(): string {
     return join(this.directory, 'fault-rules.jsonl');
+  }
+
+  /** The file that a process keeps locked while its ephemeral cluster uses this temporary directory. */
+  get ephemeralLockPath(): string {
+    return join(this.directory, 'ottla-ephemeral.lock');
   }
 
   nodeDirectory(id: number): string {
@@ -379,7 +407,42 @@ export class ClusterLayout {
     return parseObject(this.fileSystem.readFile(this.composeStatePath).toString()) ?? {};
   }
 
+  /** Keeps the directory of an ephemeral cluster whose process was killed, which a later test run would remove. */
+  adopt(): void {
+    // The lock is in use while that process runs.
+    if (this.fileSystem.exists(this.ephemeralLockPath))
+      attempt(() => this.fileSystem.lock(this.ephemeralLockPath).release());
+  }
+
+  /** Throws ClusterError when a running broker has its data here. Its certificates and seeds have the names of a cluster's. */
+  checkNoRunningBroker(): void {
+    const lockPath = join(this.directory, '.lock');
+    if (![lockPath, join(this.directory, 'meta.properties')].every((path) => this.fileSystem.exists(path))) return;
+    try {
+      this.fileSystem.lockExisting(lockPath).release();
+    } catch (error) {
+      if (!(error instanceof FileInUseError)) throw error;
+      throw new ClusterError(`${this.directory} is the data directory of a running broker; use another directory`);
+    }
+  }
+
+  /** True when the directory of a new node has properties or data that its start would replace, and its removal delete. */
+  #hasForeignFiles(id: number, clusterId: Uuid): boolean {
+    const { fileSystem } = this;
+    if (textOf(fileSystem, this.propertiesPath(id)) !== '')
+      return !hasOwnProperties(fileSystem, this.nodeDirectory(id), String(id), clusterId);
+    const meta = textOf(fileSystem, this.dataDir(id), 'meta.properties');
+    return meta !== '' && (propertyIn(meta, 'cluster.id') !== clusterId || propertyIn(meta, 'node.id') !== String(id));
+  }
+
+  /** Throws ClusterError when the directory of a new node is taken. */
   writeSpec(spec: ClusterSpec): void {
+    const storedIds = storedNodes(this.fileSystem, this.directory)?.ids ?? [];
+    const taken = spec.nodes.find(({ id }) => !storedIds.includes(id) && this.#hasForeignFiles(id, spec.clusterId));
+    if (taken !== undefined)
+      throw new ClusterError(
+        `${this.nodeDirectory(taken.id)} has files that do not belong to node ${taken.id}; move the directory away`,
+      );
     const isNew = !this.fileSystem.exists(this.directory);
     this.fileSystem.makeDirectory(this.directory);
     if (isNew && spec.security?.users.length) this.fileSystem.restrictToOwner?.(this.directory);

@@ -3,15 +3,20 @@ import { readInitialMetadata } from '../../admin/inspect/unresponsive-brokers.ts
 import { planTopicCreation } from '../../admin/operations/create-topics.ts';
 import { systemClock } from '../../common/base/clock.ts';
 import { systemRandom } from '../../common/base/random.ts';
+import type { FileLock } from '../../common/base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
-import { abandonedDirectories, makeTemporaryDirectory } from '../../common/base/system/files/temporary-directory.ts';
+import {
+  abandonedDirectories,
+  makeKeptDirectory,
+  makeTemporaryDirectory,
+} from '../../common/base/system/files/temporary-directory.ts';
 import { blockUntilReleased, killProcess } from '../../common/base/system/processes/signals.ts';
 import type { ClientSecurityInfo } from '../../common/security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clusterAdminClient } from './cluster-client.ts';
 import { type ContainerAddresses, containerAddressesOf } from './container-addresses.ts';
 import type { InitialFault } from './faults/initial-faults.ts';
-import { ClusterError } from './layout.ts';
+import { ClusterError, ClusterLayout } from './layout.ts';
 import { ClusterNodes, type NodeControl } from './node-control.ts';
 import { withoutRemovedLog } from './processes/exit-error.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
@@ -75,18 +80,19 @@ export async function launchCluster(
     ...options.environment,
   };
   const isEphemeral = options.ephemeral ?? options.dataDir === undefined;
-  const dataDir = options.dataDir === undefined ? await makeClusterDirectory(environment) : resolve(options.dataDir);
+  const { dataDir, lock } = await claimDirectory(options.dataDir, isEphemeral, environment);
   let cluster: Cluster;
   try {
     cluster = await openOrCreate(dataDir, { port: 0, ...plan, isForTests: true }, environment);
   } catch (error) {
+    lock?.release();
     // A user-supplied directory is not deleted: its files were there before.
     if (options.dataDir === undefined) nodeFileSystem.removeDirectory(dataDir);
     throw error;
   }
   cluster.allowsTestApi = isEphemeral || options.allowControl === true;
   cluster.initialFaults.push(...(options.faults ?? []));
-  const running = new OwnedCluster(cluster, isEphemeral);
+  const running = new OwnedCluster(cluster, isEphemeral, lock);
   try {
     await cluster.start(options.isCancelled);
     await createMissingTopics(cluster, options.topics ?? []);
@@ -99,13 +105,35 @@ export async function launchCluster(
 
 const DIRECTORY_KIND = 'cluster';
 
-/** Makes the directory of a temporary cluster. Removes such clusters whose process was killed, and their nodes that still run. */
-async function makeClusterDirectory(environment: ClusterEnvironment): Promise<string> {
+/** Removes the ephemeral clusters whose process was killed, and their nodes that still run. */
+async function removeAbandonedClusters(environment: ClusterEnvironment): Promise<void> {
   for (const directory of abandonedDirectories(DIRECTORY_KIND, 'cluster.json')) {
-    // The cluster may belong to another user, or another process may be removing it now.
-    await Cluster.purgeDirectory(directory, environment).catch(() => {});
+    try {
+      // The pid in the name may be from another container. The lock proves that the cluster is ephemeral, and its process gone.
+      nodeFileSystem.lockExisting(new ClusterLayout(directory, nodeFileSystem).ephemeralLockPath).release();
+      await Cluster.purgeDirectory(directory, environment);
+    } catch {
+      // The cluster may also belong to another user, or another process may be removing it now.
+    }
   }
-  return makeTemporaryDirectory(DIRECTORY_KIND);
+}
+
+/** Checks the given directory, or makes a temporary one. That of an ephemeral cluster is locked. */
+async function claimDirectory(
+  given: string | undefined,
+  isEphemeral: boolean,
+  environment: ClusterEnvironment,
+): Promise<{ dataDir: string; lock?: FileLock }> {
+  if (given !== undefined) {
+    const layout = new ClusterLayout(resolve(given), nodeFileSystem);
+    layout.checkNoRunningBroker();
+    layout.adopt();
+    return { dataDir: layout.directory };
+  }
+  if (!isEphemeral) return { dataDir: makeKeptDirectory() };
+  await removeAbandonedClusters(environment);
+  const dataDir = makeTemporaryDirectory(DIRECTORY_KIND);
+  return { dataDir, lock: nodeFileSystem.lock(new ClusterLayout(dataDir, nodeFileSystem).ephemeralLockPath) };
 }
 
 async function openOrCreate(dataDir: string, plan: ClusterPlan, environment: ClusterEnvironment): Promise<Cluster> {
@@ -154,11 +182,13 @@ async function createMissingTopics(cluster: Cluster, topics: readonly ClusterTop
 /** A cluster that belongs to this process. */
 class OwnedCluster extends ClusterNodes implements LaunchedCluster {
   readonly #isEphemeral: boolean;
+  readonly #lock: FileLock | undefined;
   readonly #onExit = (): void => this.#killNow();
   #closing: Promise<void> | undefined;
 
-  constructor(cluster: Cluster, isEphemeral: boolean) {
+  constructor(cluster: Cluster, isEphemeral: boolean, lock: FileLock | undefined) {
     super(cluster, true);
+    this.#lock = lock;
     this.#isEphemeral = isEphemeral;
     process.on('exit', this.#onExit);
   }
@@ -202,6 +232,7 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
 
   async #close(): Promise<void> {
     this.stopWatchdogs();
+    this.#lock?.release();
     if (this.#isEphemeral) await this.cluster.purge();
     else await this.cluster.stop();
   }
@@ -216,6 +247,7 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
       killProcess(identity);
       blockUntilReleased(identity);
     }
+    this.#lock?.release();
     if (this.#isEphemeral) this.cluster.layout.remove();
   }
 }

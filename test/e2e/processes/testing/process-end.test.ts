@@ -1,7 +1,7 @@
 /** Goal: a broker that nobody closed does not keep its process alive and leaves no files behind for good. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -29,6 +29,7 @@ const scriptOf = (code: string): string => {
 };
 /** On Windows each running process also has a mark there. */
 const left = () => readdirSync(folder).filter((name) => /^ottla-(?!process-)/.test(name));
+const pathsIn = (name: string) => readdirSync(join(folder, name), { recursive: true });
 
 /** Starts a script that keeps running; resolves when it has printed something. */
 async function startScript(code: string): Promise<ChildProcess> {
@@ -122,3 +123,33 @@ test('the next start removes the folders of killed processes and nothing else', 
   );
   expect(existsSync(join(folder, 'suite.mjs'))).toBe(true);
 });
+
+test('the next start keeps temporary data that is not ephemeral, or that another start has taken over', async () => {
+  const options = `{ ephemeral: false, topics: ['orders'] }`;
+  const child = await startScript(`await startBroker(${options}); await startCluster({ brokers: 1, ...${options} });
+    const cluster = await startCluster({ brokers: 1 }); await cluster.stop(1);
+    console.log('ready'); setInterval(() => {}, 1000);`);
+  child.kill('SIGKILL');
+  await until('it ended', async () => child.signalCode !== null);
+  const before = left().filter((name) => name.includes(`-${child.pid}-`));
+  expect(before).toHaveLength(3);
+  const dataDir = join(folder, before.find((name) => !/orders-0/.test(pathsIn(name).join())) ?? '');
+  const script = scriptOf(`const adopted = await startCluster({ dataDir: ${JSON.stringify(dataDir)} });
+    await startBroker(); await startCluster({ brokers: 1 }); console.log(adopted.nodes[0].state); await adopted.close();`);
+  expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: 'running\n', stderr: '', code: 0 });
+  for (const name of before) expect(pathsIn(name).join()).toContain('meta.properties');
+});
+
+test.skipIf(IS_WINDOWS)(
+  'the next start keeps an ephemeral cluster whose process runs in another container',
+  async () => {
+    const child = await startScript(`const cluster = await startCluster({ brokers: 1 }); await cluster.stop(1);
+    console.log('ready'); setInterval(() => {}, 1000);`);
+    // The pid in the name belongs to no process here.
+    const [name = ''] = left().filter((each) => each.includes(`-${child.pid}-`));
+    const renamed = name.replace(`-${child.pid}-`, `-${2 ** 31 - 2}-`);
+    renameSync(join(folder, name), join(folder, renamed));
+    await run(process.execPath, [scriptOf('await startCluster({ brokers: 1 });')], { env: env() });
+    expect(pathsIn(renamed).join()).toContain('meta.properties');
+  },
+);

@@ -14,7 +14,11 @@ import { type KnownTopics, ownPartitionFilter } from './own-partitions.ts';
 type OwnershipCheck = (fileSystem: FileSystem, directory: string, topics?: KnownTopics) => (name: string) => boolean;
 
 /** Name patterns of the files that ottla creates in a directory, in the order of removal. `inside` lists a subdirectory's files. */
-export type FilePatterns = readonly (readonly [name: RegExp, inside?: FilePatterns, check?: OwnershipCheck])[];
+export type FilePatterns = readonly (readonly [
+  name: RegExp,
+  inside?: FilePatterns | undefined,
+  check?: OwnershipCheck,
+])[];
 
 /** The files in a partition's directory; the metadata log has such a directory too. */
 export const PARTITION_FILES: FilePatterns = [
@@ -36,7 +40,7 @@ export const SECURITY_FILE_NAMES = {
   kcat: 'kcat.conf',
 } as const;
 
-export const SECURITY_FILES: FilePatterns = [
+const SECURITY_FILES: FilePatterns = [
   [/^ottla-((ca|ca-key|server)\.pem|security\.(json|properties))(\.tmp)?$/],
   [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
 ];
@@ -54,6 +58,20 @@ export const TEST_API_FILES: FilePatterns = [
   [/^ottla-(seeds|state-\w+)\.json(\.tmp)?$/],
   [/^ottla-seed-([0-9a-f]{64}\.(json|records|held)(\.tmp)?|[\w-]+\.upload)$/],
 ];
+
+/**
+ * The files that have the same names for a broker and for a cluster. In a directory that both use, they stay for the other one.
+ * @param otherIdentityFile the file with the other one's cluster id
+ */
+export function commonFiles(otherIdentityFile: 'cluster.json' | 'meta.properties'): FilePatterns {
+  const check: OwnershipCheck = (fileSystem, directory) => {
+    const path = join(directory, otherIdentityFile);
+    const isShared =
+      fileSystem.exists(path) && /cluster\.?id/i.test(attempt(() => `${fileSystem.readFile(path)}`) ?? '');
+    return () => !isShared;
+  };
+  return [...SECURITY_FILES, ...TEST_API_FILES].map(([name]) => [name, undefined, check]);
+}
 
 /** The file in which brokers pass their cluster-wide properties to a controller that replaces ZooKeeper. */
 export const BROKER_SETTINGS_FILE_NAME = 'ottla-brokers.properties';
@@ -73,13 +91,18 @@ const FILES_EXCEPT_LOCK: FilePatterns = [
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionFilter],
   [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
-  ...SECURITY_FILES,
-  ...TEST_API_FILES,
+  ...commonFiles('cluster.json'),
   [/^ottla-brokers\.properties(\.tmp)?$/],
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];
 
 export const DATA_DIR_FILES: FilePatterns = [...FILES_EXCEPT_LOCK, [/^\.lock$/]];
+
+/** True when a directory has files with the names that a broker writes. */
+export function hasDataDirFiles(fileSystem: FileSystem, directory: string): boolean {
+  const names = attempt(() => fileSystem.list(directory)) ?? [];
+  return names.some((name) => FILES_EXCEPT_LOCK.some(([pattern]) => pattern.test(name)));
+}
 
 /** Finder, Explorer and Dolphin leave view settings and thumbnails in a directory that somebody has looked at. */
 const FILE_MANAGER_FILE = /^(?:(?:\._)?\.DS_Store|(?:eh)?Thumbs\.db|desktop\.ini|\.directory)$/i;

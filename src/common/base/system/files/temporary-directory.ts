@@ -31,6 +31,11 @@ export function abandonedDirectories(kind: string, markerFile: string): string[]
   );
 }
 
+/** Makes a directory for data that stays. No release takes it for an abandoned one. */
+export function makeKeptDirectory(): string {
+  return makeTemporaryDirectory('data');
+}
+
 const BROKER = 'broker';
 
 /** Makes the directory of a broker that keeps no data, and removes the directories of such brokers that were killed. */
