@@ -1,4 +1,3 @@
-import { realpathSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { unregisterBroker } from '../../client/admin/cluster/cluster.ts';
 import { settleAll } from '../../common/base/async/settle-all.ts';
@@ -29,6 +28,7 @@ import { ClusterError, ClusterLayout, type ClusterSpec, lastWriteMs, type NodeSp
 import { rebalanceLeaders } from './leaders.ts';
 import { withoutRemovedLog } from './processes/exit-error.ts';
 import type { Launch } from './processes/launch.ts';
+import { nodeArguments } from './processes/node-arguments.ts';
 import { NodeProcess } from './processes/node-process.ts';
 import type { OttlaCommand } from './processes/ottla-command.ts';
 import { isNodeResponsive, waitUntilReady } from './readiness.ts';
@@ -40,7 +40,7 @@ import { withContainerPortIfEnabled } from './spec/container-ports.ts';
 import { type ClusterNodeConfigs, clusterNodeConfigs } from './spec/node-configs.ts';
 import { type ClusterPlan, cloneSecuredListeners, makeNode, planCluster } from './spec/plan.ts';
 import { nextFreePort, probePorts, withFreeControllerPorts } from './spec/ports.ts';
-import { initialControllers, nodeProperties, withContainers } from './spec/server-properties.ts';
+import { nodeProperties, withContainers } from './spec/server-properties.ts';
 import { writeTestApiPermission } from './test-api-permission.ts';
 
 /** The file system, clock and random source that the launcher uses, and how it starts nodes. */
@@ -212,6 +212,7 @@ export class Cluster {
    * @param fileUsers the user changes from a compose file
    */
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
+    this.layout.adopt();
     await Promise.all(this.#ids.map((id) => !this.process(id).isPausedByLauncher() && isNodeResponsive(this, id)));
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     this.#recordIdleSince(stopped.length);
@@ -366,28 +367,7 @@ export class Cluster {
       PROPERTIES_HEADER + propertiesText(Object.fromEntries(propertyValues(configs))),
       OWNER_ONLY,
     );
-    const controllers = initialControllers(this.#spec);
-    const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
-    const { clusterId, hasPage: hasWebUi = true, allowedHosts = [], nodeFlags = {} } = this.#spec;
-    const args = [
-      // The real path, because some systems identify the process only by its command line.
-      ...['serve', '--output', 'json', '--config', realpathSync(this.layout.propertiesPath(node.id))],
-      ...['--cluster-dir', this.layout.directory, '--cluster-id', clusterId, '--directory-id', node.directoryId],
-      ...['--faults', this.layout.faultsPath(node.id), ...voters, '--controllers-at', controllers],
-      ...Object.entries(node.registryPorts ?? {}).flatMap(([name, port]) => [
-        node.openRegistries?.includes(name) ? '--open-schema-registry' : '--schema-registry',
-        String(port),
-      ]),
-      ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
-      ...(node.containerPort === undefined ? [] : ['--containers']),
-      ...(skipsFsync ? ['--unsynced'] : []),
-      ...(hasWebUi ? [] : ['--no-page']),
-      ...Object.entries(nodeFlags).map(([flag, value]) => (value === true ? flag : `${flag}=${value}`)),
-      // Outside of compose the launcher checks for security downgrades itself, so its nodes need not reject them.
-      ...(fileSystem.exists(this.layout.composeStatePath)
-        ? this.securityDowngradeFlags
-        : ['--no-users', '--no-acls', '--no-tls']),
-    ];
+    const args = nodeArguments(this, node, skipsFsync);
     return this.process(node.id).start(command, args, stopsWithParent, {
       [JAVA_OPTIONS_VARIABLE]: variableValues(configs.variables)[JAVA_OPTIONS_VARIABLE],
       ...originsVariable(propertyOrigins(configs)),
@@ -486,8 +466,8 @@ export class Cluster {
   }
 
   #writeSpec(spec: ClusterSpec): void {
-    this.#spec = spec;
     this.layout.writeSpec(spec);
+    this.#spec = spec;
   }
 
   /**

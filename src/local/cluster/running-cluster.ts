@@ -127,7 +127,6 @@ async function claimDirectory(
   if (given !== undefined) {
     const layout = new ClusterLayout(resolve(given), nodeFileSystem);
     layout.checkNoRunningBroker();
-    layout.adopt();
     return { dataDir: layout.directory };
   }
   if (!isEphemeral) return { dataDir: makeKeptDirectory() };

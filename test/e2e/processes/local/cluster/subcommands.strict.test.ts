@@ -73,7 +73,9 @@ test('starting twice is harmless, another number of brokers is refused, and a br
   expect((await verb('status')).code).toBe(0);
   // This is no truncated file, so the registry's copy does not replace it.
   writeFileSync(join(folder, 'cluster.json'), '{}');
-  expect((await verb('status')).stderr).toContain('to remove the cluster: ottla cluster purge --data-dir ');
+  expect((await verb('status')).stderr).toContain(
+    'to delete the cluster and its data: ottla cluster purge --data-dir ',
+  );
   const pid = pidOf(1);
   expect(isAlive(pid)).toBe(true);
   expect((await verb('purge', '--yes')).code).toBe(0);
