@@ -103,6 +103,21 @@ test("a broker records only the variables that take effect, and not an applicati
   expect(record.start.environment).toEqual(variables);
 });
 
+test('a broker with zookeeper.connect also records the variables that only it reads', () => {
+  const home = new DataHome();
+  const configFile = write(home.path('server.properties'), 'broker.id=1');
+  const classic = { KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181', KAFKA_ADVERTISED_HOST_NAME: 'localhost' };
+  const { record } = home.addBroker('shop', { options: { configFile }, variables: classic });
+  expect(record.start.environment).toEqual(classic);
+});
+
+test('--unset drops only the named variable', () => {
+  const home = new DataHome();
+  home.addBroker('shop', { variables: { ...variables, KAFKA_BROKER_RACK: 'a' } });
+  const plan = planBroker(START, { ...home.context(), unsetVariables: ['KAFKA_BROKER_RACK'] });
+  expect(variablesOf(plan)).toEqual(variables);
+});
+
 test('the unused variables in a record of 0.7.0 neither block a start nor count as a change', () => {
   const home = new DataHome();
   const { record } = home.addBroker('shop', { options: { config: options.config, name: undefined }, variables });

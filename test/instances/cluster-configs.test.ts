@@ -42,6 +42,24 @@ test('variables replace the defaults of a cluster, and unknown ones reach no fil
   expect(unknown).toMatchObject([{ name: 'api.secret', origin: 'the variable KAFKA_API_SECRET' }]);
 });
 
+test('--override beats a variable', () => {
+  const { configsOf } = clusterIn(new DataHome());
+  expect(configsOf({ KAFKA_LOG_RETENTION_MS: '1' }, { overrides: { 'log.retention.ms': '-1' } })).toMatchObject({
+    values: { 'log.retention.ms': '-1' },
+    overruled: ['KAFKA_LOG_RETENTION_MS'],
+  });
+});
+
+test('--unset drops only the named variable', () => {
+  const home = new DataHome();
+  const { directory, spec } = home.addCluster('lab');
+  const context = { ...home.context(), unsetVariables: ['KAFKA_BROKER_RACK'] };
+  const cluster = Cluster.open(directory, clusterEnvironment(context));
+  const variables = { KAFKA_BROKER_RACK: 'a', KAFKA_LOG_RETENTION_MS: '-1' };
+  const configs = cluster.configsOf(cluster.node(1), { ...spec, variables });
+  expect(variableValues(configs.variables)).toEqual({ KAFKA_LOG_RETENTION_MS: '-1' });
+});
+
 test.for([
   ['KAFKA_LOG_DIRS', 'log.dirs'],
   ['KAFKA_METADATA_LOG_DIR', 'metadata.log.dir'],

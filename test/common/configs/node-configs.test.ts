@@ -60,6 +60,20 @@ test('a variable that agrees with a later source is neither remembered nor overr
   expect(resolveNodeConfigs(sources)).toMatchObject({ variables: [], overruled: [] });
 });
 
+test('the same number in another unit does not agree', () => {
+  const sources = { ...setting('shell', 'log.roll.ms', '1'), ...setting('overrides', 'log.roll.hours', '1') };
+  expect(resolveNodeConfigs(sources).overruled).toMatchObject([{ name: 'KAFKA_LOG_ROLL_MS' }]);
+});
+
+test('a variable is overruled by the source that takes effect, also if it agrees with an earlier one', () => {
+  const { overruled } = resolveNodeConfigs({
+    ...setting('shell', 'log.dirs', 'a'),
+    ...setting('overrides', 'log.dirs', 'a'),
+    ...setting('options', 'log.dirs', 'b'),
+  });
+  expect(overruled).toMatchObject([{ name: 'KAFKA_LOG_DIRS', origin: 'options' }]);
+});
+
 test('an option without a value unsets a property', () => {
   const sources = { ...setting('file', 'log.dirs', 'a'), ...setting('shell', 'log.dirs', 'b') };
   expect(resolveNodeConfigs({ ...sources, options: [{ name: 'log.dirs', origin: '--ephemeral' }] })).toMatchObject({

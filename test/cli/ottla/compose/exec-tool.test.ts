@@ -1,7 +1,8 @@
 /** Goal: a script in `compose exec` gives its tool the values that the container's shell would, or the tool does not run. */
 import { expect, test } from 'vitest';
 import { toolOf } from '../../../../src/cli/ottla/compose/exec-tool.ts';
-import { containerVariables } from '../../../../src/cli/ottla/compose/exec-variables.ts';
+import { containerVariables, environmentAtUp } from '../../../../src/cli/ottla/compose/exec-variables.ts';
+import type { ComposeService } from '../../../../src/local/compose/project/service.ts';
 
 const SERVICE = { PREFIX: 'tmp-', EMPTY: '' };
 
@@ -54,4 +55,13 @@ test("a default does not stand in for a service's variables that are unknown", (
   const command = ['sh', '-c', `kafka-topics "\${PREFIX:-}.*"`];
   expect(() => toolOf(command, containerVariables(undefined, [], {}), 'kafka')).toThrow('$PREFIX is unknown');
   expect(toolOf(command, containerVariables(undefined, ['PREFIX=a'], {}), 'kafka')?.args).toEqual(['a.*']);
+});
+
+test('an empty variable is unknown in a project of an earlier release, whose up may have had a value', () => {
+  const service: Partial<ComposeService> = { name: 'kafka', environment: SERVICE };
+  expect(environmentAtUp(service as ComposeService, [])).toEqual({ PREFIX: 'tmp-' });
+});
+
+test('a script with a second tool does not run in part', () => {
+  expect(argsOf('kafka-topics --delete --topic a; kafka-topics --create --topic a')).toBeUndefined();
 });

@@ -102,6 +102,22 @@ test('an expired segment whose abort marker is gone is moved aside', async () =>
   expect(readFileSync(`${stray}/00000000000000000000.log`).includes('x')).toBe(true);
 });
 
+test("another producer's marker does not make up for a lost abort marker", async () => {
+  const it = await CorruptibleBroker.start([{ name: 't', configs: TWO_PER_SEGMENT }]);
+  const [aborting, committing] = [await it.producer('p', 2), await it.producer('q', 2)];
+  await aborting.write('t', 'x');
+  await committing.write('t', 'a');
+  await committing.end(true);
+  await it.restart('stop', () => backUp(it));
+  await produce(it, 'bc');
+  await aborting.end(false);
+  await it.broker.applyRetention('t', { after: '8d' });
+  await aborting.write('t', 'y');
+  await aborting.end(true);
+  await it.restart('stop', () => openBackup(it));
+  await expectIntact(it, 'y');
+});
+
 test('a backup has segments that compaction has merged', async () => {
   const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
   const it = await CorruptibleBroker.start([{ name: 't', configs }]);

@@ -20,7 +20,7 @@ import { newClassicClusterId } from '../../../../../src/instances/classic-cluste
 import { entryOfThisProcess, type RunningNode } from '../../../../../src/instances/running-nodes.ts';
 import { keepingUptime } from '../../../../../src/instances/uptime.ts';
 import { ClusterLayout } from '../../../../../src/local/cluster/layout.ts';
-import { DataHome, format, write } from '../../../../instances/data-home.ts';
+import { DataHome, format, remove, write } from '../../../../instances/data-home.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 
@@ -174,6 +174,25 @@ describe.skipIf(IS_WINDOWS)('the order', () => {
     standalone('usual', 9092).start();
     managed('clusters/lab', [9092, 9093])[1]?.start();
     expect(await targetPorts()).toEqual([9092]);
+  });
+
+  test('does not count port 9092 of a stopped node whose id another one has taken', async () => {
+    const shared = { clusterId: newId(), ...quorumAt(9200) };
+    standalone('former', 9092, shared);
+    standalone('successor', 9200, shared).start();
+    standalone('shop', 9300).start();
+    expect(await targetPorts()).toEqual([9300]);
+  });
+
+  test('takes an instance for the newest when it restarts without its data', async () => {
+    const older = standalone('older', 9200).start();
+    standalone('shop', 9300).start();
+    remove(home.path('disk/older'));
+    await keepingUptime(home.instance('older'), home.env, async () => {
+      await older.kill();
+      older.start();
+    });
+    expect(await targetPorts()).toEqual([9200]);
   });
 
   test('leaves out an instance that has never been ready', async () => {
