@@ -35,9 +35,13 @@ test('variables do not replace ids, ports, directories or the properties of --us
 
 test('variables replace the defaults of a cluster, and unknown ones reach no file', () => {
   const own = { KAFKA_BROKER_SESSION_TIMEOUT_MS: '7000', KAFKA_BROKER_RACK: 'a' };
-  const { values, variables, unknown } = clusterIn(new DataHome()).configsOf({ ...own, KAFKA_API_SECRET: 'hidden' });
+  const { values, variables, unknown } = clusterIn(new DataHome()).configsOf({
+    ...own,
+    KAFKA_API_SECRET: 'hidden',
+    KAFKA_SASL_JAAS_CONFIG: 'hidden',
+  });
   expect(values).toMatchObject({ 'broker.session.timeout.ms': '7000', 'broker.rack': 'a' });
-  expect(values).not.toHaveProperty(['api.secret']);
+  expect(Object.values(values)).not.toContain('hidden');
   expect(variableValues(variables)).toEqual(own);
   expect(unknown).toMatchObject([{ name: 'api.secret', origin: 'the variable KAFKA_API_SECRET' }]);
 });
@@ -84,7 +88,7 @@ test.for([
 test("a compose project keeps its addresses and its file's values, and takes the rest from the shell", () => {
   const { configsOf, spec, layout } = clusterIn(new DataHome());
   write(layout.composeStatePath, '{"keepsData":false}');
-  const inFile = { 'log.retention.hours': '-1', 'transaction.state.log.min.isr': '1' };
+  const inFile = { 'log.retention.hours': '1', 'transaction.state.log.min.isr': '1' };
   const project = {
     security: undefined,
     overrides: { 'offsets.topic.replication.factor': '2', 'transaction.state.log.min.isr': '1' },
@@ -92,7 +96,7 @@ test("a compose project keeps its addresses and its file's values, and takes the
     nodeOrigins: { 1: { 'ssl.client.auth': 'the variable KAFKA_SSL_CLIENT_AUTH of the service' } },
   };
   const losing = {
-    KAFKA_LOG_RETENTION_MS: '1',
+    KAFKA_LOG_RETENTION_MS: '-1',
     KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: '2',
     KAFKA_SSL_CLIENT_AUTH: 'none',
     KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:9092',

@@ -15,7 +15,7 @@ const OVERRULED_IN_SHELL =
 test('a start names the remembered, the new and the overruled variables', () => {
   expect(variableNotices(configs, 'shop')).toEqual([
     'shop remembers from an earlier start: KAFKA_LOG_RETENTION_MS=1000. To drop it: ottla restart shop --unset KAFKA_LOG_RETENTION_MS',
-    'shop remembers from this shell, for later starts: KAFKA_DELETE_TOPIC_ENABLE=false, KAFKA_BROKER_RACK. To drop them: ottla restart shop --unset KAFKA_DELETE_TOPIC_ENABLE --unset KAFKA_BROKER_RACK',
+    'shop remembers from this shell, for later starts: KAFKA_DELETE_TOPIC_ENABLE=false, KAFKA_BROKER_RACK. To drop them: unset KAFKA_DELETE_TOPIC_ENABLE KAFKA_BROKER_RACK && ottla restart shop --unset KAFKA_DELETE_TOPIC_ENABLE --unset KAFKA_BROKER_RACK',
     'KAFKA_NUM_PARTITIONS=2 of the last start is overruled, because num.partitions comes from --override. It is dropped',
     OVERRULED_IN_SHELL,
   ]);
@@ -23,7 +23,8 @@ test('a start names the remembered, the new and the overruled variables', () => 
 
 test('the start of one node of a cluster does not claim to store or drop a variable', () => {
   const text = variableNotices(configs, 'lab', false).join('\n');
-  expect(text).toContain('only this start of a node of lab takes from this shell: KAFKA_DELETE_TOPIC_ENABLE');
+  expect(text).toContain('until their next start: KAFKA_DELETE_TOPIC_ENABLE');
+  expect(text).toContain('unset KAFKA_DELETE_TOPIC_ENABLE KAFKA_BROKER_RACK && ottla restart lab\n');
   expect(text).not.toMatch(/later starts|is dropped/);
 });
 
@@ -52,4 +53,23 @@ test.for([
 ] as const)('%j with the options %j', ([shell, options, expected]) => {
   const resolved = brokerConfigs(options, { env: { ...shell, XDG_DATA_HOME: '/d', LOCALAPPDATA: '/d' }, cwd: '/' });
   expect(variableNotices(resolved, 'shop')).toEqual([expect.stringMatching(expected)]);
+});
+
+test('no hint drops the variable that locates the data', () => {
+  const rememberedVariables = { KAFKA_LOG_DIRS: 'a', KAFKA_BROKER_RACK: 'b' };
+  expect(
+    variableNotices(resolveNodeConfigs({ rememberedVariables, shell: { KAFKA_METADATA_LOG_DIR: 'c' } }), 'lab'),
+  ).toEqual([
+    expect.stringMatching(/To drop the rest: ottla restart lab --unset KAFKA_BROKER_RACK$/),
+    expect.stringMatching(/KAFKA_METADATA_LOG_DIR \(the place of its data\)$/),
+  ]);
+});
+
+test('a start names the retention that a variable outlasts', () => {
+  const overrides = [{ name: 'log.retention.hours', value: '1', origin: '--override' }];
+  expect(
+    variableNotices(resolveNodeConfigs({ shell: { KAFKA_LOG_RETENTION_MS: '-1' }, overrides }), undefined),
+  ).toEqual([
+    'log.retention.hours from --override has no effect, because a variable in a smaller unit keeps records longer',
+  ]);
 });

@@ -131,5 +131,5 @@ export function inTopicUnits(brokerConfigName: string, value: string): string {
 
 /** `log.retention.ms` for `log.retention.hours`, and so on. Other names stay as they are. */
 export function inMillisecondsName(brokerConfigName: string): string {
-  return MS_PER_UNIT.has(brokerConfigName) ? brokerConfigName.replace(/\w+$/, 'ms') : brokerConfigName;
+  return MS_PER_UNIT.has(brokerConfigName) ? brokerConfigName.replace(/(?:hours|minutes)$/, 'ms') : brokerConfigName;
 }

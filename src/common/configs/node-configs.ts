@@ -1,5 +1,5 @@
 /** Resolves the configs of a node from all their sources, for brokers, clusters and compose projects alike. */
-import { inMillisecondsName, isBrokerProperty } from './config-tables.ts';
+import { inMillisecondsName, inTopicUnits, isBrokerProperty } from './config-tables.ts';
 import { type Environment, JAVA_OPTIONS_VARIABLE, namesJaasFile, variablesOfProperties } from './env-variables.ts';
 
 export interface ConfigVariable {
@@ -29,6 +29,8 @@ export interface ConfigSources {
   readonly shell?: Environment;
   /** Those of `--override`, or the values of a compose file. */
   readonly overrides?: readonly FixedProperty[];
+  /** True for a compose file, whose values always beat the shell. */
+  readonly hasComposeFile?: boolean;
   /** What follows from options such as `--port` and `--data-dir`. */
   readonly options?: readonly FixedProperty[];
 }
@@ -46,6 +48,8 @@ export interface NodeConfigs {
   readonly variables: readonly ConfigVariable[];
   /** The variables that lose against another value. */
   readonly overruled: readonly OverruledVariable[];
+  /** The retention of later sources that has no effect, because a variable in a smaller unit keeps records longer. */
+  readonly outlasted: readonly FixedProperty[];
 }
 
 type VariableProperty = SourcedProperty & { readonly variable: ConfigVariable };
@@ -70,12 +74,33 @@ function jaasVariable(env: Environment, isRemembered: boolean): ConfigVariable |
   return value !== undefined && namesJaasFile(value) ? { name: JAVA_OPTIONS_VARIABLE, value, isRemembered } : undefined;
 }
 
+/** A broker reads `sasl.jaas.config` only with a listener's prefix. Without one it is the credentials of a client. */
+export function isReadByBroker(property: string): boolean {
+  return property !== 'sasl.jaas.config' && isBrokerProperty(property);
+}
+
+/** From the one that Kafka prefers. */
+const RETENTION_PROPERTIES = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'];
+
+function retentionMsOf({ name, value = '' }: FixedProperty): number {
+  const retentionMs = Number(inTopicUnits(name, value));
+  return retentionMs < 0 ? Number.POSITIVE_INFINITY : retentionMs;
+}
+
+/** True when Kafka would prefer the first retention to the second, and that keeps records longer. */
+function outlasts(first: FixedProperty, second: FixedProperty): boolean {
+  const [rank = -1, otherRank = -1] = [first, second].map(({ name }) => RETENTION_PROPERTIES.indexOf(name));
+  return rank >= 0 && rank < otherRank && retentionMsOf(first) > retentionMsOf(second);
+}
+
 /**
  * Kafka prefers `log.retention.ms` to `log.retention.hours`, wherever they are set. So a variable yields to a later source in any
- * unit, or it would beat that source after all.
+ * unit, or it would beat that source after all. But Kafka's rule stays where ours would delete records sooner.
  */
-function winnerOver({ name }: SourcedProperty, later: readonly FixedProperty[]): FixedProperty | undefined {
-  return later.findLast((other) => inMillisecondsName(other.name) === inMillisecondsName(name));
+function contest(property: VariableProperty, later: readonly FixedProperty[], mayOutlast: boolean) {
+  const rivals = later.filter((other) => inMillisecondsName(other.name) === inMillisecondsName(property.name));
+  const isKept = mayOutlast && rivals.every((rival) => outlasts(property, rival));
+  return { property, winner: isKept ? undefined : rivals.at(-1), outlasted: isKept ? rivals : [] };
 }
 
 /**
@@ -83,9 +108,10 @@ function winnerOver({ name }: SourcedProperty, later: readonly FixedProperty[]):
  * @param isUsed whether the node reads a property. Other variables may be the secrets of an application.
  */
 export function resolveNodeConfigs(
-  { defaults = [], file = [], rememberedVariables = {}, shell = {}, overrides = [], options = [] }: ConfigSources,
-  isUsed: (property: string) => boolean = isBrokerProperty,
+  sources: ConfigSources,
+  isUsed: (property: string) => boolean = isReadByBroker,
 ): NodeConfigs {
+  const { defaults = [], file = [], rememberedVariables = {}, shell = {}, overrides = [], options = [] } = sources;
   const inShell = variableProperties(shell, false);
   // 0.7.0 has also remembered unused variables.
   const remembered = variableProperties(rememberedVariables, true).filter(
@@ -93,9 +119,10 @@ export function resolveNodeConfigs(
   );
   const fixed = [...overrides, ...options];
   const contests = [
-    ...remembered.map((property) => ({ property, winner: winnerOver(property, [...inShell, ...fixed]) })),
-    ...inShell.map((property) => ({ property, winner: winnerOver(property, fixed) })),
+    ...remembered.map((property) => contest(property, [...inShell, ...fixed], true)),
+    ...inShell.map((property) => contest(property, fixed, sources.hasComposeFile !== true)),
   ];
+  const outlasted = contests.flatMap((each) => each.outlasted);
   const unbeaten = contests.flatMap(({ property, winner }) => (winner === undefined ? property : []));
   const byName = new Map<string, FixedProperty>();
   for (const property of [...defaults, ...file, ...unbeaten, ...fixed]) byName.set(property.name, property);
@@ -110,7 +137,7 @@ export function resolveNodeConfigs(
       ? []
       : { ...variable, property: winner.name, origin: winner.origin };
   });
-  return { properties, variables: jaas ? [...variables, jaas] : variables, overruled };
+  return { properties, variables: jaas ? [...variables, jaas] : variables, overruled, outlasted };
 }
 
 export function propertyValues({ properties }: NodeConfigs): Map<string, string> {

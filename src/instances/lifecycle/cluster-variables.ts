@@ -14,6 +14,7 @@ export function launchedVariables(cluster: Cluster) {
   return {
     variables: byName(configs.flatMap(({ variables }) => variables)),
     overruled: byName(configs.flatMap(({ overruled }) => overruled)),
+    outlasted: configs.flatMap(({ outlasted }) => outlasted),
   };
 }
 

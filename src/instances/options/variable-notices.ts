@@ -3,7 +3,12 @@ import { shellWord } from '../../common/base/system/shell-word.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { hintText } from '../../common/base/text/hint.ts';
 import { isSecretProperty } from '../../common/base/text/secret-names.ts';
-import type { ConfigVariable, NodeConfigs, OverruledVariable } from '../../common/configs/node-configs.ts';
+import type {
+  ConfigVariable,
+  FixedProperty,
+  NodeConfigs,
+  OverruledVariable,
+} from '../../common/configs/node-configs.ts';
 
 /** Only numbers and booleans are shown, because any text may contain a secret. */
 function variableText({ name, value }: ConfigVariable): string {
@@ -19,13 +24,25 @@ function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): st
     : hintText`${variableText(variable)} ${reason}. To drop it: [[unset ${safeLine(shellWord(name))}]]`;
 }
 
-function listNotice(start: string, variables: readonly ConfigVariable[], instanceName: string): string[] {
+function outlastedNotice({ name, origin }: FixedProperty): string {
+  return safeLine(`${name} from ${origin} has no effect, because a variable in a smaller unit keeps records longer`);
+}
+
+/** Without such a variable, a cluster would not find its data. */
+const isDataLocation = ({ name }: ConfigVariable): boolean => /^KAFKA_(?:METADATA_)?LOG_DIRS?$/.test(name);
+
+/** @param commandFor the command that drops variables, given their names as shell words */
+function listNotice(
+  start: string,
+  variables: readonly ConfigVariable[],
+  commandFor: (names: string[]) => string,
+): string[] {
   if (variables.length === 0) return [];
-  const flags = safeLine(variables.map(({ name }) => `--unset ${shellWord(name)}`).join(' '));
-  const pronoun = variables.length === 1 ? 'it' : 'them';
-  return [
-    hintText`${start} ${variables.map(variableText).join(', ')}. To drop ${pronoun}: [[ottla restart ${instanceName} ${flags}]]`,
-  ];
+  const list = variables.map((each) => variableText(each) + (isDataLocation(each) ? ' (the place of its data)' : ''));
+  const names = variables.flatMap((each) => (isDataLocation(each) ? [] : safeLine(shellWord(each.name))));
+  if (names.length === 0) return [`${start} ${list.join(', ')}`];
+  const object = names.length < variables.length ? 'the rest' : names.length === 1 ? 'it' : 'them';
+  return [hintText`${start} ${list.join(', ')}. To drop ${object}: [[${commandFor(names)}]]`];
 }
 
 /**
@@ -33,20 +50,26 @@ function listNotice(start: string, variables: readonly ConfigVariable[], instanc
  * @param isWholeStart false when only some nodes of a cluster have started
  */
 export function variableNotices(
-  { variables, overruled }: Omit<NodeConfigs, 'properties'>,
+  { variables, overruled, outlasted }: Omit<NodeConfigs, 'properties'>,
   instanceName: string | undefined,
   isWholeStart = true,
 ): string[] {
-  const lost = overruled.map((variable) => overruledNotice(variable, isWholeStart));
-  if (instanceName === undefined) return lost;
+  const conflicts = [
+    ...overruled.map((variable) => overruledNotice(variable, isWholeStart)),
+    ...new Set(outlasted.map(outlastedNotice)),
+  ];
+  if (instanceName === undefined) return conflicts;
   const earlier = variables.filter(({ isRemembered }) => isRemembered);
   const inShell = variables.filter(({ isRemembered }) => !isRemembered);
+  const restart = (names: string[]): string => `ottla restart ${instanceName} --unset ${names.join(' --unset ')}`;
+  const unsetAndRestart = (names: string[]): string =>
+    `unset ${names.join(' ')} && ${isWholeStart ? restart(names) : `ottla restart ${instanceName}`}`;
   const shellText = isWholeStart
     ? `${instanceName} remembers from this shell, for later starts:`
-    : `only this start of a node of ${instanceName} takes from this shell:`;
+    : 'the started nodes take from this shell, until their next start:';
   return [
-    ...listNotice(`${instanceName} remembers from an earlier start:`, earlier, instanceName),
-    ...listNotice(shellText, inShell, instanceName),
-    ...lost,
+    ...listNotice(`${instanceName} remembers from an earlier start:`, earlier, restart),
+    ...listNotice(shellText, inShell, unsetAndRestart),
+    ...conflicts,
   ];
 }

@@ -4,6 +4,7 @@ import { hostAndPort, isWildcard } from '../../common/base/hosts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { isBrokerProperty } from '../../common/configs/config-tables.ts';
 import { logDirsText } from '../../common/configs/log-dirs.ts';
+import { isReadByBroker } from '../../common/configs/node-configs.ts';
 import { listOf } from '../../common/configs/properties.ts';
 import { InstanceError } from '../error.ts';
 import type { ServeOptions } from './broker-options.ts';
@@ -39,7 +40,7 @@ export function isClassicProperty(name: string): boolean {
   const isTranslated = /^(?:zookeeper\.connect|(?:advertised\.)?(?:host\.name|port)|reserved\.broker\.max\.id)$/.test(
     name,
   );
-  return isTranslated || name === OPTIONAL_ZOOKEEPER || isBrokerProperty(name);
+  return isTranslated || name === OPTIONAL_ZOOKEEPER || isReadByBroker(name);
 }
 
 export function hasOptionalZooKeeper(properties: Properties): boolean {

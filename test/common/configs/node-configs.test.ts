@@ -90,14 +90,21 @@ test("only the variables of brokers are used, and not an application's", () => {
     KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG: 'c',
     KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: '',
   };
-  expect(usedVariablesIn({ ...own, KAFKA_API_SECRET: 'secret', KAFKA_HEAP_OPTS: '-Xmx1g' })).toEqual(own);
+  expect(
+    usedVariablesIn({
+      ...own,
+      KAFKA_API_SECRET: 'secret',
+      KAFKA_SASL_JAAS_CONFIG: 'of a client',
+      KAFKA_HEAP_OPTS: '-Xmx1g',
+    }),
+  ).toEqual(own);
   expect(usedVariablesIn({ KAFKA_OPTS: '-Dpassword=secret' })).toEqual({});
 });
 
 test('an unused variable is dropped when it was remembered, and never called overruled', () => {
   const sources = { rememberedVariables: { KAFKA_API_SECRET: 'a' }, shell: { KAFKA_PORT: '1' } };
   const configs = resolveNodeConfigs({ ...sources, options: [{ name: 'port' }] });
-  expect(configs).toEqual({ properties: [], variables: [], overruled: [] });
+  expect(configs).toEqual({ properties: [], variables: [], overruled: [], outlasted: [] });
 });
 
 test.for([
@@ -110,3 +117,23 @@ test.for([
     { name: 'KAFKA_OPTS', value: `-Djava.security.auth.login.config=${file}`, isRemembered: file === 'old' },
   ]);
 });
+
+test.for([
+  ['rememberedVariables', 'log.retention.ms', '-1', 'overrides', '1', false, true],
+  ['rememberedVariables', 'log.retention.ms', '-1', 'overrides', '1', true, true],
+  ['rememberedVariables', 'log.retention.ms', '-1', 'shell', '1', false, true],
+  ['shell', 'log.retention.ms', '3600001', 'overrides', '1', false, true],
+  ['shell', 'log.retention.minutes', '61', 'overrides', '1', false, true],
+  ['shell', 'log.retention.minutes', '60', 'overrides', '1', false, false],
+  ['shell', 'log.retention.ms', '3600001', 'overrides', '-1', false, false],
+  ['shell', 'log.retention.hours', '-1', 'overrides', '1', false, false],
+  ['shell', 'log.retention.ms', '-1', 'overrides', '1', true, false],
+] as const)(
+  '%s with %s=%s, and %s with %s hours (compose file: %s): the variable stays: %s',
+  ([earlier, name, value, later, hours, hasComposeFile, stays]) => {
+    const sources = { ...setting(earlier, name, value), ...setting(later, 'log.retention.hours', hours) };
+    const configs = resolveNodeConfigs({ ...sources, hasComposeFile });
+    expect(propertyValues(configs).get(name) === value).toBe(stays);
+    expect([configs.outlasted.length, configs.overruled.length]).toEqual(stays ? [1, 0] : [0, 1]);
+  },
+);

@@ -15,7 +15,7 @@ import {
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
-import { type UnsetFlag, withUnsetVariables } from '../../instances/unset-option.ts';
+import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 
 export type RestartOptions = UnsetFlag & { readonly yes?: true };
@@ -32,7 +32,9 @@ async function restartOne(
     else if (canPrompt(io) && io.output === 'text') await confirmDeletion(io, `The ${warning}. Restart it?`);
     else throw usageError(warning, 'Confirm with --yes.');
   }
-  await restartInstance(instance, withUnsetVariables(createLifecycleContext(io), options));
+  const context = createLifecycleContext(io);
+  warnOfUnknownVariables(instance, options, context);
+  await restartInstance(instance, withUnsetVariables(context, options));
   return startedResult(currentInstanceName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io);
 }
 

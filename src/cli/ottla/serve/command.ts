@@ -30,6 +30,7 @@ export const command = defineCommand<ServeOptions, ReadyEvent>({
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
+    '--unset': hintText`To drop a remembered variable: [[ottla restart NAME --unset VARIABLE]]`,
     '--brokers': hintText`For several brokers, use [[ottla start --brokers N]], or [[ottla cluster up -d --brokers N]]`,
     ARGUMENT: 'To name a broker, use --name NAME. For a properties file, use --config FILE.',
   },

@@ -28,7 +28,7 @@ import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
-import { type UnsetFlag, withUnsetVariables } from '../../instances/unset-option.ts';
+import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
 import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
 
@@ -64,6 +64,7 @@ async function startOne(
 ): Promise<CommandResult<StartedEvent>> {
   const { kind, name, nodes, isMissing } = instance;
   checkCanUnset(instance, flags);
+  warnOfUnknownVariables(instance, flags, createLifecycleContext(io));
   const flag = firstUnsupportedFlag(undefined, flags);
   if (flag !== undefined && isManagedCluster(instance)) return startManagedCluster(name, flags, io);
   if (flag !== undefined && kind !== 'broker') {

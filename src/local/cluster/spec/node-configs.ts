@@ -5,7 +5,12 @@ import type { Environment } from '../../../common/configs/env-variables.ts';
 import { internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { logDirPath, metaPropertiesIn } from '../../../common/configs/log-dirs.ts';
 import type { FixedProperty, NodeConfigs, SourcedProperty } from '../../../common/configs/node-configs.ts';
-import { resolveNodeConfigs, sourcedProperties, variableProperties } from '../../../common/configs/node-configs.ts';
+import {
+  isReadByBroker,
+  resolveNodeConfigs,
+  sourcedProperties,
+  variableProperties,
+} from '../../../common/configs/node-configs.ts';
 import { listOf } from '../../../common/configs/properties.ts';
 import type { ClusterSpec, NodeSpec } from '../layout.ts';
 import { PER_NODE_PROPERTIES } from './plan.ts';
@@ -89,14 +94,15 @@ export function clusterNodeConfigs(inputs: ClusterNodeInputs): ClusterNodeConfig
     rememberedVariables,
     shell,
     overrides,
+    hasComposeFile: inputs.isCompose,
     options: optionsOf(inputs, overrides),
   });
-  const unknown = resolved.properties.filter(({ name, variable }) => variable && !isBrokerProperty(name));
-  const launcher = inputs.isCompose ? 'the compose file' : 'the options of the cluster';
+  const unused = resolved.properties.filter(({ name, variable }) => variable && !isReadByBroker(name));
+  const launcher = inputs.isCompose ? 'the compose project' : 'the options of the cluster';
   return {
-    properties: resolved.properties.filter((each) => !unknown.includes(each)),
-    variables: resolved.variables,
+    ...resolved,
+    properties: resolved.properties.filter((each) => !unused.includes(each)),
     overruled: resolved.overruled.map((variable) => ({ ...variable, origin: variable.origin ?? launcher })),
-    unknown,
+    unknown: unused.filter(({ name }) => !isBrokerProperty(name)),
   };
 }

@@ -138,9 +138,10 @@ test.for(KINDS.slice(0, 2))('a later --override replaces the remembered variable
   const variables = { KAFKA_LOG_RETENTION_MS: '60000', KAFKA_NUM_PARTITIONS: '3', KAFKA_LOG_RETENTION_BYTES: '5000' };
   await succeeds(await create(() => []), variables);
   await user.run('stop', 'shop');
-  const line = 'start shop --override log.retention.hours=-1 --unset KAFKA_LOG_RETENTION_BYTES';
+  const line = 'start shop --override log.retention.hours=-1 --unset KAFKA_LOG_RETENTION_BYTES --unset KAFKA_TYPO';
   const stderr = await succeeds(line.split(' '), { KAFKA_LOG_RETENTION_BYTES: '1' });
   expect(stderr).toContain('KAFKA_LOG_RETENTION_MS=60000 of the last start is overruled');
+  expect(stderr.match(/does not remember \w+/g)).toEqual(['does not remember KAFKA_TYPO']);
   expect(await brokerConfigs()).toMatchObject({
     'log.retention.ms': 'null',
     'log.retention.hours': '-1',
