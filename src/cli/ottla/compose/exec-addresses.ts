@@ -35,17 +35,26 @@ export function firstBrokerIn(args: readonly string[]): string | undefined {
 /**
  * Throws CommandError for an address that would reach a node of another instance. In a container, `localhost` is never
  * this machine.
+ * @param isStrict true to also reject another instance's port that the service lacks, which otherwise means the service
  */
-export function checkOwnBrokers(args: readonly string[], { project, io }: ComposeContext, service: string): void {
+export function checkOwnBrokers(
+  args: readonly string[],
+  { project, io }: ComposeContext,
+  service: string,
+  isStrict: boolean,
+): void {
   const clusters = project.clusters();
   const ownPorts = allNodes(clusters).flatMap(portsInUse);
   for (const address of brokersIn(args).flatMap((each) => normalizeAddresses(each).split(','))) {
-    const { host, port = 0 } = parseHostPort(toHostAddress(address, clusters, service)?.address ?? address) ?? {};
+    const given = parseHostPort(address)?.port ?? 0;
+    const isOfService = clusters.some(({ metadata }) => metadata.addresses?.[service]?.ports[given] !== undefined);
+    const mapped = isStrict && !isOfService ? undefined : toHostAddress(address, clusters, service);
+    const { host, port = 0 } = parseHostPort(mapped?.address ?? address) ?? {};
     const isLocal = host !== undefined && (connectsToLoopback(host) || isWildcard(host));
     if (isLocal && !ownPorts.includes(port) && nodeOnPort(port, io.env) !== undefined)
       throw new CommandError(
         'INSTANCE_ERROR',
-        `${address} would reach a broker on port ${port} that is not part of this project`,
+        `${address} names a broker on port ${port} that is not part of this project`,
         {
           hint: `Name a running broker of the compose file, such as ${addressInContainer(clusters, service)}.`,
         },

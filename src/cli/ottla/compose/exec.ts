@@ -9,6 +9,7 @@ import { ioWith } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect } from '../../framework/options/values.ts';
+import { warn } from '../../framework/warnings.ts';
 import type { ReadyJson } from '../cluster/print.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
 import {
@@ -22,7 +23,7 @@ import {
 } from './exec-addresses.ts';
 import { credentialsOf } from './exec-credentials.ts';
 import type { ShellOptions } from './exec-shell.ts';
-import { toolOf } from './exec-tool.ts';
+import { mayDestroy, toolOf } from './exec-tool.ts';
 import { containerVariables, environmentAtUp } from './exec-variables.ts';
 import { toHostAddress } from './project.ts';
 import { defineSubcommand } from './subcommand.ts';
@@ -98,6 +99,8 @@ async function runCommand(
     container && (options.isNewContainer ? container.environment : environmentAtUp(container, clusters));
   const variables = containerVariables(environment, options.env ?? [], io.env);
   const tool = toolOf(command, variables, service);
+  for (const name of tool?.emptyVariables ?? [])
+    warn(io, `$${name} counts as empty, because ${service} does not set it`);
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   // A piped script is written for a container, and must not run on this machine.
   if (tool === undefined && !(isShell && io.terminal.stdin && io.terminal.stdout)) {
@@ -123,7 +126,7 @@ async function runCommand(
     ofZooKeeper === undefined || ofZooKeeper.cluster.layout.directory === local?.cluster.layout.directory
       ? local
       : undefined;
-  if (!container?.isOnHostNetwork) checkOwnBrokers(argv, context, service);
+  if (!container?.isOnHostNetwork) checkOwnBrokers(argv, context, service, tool !== undefined && mayDestroy(tool));
   const credentials = credentialsOf(argv, {
     context: { ...context, io },
     service,

@@ -110,7 +110,12 @@ export function storedLocationOf(
  * What remains of a location when `up` applies a changed file. Docker leaves the data in a volume that the file has
  * dropped, and ottla has only one copy of it. A file that now names its `log.dirs` ends the doubt for `down -v`.
  */
-export function locationAfterChange(before: DataLocation): DataLocation {
+export function locationAfterChange(
+  before: DataLocation,
+  services: readonly ComposeService[],
+  fileSystem: FileSystem,
+): DataLocation {
   if (before === 'other-mount') return 'container';
-  return before === 'maybe-external' ? 'maybe-volume' : before;
+  const isKnown = services.every((service) => readLogDirectories(service, fileSystem).isComplete);
+  return before === 'maybe-external' && isKnown ? 'maybe-volume' : before;
 }

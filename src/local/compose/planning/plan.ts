@@ -156,7 +156,7 @@ function clusterLocationOf(
   const names = file.allServices.map(({ name }) => name);
   const isShared = [...existing.serviceNames.values()].some((name) => !names.includes(name));
   // This file says nothing about the nodes of another file.
-  return mostDurable([...locations, isShared ? before : locationAfterChange(before)]);
+  return mostDurable([...locations, isShared ? before : locationAfterChange(before, brokers, fileSystem)]);
 }
 
 /**

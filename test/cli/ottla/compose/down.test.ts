@@ -174,6 +174,14 @@ test('one volume keeps its whole cluster, and no other', async () => {
   expect(clusters()).toEqual([west]);
 });
 
+test('a bind mount that may hold the data protects it after the file has dropped the mount', async () => {
+  write({ image: 'acme/kafka', volumes: ['./input:/data'], environment: { KAFKA_PROCESS_ROLES: 'broker,controller' } });
+  await compose('create');
+  write({ image: 'acme/kafka', environment: { KAFKA_PROCESS_ROLES: 'broker,controller' } });
+  await compose('create');
+  expect(await outcome()).toBe('stays');
+});
+
 test('doubt is reported, and log.dirs ends it', async () => {
   write({ image: 'acme/kafka', volumes: ['./input:/data'] });
   await compose('create');

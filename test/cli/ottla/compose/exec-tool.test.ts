@@ -31,7 +31,7 @@ test('the words after the script are its arguments', () => {
 
 test('-e beats the service, and takes the value of the caller for a bare name', () => {
   expect(argsOf('kafka-topics $PREFIX $OF_CALLER', [], ['PREFIX=a=b', 'OF_CALLER'])).toEqual(['a=b', 'mine']);
-  expect(() => argsOf('kafka-topics "$PREFIX.*"', [], ['PREFIX'])).toThrow('$PREFIX is unknown');
+  expect(() => argsOf('kafka-topics "$PREFIX.*" --delete', [], ['PREFIX'])).toThrow('$PREFIX is unknown');
 });
 
 test.each([
@@ -47,8 +47,8 @@ test.each([
   ['kafka-topics "$1.*"', '$1'],
   ['kafka-topics $((OTHER + 1))', 'an expression in the script'],
   ['read P; kafka-topics "$P.*"', 'an expression in the script'],
-])('%s is rejected', (script, subject) => {
-  expect(() => argsOf(script)).toThrow(`the value of ${subject} is unknown`);
+])('%s is rejected with --delete', (script, subject) => {
+  expect(() => argsOf(`${script} --delete`)).toThrow(`the value of ${subject} is unknown`);
 });
 
 test("a default does not stand in for a service's variables that are unknown", () => {
@@ -64,4 +64,19 @@ test('an empty variable is unknown in a project of an earlier release, whose up 
 
 test('a script with a second tool does not run in part', () => {
   expect(argsOf('kafka-topics --delete --topic a; kafka-topics --create --topic a')).toBeUndefined();
+});
+
+test('a variable that the service lacks is empty for a call that deletes and alters nothing', () => {
+  const toolFor = (script: string) => toolOf(['sh', '-c', script], containerVariables(SERVICE, [], {}), 'kafka');
+  expect(toolFor('kafka-topics --list $EXTRA $PREFIX')).toMatchObject({
+    args: ['--list', 'tmp-'],
+    emptyVariables: ['EXTRA'],
+  });
+  for (const call of [
+    'kafka-configs --alter',
+    'kafka-consumer-groups --execute',
+    'kafka-acls --remove',
+    'kafka-delete-records',
+  ])
+    expect(() => toolFor(`${call} $EXTRA`)).toThrow('$EXTRA is unknown');
 });

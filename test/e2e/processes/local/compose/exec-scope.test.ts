@@ -80,7 +80,10 @@ test('--zookeeper means the cluster of that ZooKeeper', async () => {
 test('localhost does not reach a broker outside the project', async () => {
   const line = `compose exec zk-west kafka-topics --bootstrap-server localhost:${ports.other} --delete --topic orders`;
   expect(await run(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('not part of this project') });
+  const inBroker = line.replace('zk-west', 'east');
+  expect(await run(inBroker)).toMatchObject({ code: 1, stderr: expect.stringContaining('not part of this project') });
   expect(await topicsOf('other')).toBe('orders\n');
+  expect((await run(inBroker.replace('--delete --topic orders', '--list'))).stdout).toBe('orders\ntmp-1\n');
 });
 
 test('the stop scripts see only the node of the service', async () => {
