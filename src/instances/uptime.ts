@@ -22,7 +22,7 @@ import { readTextFile } from '../common/base/text/decode.ts';
 import type { LocalInstance } from './instance.ts';
 import { digestOf, listDirectory } from './instance-records.ts';
 import { groupByInstance } from './node-groups.ts';
-import { type RunningNode, startedNodes } from './running-nodes.ts';
+import { isNodeEntry, type RunningNode, startedNodes } from './running-nodes.ts';
 
 /** The two times differ only in a compose project with several clusters. */
 interface UpSince {
@@ -39,6 +39,8 @@ export interface RunningCluster extends UpSince {
 /** The identity is that of the node itself, or of the command that restarts it. */
 interface UptimeFile extends UpSince, ProcessIdentity {
   readonly nodeKey: string;
+  /** The entry of a node that is being restarted. */
+  readonly restarted?: RunningNode | undefined;
 }
 
 const FILE_NAME = /^(\d+)-[\da-f]{16}\.uptime$/;
@@ -48,10 +50,18 @@ const keyOf = ({ name, dataDir, bootstrapServers }: RunningNode): string => name
 
 function readUptimeFile(path: string): UptimeFile | [] {
   const text = attempt(() => readTextFile(path)) ?? '';
-  const { pid, startedAt, nodeKey, instanceSinceMs, clusterSinceMs } = parseObject(text) ?? {};
+  const { pid, startedAt, nodeKey, instanceSinceMs, clusterSinceMs, restarted } = parseObject(text) ?? {};
   if (typeof pid !== 'number' || typeof startedAt !== 'string' || typeof nodeKey !== 'string') return [];
   if (typeof instanceSinceMs !== 'number' || typeof clusterSinceMs !== 'number') return [];
-  return { pid, startedAt, nodeKey, instanceSinceMs, clusterSinceMs };
+  const entry: Partial<RunningNode> = Object(restarted);
+  return {
+    pid,
+    startedAt,
+    nodeKey,
+    instanceSinceMs,
+    clusterSinceMs,
+    restarted: isNodeEntry(entry) ? entry : undefined,
+  };
 }
 
 /** Removes the files of processes that have ended. */
@@ -74,7 +84,8 @@ function writeUptimeFile(
   { instanceSinceMs, clusterSinceMs }: UpSince,
   env: NodeJS.ProcessEnv,
 ): string | undefined {
-  const file: UptimeFile = { pid, startedAt, nodeKey: keyOf(node), instanceSinceMs, clusterSinceMs };
+  const restarted = pid === node.pid ? undefined : node;
+  const file: UptimeFile = { pid, startedAt, nodeKey: keyOf(node), instanceSinceMs, clusterSinceMs, restarted };
   const text = JSON.stringify(file);
   const writeInto = (directory: string): string => {
     const path = join(directory, `${pid}-${digestOf(text).slice(0, 16)}.uptime`);
@@ -118,12 +129,26 @@ export function syncUptimes(env: NodeJS.ProcessEnv, nodes = startedNodes(env)): 
   return instances.filter((clusters) => clusters.length > 0);
 }
 
+/**
+ * The registered nodes, and those that a command has stopped to start them again. A restart thus never hands the default
+ * target to another instance, not even while none of its nodes runs.
+ */
+export function startedAndRestartingNodes(env: NodeJS.ProcessEnv): RunningNode[] {
+  const nodes = startedNodes(env);
+  const restarting = readUptimeFiles(env).flatMap((file) =>
+    file.restarted && nodes.every((node) => keyOf(node) !== file.nodeKey) && isSameProcess(file)
+      ? { ...file.restarted, isStarting: true }
+      : [],
+  );
+  return [...nodes, ...restarting];
+}
+
 /** Runs `restart`, after which the instance is as old as before, even if it had no process in between. */
-export async function keepingUptime(
-  instance: LocalInstance,
+export async function keepingUptime<T>(
+  instance: Pick<LocalInstance, 'nodes'>,
   env: NodeJS.ProcessEnv,
-  restart: () => Promise<void>,
-): Promise<void> {
+  restart: () => Promise<T>,
+): Promise<T> {
   // Without its data, the instance starts as a new one.
   const isRestarted = ({ pid }: RunningNode): boolean =>
     instance.nodes.some((node) => node.pid === pid && !node.isMissing);
@@ -133,7 +158,7 @@ export async function keepingUptime(
       cluster.nodes.filter(isRestarted).flatMap((node) => writeUptimeFile(identifySelf(), node, cluster, env) ?? []),
     );
   try {
-    await restart();
+    return await restart();
   } finally {
     syncUptimes(env);
     for (const path of paths) attempt(() => removeRuntimeFile(path));

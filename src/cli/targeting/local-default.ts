@@ -6,7 +6,7 @@ import { hasProcessOf, type InstanceNode, isAlive, type LocalInstance } from '..
 import { localInstances } from '../../instances/instances.ts';
 import { areInOneCluster } from '../../instances/node-groups.ts';
 import type { RunningNode } from '../../instances/running-nodes.ts';
-import { type RunningCluster, syncUptimes } from '../../instances/uptime.ts';
+import { type RunningCluster, startedAndRestartingNodes, syncUptimes } from '../../instances/uptime.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 /** The running brokers of one cluster, by node id. Those that are starting count only while none is ready. */
@@ -62,7 +62,7 @@ function ownersThenNewest<T>(items: readonly T[], owners: readonly T[], sinceMsO
  * are properties of the whole instance, so the order stays when nodes fail or restart.
  */
 export function localClusters(env: CommandContext['env']): LocalBrokers[] {
-  const instances = syncUptimes(env)
+  const instances = syncUptimes(env, startedAndRestartingNodes(env))
     .map((clusters) => clusters.filter(({ nodes }) => nodes.some(isBroker)))
     .filter((clusters) => clusters.length > 0);
   if (instances.flat().length < 2) return instances.flat().map(brokersOf);

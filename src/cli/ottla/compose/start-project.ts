@@ -14,6 +14,7 @@ import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
 import { launchNodes, SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
 import { killNodesWithLostData } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
+import { keepingUptime } from '../../../instances/uptime.ts';
 import { ClusterError, type ClusterSpec } from '../../../local/cluster/layout.ts';
 import { withLauncherLock } from '../../../local/cluster/processes/launcher-lock.ts';
 import { waitForMetadata } from '../../../local/cluster/readiness.ts';
@@ -203,7 +204,9 @@ async function startAll(
   const started: StartedCluster[] = [];
   const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
     existingUserChanges(projectCluster, plan, fullFile, project.clusters());
-  for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
+  await keepingUptime(instance ?? { nodes: [] }, io.env, async () => {
+    for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
+  });
   const clusters = started.map(({ projectCluster }) => projectCluster);
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, directories);

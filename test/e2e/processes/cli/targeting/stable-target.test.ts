@@ -222,6 +222,20 @@ describe.skipIf(IS_WINDOWS)('the order', () => {
     expect(await targetPorts()).toEqual([9200]);
   });
 
+  test.for([
+    [9092, 'older'],
+    [9200, 'newer'],
+  ] as const)('stays on port %i while a restart has stopped the only node of the %s instance', async ([port, age]) => {
+    const nodes = [standalone('shop', port), standalone('other', 9300)];
+    for (const node of age === 'older' ? nodes : nodes.toReversed()) node.start();
+    await keepingUptime(home.instance('shop'), home.env, async () => {
+      await nodes[0]?.kill();
+      expect(await targetPorts()).toEqual([port]);
+    });
+    // The restart has failed.
+    expect(await targetPorts()).toEqual([9300]);
+  });
+
   test('is the same during and after the restart of a whole instance, which leaves no file behind', async () => {
     const older = standalone('older', 9200).start();
     standalone('shop', 9300).start();
