@@ -11,7 +11,7 @@ import { rejectionError } from '../error.ts';
 import { type BrokerConfigs, brokerConfigs } from './broker-configs.ts';
 
 /** The config sources that a start takes over from the last one. */
-export interface RememberedSources {
+interface RememberedSources {
   readonly variables: Environment;
   /** The properties of `--override` that were not given again. */
   readonly overrideNames: readonly string[];
