@@ -1,6 +1,8 @@
 /** Where Docker would store a broker's data, which decides what `down` may delete. */
-import { isAbsolute } from 'node:path';
+import { basename, isAbsolute, join } from 'node:path';
+import { attempt } from '../../../common/base/errors.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
+import { readTextFile } from '../../../common/base/text/decode.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { innermostMount, isWithin, type VolumeMount } from '../document/mounts.ts';
 import type { ComposeFile } from '../project/file.ts';
@@ -88,6 +90,23 @@ export interface StoredCluster extends StoredLocation {
   readonly storedAtMs?: number | undefined;
 }
 
+/**
+ * Earlier releases stored neither the files of `up` nor their content. It may have read something else if a file was edited
+ * since, or if another one beside it, which may have been given with -f, mounts log directories.
+ */
+function mayDifferFromUp({ path, directory }: ComposeFile, storedAtMs: number, fileSystem: FileSystem): boolean {
+  const others = (attempt(() => fileSystem.list(directory)) ?? [])
+    .filter((name) => name === '.env' || /\.ya?ml$/.test(name))
+    .map((name) => join(directory, name))
+    .filter((other) => other !== path);
+  const mountsLogDirs = (other: string): boolean => {
+    const text = attempt(() => readTextFile(other)) ?? '';
+    return /volumes/.test(text) && /LOGS?_DIR|log\.dir|\/logs\b/.test(text);
+  };
+  const inputs = [path, ...others.filter((other) => /^\.env$|compose/.test(basename(other)))];
+  return inputs.some((input) => (fileSystem.modifiedMs(input) ?? 0) > storedAtMs) || others.some(mountsLogDirs);
+}
+
 /** The location of an existing cluster's data. That of an earlier release is read from today's file, if there is one. */
 export function storedLocationOf(
   { keepsData, dataLocation, serviceNames, storedAtMs = Number.POSITIVE_INFINITY }: StoredCluster,
@@ -96,13 +115,13 @@ export function storedLocationOf(
 ): DataLocation {
   if (dataLocation !== undefined && LOCATIONS.includes(dataLocation)) return dataLocation;
   const services = [...serviceNames.values()].map((name) => file?.allServices.find((service) => service.name === name));
-  const isEdited = file !== undefined && (fileSystem.modifiedMs(file.path) ?? 0) > storedAtMs;
+  const mayDiffer = file !== undefined && mayDifferFromUp(file, storedAtMs, fileSystem);
   const guesses = services.map((service) => service !== undefined && legacyKeepsData(service));
   // The file has lost a mount if it does not explain the stored guess. An edit may also have dropped one that the guess missed.
   return mostDurable([
     ...services.map((service) => (service === undefined ? 'maybe-volume' : dataLocationOf(service, fileSystem))),
     keepsData === 'always' && !guesses.includes('always') ? 'maybe-external' : 'container',
-    isEdited || (keepsData && !guesses.some(Boolean)) ? 'maybe-volume' : 'container',
+    mayDiffer || (keepsData && !guesses.some(Boolean)) ? 'maybe-volume' : 'container',
   ]);
 }
 

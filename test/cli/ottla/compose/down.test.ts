@@ -278,6 +278,22 @@ describe('a project of an earlier release', () => {
     expect(await outcome()).toBe('down -v deletes');
   });
 
+  test.each<[string, string, boolean, Outcome]>([
+    ['data.yaml', JSON.stringify({ services: { kafka: IN_VOLUME } }), false, 'down -v deletes'],
+    ['compose.override.yaml', 'services: {}', true, 'down -v deletes'],
+    ['.env', 'A=1', true, 'down -v deletes'],
+    ['compose.debug.yaml', 'services: { app: { volumes: [./input:/input] } }', false, 'down deletes'],
+    ['prometheus.yml', 'global: {}', true, 'down deletes'],
+  ])('%s with %s (edited: %s) may have been a part of its up', async (name, text, isEdited, expected) => {
+    write({});
+    writeFileSync(join(cwd, name), text);
+    await compose('create');
+    storeGuess(false);
+    const later = new Date(Date.now() + 60_000);
+    if (isEdited) utimesSync(join(cwd, name), later, later);
+    expect(await outcome()).toBe(expected);
+  });
+
   test('up replaces its guess', async () => {
     write({ volumes: ['./input:/data'] });
     await compose('create');
