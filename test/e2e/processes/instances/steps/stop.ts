@@ -11,7 +11,11 @@ import { expectFailure, expectStopped, expectSuccess, runAction, untilEnded } fr
 
 export const stop: Step = async (run, instance) => {
   if (instance.pids?.length === 0) return false;
-  expectSuccess(await runAction(run, instance, 'stop'));
+  const result = await runAction(run, instance, 'stop');
+  // A controller without its directory may exit when its brokers shut down. Kafka's script then also exits with 1.
+  const hasExited = instance.state === 'deleted' && result.stdout === 'No zookeeper server to stop\n';
+  if (hasExited) expect(result.code).toBe(1);
+  else expectSuccess(result);
   await expectStopped(instance);
   return true;
 };
