@@ -47,10 +47,10 @@ export async function resolveResetOffsets(
     const found = await read(partitions, target.kind === 'to-earliest' ? OffsetSpec.EARLIEST : OffsetSpec.LATEST);
     return mapPartitions((name) => [found.get(name) ?? 0]);
   }
-  const found = await read(partitions, target.timeMs);
-  const withoutRecord = partitions.filter(
-    ({ topic, partition }) => (found.get(partitionName(topic, partition)) ?? -1) < 0,
-  );
-  const ends = await read(withoutRecord, OffsetSpec.LATEST);
-  return mapPartitions((name) => [found.get(name) ?? -1, ends.get(name)]);
+  // The end comes first: a later one could be past a record that has arrived between the two requests.
+  const [ends, found] = [await read(partitions, OffsetSpec.LATEST), await read(partitions, target.timeMs)];
+  return mapPartitions((name) => {
+    const requested = found.get(name) ?? -1;
+    return [requested, requested < 0 ? ends.get(name) : requested];
+  });
 }

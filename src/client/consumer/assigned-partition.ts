@@ -42,6 +42,8 @@ export class AssignedPartition implements TopicPartition {
   resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
   /** The position that was out of range, while a new one is looked up. */
   outOfRangeOffset: number | undefined;
+  /** The log end offset from before a lookup by time. It becomes the position if no record is that new. */
+  fallbackOffset: number | undefined;
   /** True when the log ended before the position, which was then moved back. */
   wasTruncated = false;
   /** The only topic to fetch from; zero means whichever topic has the name. */
@@ -127,6 +129,7 @@ export class AssignedPartition implements TopicPartition {
   /** Discards the fetched records and continues at `start`. */
   seek(start: StartOffset | 'nearest' | 'policy', leaderEpoch = -1): void {
     this.outOfRangeOffset = undefined;
+    this.fallbackOffset = undefined;
     this.wasTruncated = false;
     this.positionEpoch = leaderEpoch;
     this.fetchEpoch = leaderEpoch;

@@ -11,6 +11,8 @@ interface Query {
   readonly generation: number;
   /** Undefined without a reset policy. */
   readonly timestamp: number | undefined;
+  /** A lookup by time asks for the end first: a later end could be past a record that has arrived between the two requests. */
+  readonly isForFallback: boolean;
 }
 
 /** Finds the start offsets of partitions without a position, with ListOffsets. An unavailable partition holds up no other. */
@@ -38,7 +40,9 @@ export class PositionLookup {
       const { position, isPaused, seekGeneration } = partition;
       if (position !== undefined || isPaused || this.#inFlightLookups.get(partition) === seekGeneration) continue;
       this.#inFlightLookups.set(partition, seekGeneration);
-      queries.push({ partition, generation: seekGeneration, timestamp: this.#timestampOf(partition) });
+      const timestamp = this.#timestampOf(partition);
+      const isForFallback = timestamp !== undefined && timestamp >= 0 && partition.fallbackOffset === undefined;
+      queries.push({ partition, generation: seekGeneration, timestamp, isForFallback });
     }
     if (queries.length === 0) return;
     const end = (error?: unknown): void => {
@@ -59,19 +63,22 @@ export class PositionLookup {
       await this.#client.sleep(this.#client.config.retryBackoffMs);
       throw new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text);
     }
-    const requests = queries.map(({ partition, timestamp = OffsetSpec.LATEST }) => ({
+    const requests = queries.map(({ partition, timestamp = OffsetSpec.LATEST, isForFallback }) => ({
       topic: partition.topic,
       partition: partition.partition,
-      timestamp,
+      timestamp: isForFallback ? OffsetSpec.LATEST : timestamp,
     }));
     const byName = new Map(queries.map((query) => [query.partition.name, query]));
     await listOffsets(this.#client, requests, {
       readCommitted: this.#config.isReadCommitted,
       onResult: (name, result) => {
-        const { partition, generation } = byName.get(name) ?? {};
+        const { partition, generation, isForFallback } = byName.get(name) ?? {};
         if (partition === undefined || partition.seekGeneration !== generation) return;
         if (!(result instanceof KafkaError)) {
-          this.#resetPosition(partition, result.offset);
+          if (isForFallback) {
+            partition.fallbackOffset = result.offset;
+            partition.seekGeneration++;
+          } else this.#resetPosition(partition, result.offset < 0 ? (partition.fallbackOffset ?? -1) : result.offset);
           this.#notify();
         } else if (!isRetriable(result)) this.#done(withDeniedTopic(result, partition.topic));
       },

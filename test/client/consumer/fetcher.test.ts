@@ -416,6 +416,28 @@ describe('positions', () => {
     await expect(take(other.fetcher, 1)).rejects.toThrow('Undefined offset with no reset policy for partitions: [t-0]');
   });
 
+  describe.each([
+    { name: 'a start time', options: { startTimeOf: () => 5 } },
+    { name: 'by_duration', settings: { 'auto.offset.reset': 'by_duration:PT1H' } },
+    { name: 'by_duration out of range', settings: { 'auto.offset.reset': 'by_duration:PT1H' }, offset: 9 },
+  ])('with $name and only older records', ({ settings, options, offset }) => {
+    test.each([1, 2])('a record that arrives after ListOffsets number %i is not skipped', async (arrival) => {
+      const { cluster, put } = await fetchCluster();
+      put(0, { baseOffset: 0, values: ['old'] });
+      let count = 0;
+      cluster.broker(1).on(listOffsetsRequest, listOffsetsResponse, ({ topics }) => {
+        const [end, byTime] = count < arrival ? [1, -1] : [2, 1];
+        if (++count === arrival) put(0, { baseOffset: 1, values: ['new'] });
+        if (count === 2) put(0, { baseOffset: 2, values: ['newer'] });
+        const found = topics[0]?.partitions[0]?.timestamp === -1 ? end : byTime;
+        return { topics: [{ name: 't', partitions: [{ partitionIndex: 0, offset: found }] }] };
+      });
+      const { fetcher } = await fetcherOf(cluster, settings, options);
+      fetcher.assign([{ topic: 't', partition: 0, offset }]);
+      expect(await take(fetcher, 1, 1)).toEqual(['0@1=new']);
+    });
+  });
+
   test.each([
     ['P1D', 86_400_000],
     ['PT1H', 3_600_000],

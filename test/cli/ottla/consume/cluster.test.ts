@@ -86,7 +86,9 @@ test('with every start option, a leaderless partition holds up no other, and is 
     { line: 'consume t -e --tail 1', early: ['a1'], all: ['a1', 'b1'] },
     { line: 'console-consumer --topic t --from-beginning --max-messages 4', early: ['a0', 'a1'], all: ALL },
   ].map((one) => ({ ...one, run: run(one.line) }));
-  const followers = ['--tail 0', '-o end', '-o end -g new'].map((option) => run(`consume late -n 1 ${option}`));
+  const followers = ['--tail 0', '-o end', '-o end -g new'].map((option) =>
+    run(`consume late -n 1 ${option}`, { isTerminal: true }),
+  );
   expect(await run('consume t -e -X default.api.timeout.ms=2000')).toEqual({
     code: 1,
     lines: ['a0', 'a1'],
@@ -96,6 +98,7 @@ test('with every start option, a leaderless partition holds up no other, and is 
     await until(line, () => run.lines().length >= early.length && run.io.stderr.text.includes('t-1 has no leader'));
     expect(run.lines(), line).toEqual(early);
   }
+  for (const { io } of followers) await until('the banner', () => io.stderr.text.includes('(and 1 unavailable)'));
   // This record arrives as soon as the partition is back, perhaps before the followers have looked up its end.
   const produced = run('produce late -p 1', { input: 'new\n' });
   await start(2);
@@ -103,9 +106,10 @@ test('with every start option, a leaderless partition holds up no other, and is 
     const { code, lines, stderr } = await run;
     expect([code, lines, stderr.match(/\bt-1\b/g)], `${line}: ${stderr}`).toEqual([0, all, ['t-1']]);
   }
-  await produced;
-  for (const follower of followers) expect((await follower).lines).toEqual(['new']);
-}, 120_000);
+  expect(await produced).toMatchObject({ code: 0 });
+  await expect.poll(() => followers.map(({ lines }) => lines())).toEqual([['new'], ['new'], ['new']]);
+  for (const follower of followers) expect(await follower).toMatchObject({ code: 0, lines: ['new'] });
+});
 
 test('-o end starts a new group at the end, and leaves the offsets of an existing one', async () => {
   const { run } = await startCluster('1,1');
