@@ -19,6 +19,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          # The lifecycle model builds earlier releases from the history.
+          fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v3
       - run: chown -R root:root . "$HOME" && npm ci && .ci/install

@@ -1,5 +1,5 @@
 # Runs the test command of the README on each system, with each Node that has had long-term support since 20, and the newest.
-# full.yml and soak.yml check more, on Linux.
+# ci.yml, full.yml and soak.yml check more, on Linux.
 name: test
 
 on:
@@ -37,15 +37,3 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
-
-  lint:
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
-        with:
-          node-version: '24'
-          cache: npm
-      - run: npm ci
-      - run: npm run typecheck && npm run lint

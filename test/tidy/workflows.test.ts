@@ -12,11 +12,12 @@ interface Job {
   readonly uses?: string;
   readonly with?: { readonly publish?: boolean };
   readonly strategy?: { readonly matrix: { readonly parts: readonly string[] } };
-  readonly steps?: readonly { readonly uses?: string; readonly run?: string }[];
+  readonly steps?: readonly { readonly uses?: string; readonly run?: string; readonly with?: object }[];
 }
 
 const FOLDER = '.github/workflows';
-const jobsOf = (path: string): Record<string, Job> => parse(readFileSync(join(repository, path), 'utf8')).jobs;
+const workflowOf = (path: string) => parse(readFileSync(join(repository, path), 'utf8'));
+const jobsOf = (path: string): Record<string, Job> => workflowOf(path).jobs;
 const release = jobsOf(`${FOLDER}/release.yml`);
 const image = jobsOf(`${FOLDER}/image.yml`);
 /** Every other job of the release counts as one that publishes. */
@@ -42,15 +43,25 @@ test("the release's first call of the image's workflow runs all its tests, and p
     expect(job.if, name).toMatch(name === 'publish' ? /^inputs\.publish$/ : /^\S+ !inputs\.publish \S+$/);
 });
 
-test('a release waits for every part of the full run', () => {
+test('a pull request runs every part of .ci/run, and a release waits for their full run', () => {
   expect(release['full']).toEqual({ uses: `./${FOLDER}/full.yml` });
+  expect(jobsOf(`${FOLDER}/full.yml`)).toEqual({ full: { uses: `./${FOLDER}/ci.yml`, with: { full: true } } });
+  expect(workflowOf(`${FOLDER}/ci.yml`).on).toHaveProperty('pull_request');
   const [, named = ''] =
     /all_parts < <\(printf \S+ (.*) &&/.exec(readFileSync(join(repository, '.ci/run'), 'utf8')) ?? [];
   const interop = readdirSync(join(repository, 'test/e2e/interop'), { withFileTypes: true }).filter((it) =>
     it.isDirectory(),
   );
-  const parts = jobsOf(`${FOLDER}/full.yml`)['full']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
+  const parts = jobsOf(`${FOLDER}/ci.yml`)['parts']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
   expect(parts?.sort()).toEqual([...named.split(' '), ...interop.map(({ name }) => name)].sort());
+});
+
+test('each job that builds earlier releases checks out the history', () => {
+  const checkouts = readdirSync(join(repository, FOLDER))
+    .flatMap((file) => Object.values(jobsOf(`${FOLDER}/${file}`)))
+    .filter(({ steps }) => steps?.some(({ run = '' }) => /\.ci\/run|npm run (?:soak|test:)/.test(run)))
+    .map(({ steps }) => steps?.find(({ uses }) => uses?.startsWith('actions/checkout'))?.with);
+  expect(checkouts).toMatchObject([{ 'fetch-depth': 0 }, { 'fetch-depth': 0 }]);
 });
 
 test('npm gets a staged version, because it refuses a direct one from tokens and new trusted publishers', () => {
