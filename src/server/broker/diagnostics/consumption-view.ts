@@ -189,20 +189,14 @@ function coordinatedGroups(
 }
 
 function fetchHistoriesOf(
-  { clock, image, node }: NodeContext,
+  { image, node }: NodeContext,
   topics: readonly string[],
   open: readonly ConnectionInfo[],
   closed: readonly ConsumerConnection[],
 ): BrokerDiagnostics['fetchHistories'] {
   const found: (FetchHistoryView & TopicPartition)[] = [];
-  const wallClockOffsetMs = clock.nowMs() - clock.monotonicMs();
-  const toWallClock = (monotonicMs: number): number => Math.floor(monotonicMs + wallClockOffsetMs);
   const existing = topics.flatMap((name) => image.topic(name) ?? []);
-  const add = (
-    consumer: ConsumerConnection,
-    fetched: ConnectionInfo['fetchedPartitions'],
-    lastFetchMs: number,
-  ): void => {
+  const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetchedPartitions']): void => {
     const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, fetchHistories } = consumer;
     if (fetchHistories === undefined || existing.length === 0) return;
     const inLastFetch = new Map<string | undefined, Set<number>>();
@@ -218,19 +212,13 @@ function fetchHistoriesOf(
     for (const { name: topic, id } of existing) {
       for (const [partition, history] of fetchHistories.ofTopic(id)) {
         if (found.length === MAX_FETCH_HISTORIES) return;
-        const lastMs = toWallClock(inLastFetch.get(topic)?.has(partition) ? lastFetchMs : history.lastMs);
-        const times = {
-          firstMs: toWallClock(history.firstMs),
-          lastMs,
-          repeatedMs: toWallClock(history.repeatedMs),
-          awaitedUntilMs: toWallClock(history.awaitedUntilMs),
-        };
-        found.push({ topic, partition, ...client, ...history, ...times });
+        const lastMs = inLastFetch.get(topic)?.has(partition) ? fetchHistories.lastFetchMs : history.lastMs;
+        found.push({ topic, partition, ...client, ...history, lastMs });
       }
     }
   };
-  for (const info of open) add(info, info.fetchedPartitions, info.lastFetchMs);
-  for (const consumer of closed) add(consumer, [], 0);
+  for (const info of open) add(info, info.fetchedPartitions);
+  for (const consumer of closed) add(consumer, []);
   return found;
 }
 

@@ -88,6 +88,7 @@ export class FetchCall {
     this.#fetchHistories = this.#isFollower
       ? undefined
       : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
+    if (this.#fetchHistories !== undefined) this.#fetchHistories.lastFetchMs = services.clock.nowMs();
     this.#requireLeader =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<LogReadResult>(
@@ -319,7 +320,7 @@ export class FetchCall {
           partition.topicId,
           partition.partition,
           fetchOffset,
-          this.#context.receivedAtMs,
+          this.#fetchHistories.lastFetchMs,
         );
         partition.deliveries.recordFetch(this.#fetchHistories.recipient, fetchOffset);
       }
@@ -443,7 +444,7 @@ export class FetchCall {
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
-      const nowMs = clock.monotonicMs();
+      const nowMs = clock.nowMs();
       this.#fetchHistories?.find(partition.topicId, partition.partition)?.recordResponse(nextOffset, nowMs);
       if (this.#fetchHistories)
         partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset);

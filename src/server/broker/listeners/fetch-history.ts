@@ -13,7 +13,10 @@ const MAX_CLOSED_CONSUMERS = 100;
  */
 const MIN_TRACKED_WAIT_MS = 3000;
 
-/** The fetches of one connection from one partition. The times are monotonic. */
+/**
+ * The fetches of one connection from one partition. The times are wall-clock times, like those of the commits that they are compared
+ * with. The monotonic time stands still while a laptop sleeps.
+ */
 export class FetchHistory {
   readonly firstOffset: number;
   readonly firstMs: number;
@@ -79,6 +82,8 @@ export interface FetchRecipient {
 export class FetchHistories {
   readonly recipient: FetchRecipient;
   readsCommitted = false;
+  /** The wall-clock time of the connection's last fetch. */
+  lastFetchMs = 0;
   readonly #byTopic = new Map<Uuid, Map<number, FetchHistory>>();
   #size = 0;
 
