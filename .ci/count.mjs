@@ -1,27 +1,32 @@
 // @ts-check
-// `node count.mjs RESULTS FILE...` counts the results that steps.sh has kept, and prints "N passed, N failed". It needs no
-// package, so that it also works after a failed installation.
+// `node count.mjs RESULTS FILE...` counts the results that steps.sh has kept, and prints the times and "N passed, N failed".
+// It needs no package, so that it also works after a failed installation.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 /**
  * @typedef {{ fullName: string, status: string, failureMessages: string[] }} TestResult
- * @typedef {{ name: string, status: string, message: string, assertionResults: TestResult[] }} FileResult
+ * @typedef {{ name: string, status: string, message: string, startTime: number, endTime: number, assertionResults: TestResult[] }} FileResult
  * @typedef {{ name: string, details: string }} Failure
  */
 
 const MAX_DETAILS = 3000;
+const SLOWEST_FILES = 20;
 
 const [results = '', ...testFiles] = process.argv.slice(2);
 const notRun = new Set(testFiles);
 let passed = 0;
+/** @type {{ file: string, seconds: number }[]} */
+const durations = [];
 
 /** @type {(name: string) => string | undefined} */
 const textOf = (name) => (existsSync(join(results, name)) ? readFileSync(join(results, name), 'utf8') : undefined);
 
 /** @type {(file: FileResult) => Failure[]} */
-function failuresOfFile({ name: path, status, message, assertionResults }) {
-  const file = relative('.', path);
+function failuresOfFile({ name: path, status, message, startTime, endTime, assertionResults }) {
+  // .ci/laptop gives the clone another path.
+  const file = path.split('/my clone/')[1] ?? relative('.', path);
+  durations.push({ file, seconds: (endTime - startTime) / 1000 });
   notRun.delete(file);
   /** @type {Failure[]} */
   const failures = [];
@@ -58,7 +63,11 @@ const steps = readdirSync(results).flatMap((name) => /^(\d+)\.step$/.exec(name)?
 const failures = steps.sort((a, b) => Number(a) - Number(b)).flatMap(failuresOfStep);
 for (const file of notRun) failures.push({ name: `no step ran ${file}`, details: '' });
 
-// The failures are repeated here, because only the end of a long log may be kept.
+console.log('== the slowest files, from their first test to their last');
+for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES))
+  console.log(`${seconds.toFixed(0).padStart(5)} s  ${file}`);
+// The times and the failures are repeated here, because only the end of a long log may be kept.
+for (const id of steps) console.log(/== .* took .*(?=\n$)/.exec(textOf(`${id}.log`) ?? '')?.[0] ?? '');
 for (const { name, details } of failures)
   if (details !== '') console.log(`-- ${name}\n${details.slice(0, MAX_DETAILS)}`);
 for (const { name } of failures) console.log(`FAILED: ${name}`);

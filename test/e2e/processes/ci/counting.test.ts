@@ -101,6 +101,11 @@ describe.skipIf(isMissing('bash', 'timeout'))('the steps of CI', () => {
     expect(lines.slice(0, 3)).toEqual(['== other', 'done', expect.stringMatching(/^== other took \d+ s \(CPU: \d+ s/)]);
   });
 
+  test('the end names the slowest files, and repeats the times of the steps', async () => {
+    const { lines } = await runCi('', VITEST);
+    expect(lines.slice(-4).join('\n')).toMatch(/^== the slowest .*\n +\d+ s {2}sample.test.js\n== sample took .*CPU/);
+  });
+
   test('an unknown part is refused before any work, with the names of all parts', async () => {
     const { code, stdout, stderr } = await run(join(repository, '.ci/run'), ['interop']);
     expect([code, stdout]).toEqual([2, '']);
