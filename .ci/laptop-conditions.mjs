@@ -38,6 +38,10 @@ const conditions = {
   'a writable clone': await isWritable(new URL('..', import.meta.url)),
   'a home directory': userInfo().homedir === homedir() && (await isWritable(homedir())),
   'a long symlinked TMPDIR': tmpdir().length >= 48 && realpathSync(tmpdir()) !== tmpdir(),
+  'spaces in the paths of the clone, HOME and TMPDIR': [process.cwd(), homedir(), tmpdir()].every((path) =>
+    path.includes(' '),
+  ),
+  'forced color': process.env['FORCE_COLOR'] === '1' && process.env['NO_COLOR'] === undefined,
   'a soft limit of 256 files': openFiles === '256',
   'a time zone with a half-hour offset': new Date().getTimezoneOffset() % 60 !== 0,
   'a locale with a decimal comma': (1.5).toLocaleString() === '1,5',

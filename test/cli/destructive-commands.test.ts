@@ -3,9 +3,10 @@
  * neighbours with a similar name, or that differ in one field. A case lists every difference between the states before and after.
  * ACLs and users are in ottla/admin.
  */
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ottlaWith } from '../support/ottla.ts';
 import { answerPrompts } from '../support/prompts.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { ToolFixture } from '../support/tool-fixture.ts';
 
 type State = Record<string, unknown>;
@@ -106,8 +107,10 @@ describe('topics and records', () => {
 });
 
 describe('groups', () => {
-  beforeAll(() => startWithRecords(['t', 't2']));
-  afterAll(() => bench.close());
+  sharedSetup(async () => {
+    await startWithRecords(['t', 't2']);
+    return () => bench.close();
+  });
   beforeEach(async () => {
     for (const group of ['app', 'app2', 'App']) await outputOf(`groups reset ${group} --create -t t,t2 --to 1 -y`);
   });
@@ -167,10 +170,10 @@ describe('configs', () => {
     'group t2': OF_GROUP,
   };
 
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([{ name: 't' }, { name: 't2' }]);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
   beforeEach(async () => {
     for (const [resource, configs] of Object.entries(OVERRIDES)) await outputOf(`configs set ${configs} --${resource}`);
   });
@@ -207,10 +210,10 @@ describe('schemas', () => {
   const SOFT = 'soft-deleted';
   const SUBJECTS = ['s', 's2', 'S'];
 
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([], true);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
   beforeEach(async () => {
     for (const subject of SUBJECTS)
       for (const type of ['int', 'long', 'double'])

@@ -1,5 +1,5 @@
 /** Goal: a list whose commas PowerShell has turned into blanks works, or gets a warning. So does a name that can never match. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { CommandContext } from '../../src/cli/framework/context.ts';
 import { collectPairs } from '../../src/cli/framework/options/values.ts';
 import { restoreListCommas } from '../../src/cli/kafka/parsers/list-options.ts';
@@ -8,18 +8,19 @@ import { splitRegistryUrls } from '../../src/cli/serde/registry-access.ts';
 import { normalizeConfigs, parseTopicSpec } from '../../src/common/configs/topic-spec.ts';
 import { ottlaWith } from '../support/ottla.ts';
 import { SecuredBroker } from '../support/secured-broker.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 
 let broker: SecuredBroker;
 const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env: { OTTLA_PASSWORD: 'secret' } }));
 const viaShim = (line: string) => ottla(line.split(' ').map((word) => word.replaceAll(',', ' ')));
 
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start();
   await ottla('topics create a b -p 3');
   await ottla('produce a -p 2', { stdin: 'x\n' });
   await ottla('consume a -g g -n 1');
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 test.each([
   'consume a -p 0,2 -e',

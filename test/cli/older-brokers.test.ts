@@ -1,12 +1,13 @@
 /** Goal: the tools work with a broker that has only the requests and versions of Kafka 2.1, the oldest that Kafka 4.4's clients take. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { BrokerServer } from '../../src/server/broker/broker-server.ts';
 import { ALL_HANDLERS } from '../../src/server/broker/handlers/all-handlers.ts';
 import { ottla } from '../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../support/system.ts';
 
 /** The highest versions of Kafka 2.1 by API key. -1: not for clients. */
@@ -17,7 +18,7 @@ const NEWEST = [
 
 let folder: string;
 let broker: BrokerServer;
-beforeAll(async () => {
+sharedSetup(async () => {
   folder = createTempDir();
   const handlers = ALL_HANDLERS.flatMap((handler) => {
     const max = NEWEST[handler.apiKey] ?? -1;
@@ -32,10 +33,10 @@ beforeAll(async () => {
     Object.entries({ listeners: 'PLAINTEXT://127.0.0.1:0', 'log.dirs': folder, 'offsets.topic.num.partitions': '1' }),
   );
   broker = await BrokerServer.start({ properties, handlers });
-});
-afterAll(async () => {
-  await broker.close();
-  removeTempDir(folder);
+  return async () => {
+    await broker.close();
+    removeTempDir(folder);
+  };
 });
 
 function run(line: string, stdin = '') {

@@ -1,13 +1,14 @@
 /** Goal: with a read-only profile, every command that would change something ends with one sentence, and all others work. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ottla } from '../support/ottla.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { ToolFixture } from '../support/tool-fixture.ts';
 import { InteractiveIo, TestIo, type ToolResult } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 let bench: ToolFixture;
 let readOnly: string;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }], true);
   await bench.produce('orders', 1, 3);
   await run('consume orders -g billing -n 2', new TestIo(), bench.file('plain.properties', ''));
@@ -16,8 +17,8 @@ beforeAll(async () => {
   bench.file('ends.json', JSON.stringify({ version: 1, partitions: [{ ...place, offset: 1 }] }));
   bench.file('plan.json', JSON.stringify({ version: 1, partitions: [{ ...place, replicas: [1] }] }));
   bench.file('seed.json', JSON.stringify({ topics: [{ name: 'seeded' }] }));
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 /** `@` stands for the options that name the cluster; without it they come last. */
 function run(line: string, io = new TestIo(), file = readOnly): Promise<ToolResult> {

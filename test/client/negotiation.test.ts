@@ -1,18 +1,19 @@
 /** Goal: a client gets along with brokers that mishandle a new ApiVersions request, pays for that once, and replaces idle connections. */
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { CONNECT_TO_SETTING } from '../../src/common/network/tunnels.ts';
 import { ApiKey } from '../../src/common/protocol/api-keys.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 
 let broker: Awaited<ReturnType<typeof startBroker>>;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ users: { alice: 'secret' }, topics: ['t'] });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 type Mishandling = (socket: Socket, correlationId: Buffer) => void;
 

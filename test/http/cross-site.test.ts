@@ -3,17 +3,18 @@
  * a website, would send.
  */
 import { connect } from 'node:net';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { connectTo } from '../support/raw-client.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { until } from '../support/wait.ts';
 
 let broker: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true, topics: ['orders'] });
-});
-afterAll(async () => {
-  await broker.close();
+  return async () => {
+    await broker.close();
+  };
 });
 
 /** Sends bytes to the broker's port and returns everything that comes back until the connection closes. */

@@ -1,6 +1,6 @@
 /** Goal: nobody gets by HTTP what the logins and ACLs of a broker would refuse, and those who are let in get a page that works. */
 import { connect } from 'node:net';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
@@ -24,6 +24,7 @@ import {
   saslSettingsOf,
   TRUST_STORE,
 } from '../support/secured-http.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { until } from '../support/wait.ts';
 
 const { start } = brokers();
@@ -34,15 +35,15 @@ describe('a listener with TLS, logins and ACLs', () => {
   let admin: KafkaClient;
   const ask = (path: string, options?: HttpOptions) => http(`https://${broker.bootstrapServers}${path}`, options);
   const statusOf = async (path: string, options?: HttpOptions) => (await ask(path, options)).status;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await startBroker({ page: true, keepAlive: true, config: SECURED });
     admin = await clientOf(broker.bootstrapServers, { ...saslSettingsOf('admin'), 'client.id': 'of-admin' });
     // The first request loads the page, which takes seconds while tests compile it.
     await ask('/healthz');
-  });
-  afterAll(async () => {
-    admin.close();
-    await broker.close();
+    return async () => {
+      admin.close();
+      await broker.close();
+    };
   });
 
   test.each(['/', '/_/hello', '/_/clients/live', '/metrics', '/subjects', '/healthz/../_/hello', '/not-yet-known'])(
@@ -174,7 +175,7 @@ test('on an SSL listener the client certificate names the user', async () => {
 describe('a listener with SCRAM and OAUTHBEARER beside one without logins', () => {
   let broker: Broker;
   let port: number;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     port = await freePort();
     const module = 'org.apache.kafka.common.security';
     const config = {
@@ -186,8 +187,8 @@ describe('a listener with SCRAM and OAUTHBEARER beside one without logins', () =
       ...plainUsers('AUTH'),
     };
     broker = await startBroker({ page: true, keepAlive: true, config });
+    return () => broker.close();
   });
-  afterAll(() => broker.close());
 
   test('a token counts until it expires', async () => {
     const statusWith = async (exp: number) => {

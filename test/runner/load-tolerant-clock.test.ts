@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { ManualClock } from '../support/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
-import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 test('a timer waits again for the time without a processor, and can be cancelled meanwhile', () => {
@@ -34,9 +33,8 @@ function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-test('the clock of a tool leaves out the time in which the process is blocked', () => {
-  const { clock } = new TestIo();
-  const behindMs = (): number => systemClock.monotonicMs() - clock.monotonicMs();
+test("the product's monotonic time, which expires sessions, leaves out the time in which the process is blocked", () => {
+  const behindMs = (): number => performance.now() - systemClock.monotonicMs();
   const beforeMs = behindMs();
   // The machine's clock never falls behind. Other threads may work during a pause, so one pause need not be enough.
   for (let pauses = 0; pauses < 500 && behindMs() - beforeMs < 100; pauses++) block(20);

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { compileSources } from './compiled-sources.ts';
 
@@ -15,7 +15,7 @@ function digestOf(root: string, paths: readonly string[]): string {
   const add = (path: string): void => {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats?.isDirectory()) for (const name of readdirSync(path).sort()) add(join(path, name));
-    else if (stats?.isFile()) digest.update(`${path} ${stats.size} `).update(readFileSync(path));
+    else if (stats?.isFile()) digest.update(`${relative(root, path)} ${stats.size} `).update(readFileSync(path));
   };
   for (const path of paths) add(join(root, path));
   return digest.digest('hex');

@@ -5,15 +5,7 @@ import os from 'node:os';
 import { delimiter, join } from 'node:path';
 import { tempDirEnv } from '../support/system.ts';
 import { ROOT } from './settings.ts';
-
-/** The variables that ottla, Kafka's scripts and the tests' clients read. Windows ignores the case of their names. */
-const PRODUCT_VARIABLE = /^(?:(?:OTTLA|KAFKA|KAFKAJS|KCAT|COMPOSE|SCHEMA_REGISTRY)_|(?:LOG_DIR|CLUSTER_ID)$)/i;
-/** Those among them that configure the tests themselves. */
-const TEST_VARIABLES = [
-  /^OTTLA_[A-Z]+_(?:BUILD|SEEDS?|ROUNDS|RUNS|FRAMES|FILES|SECONDS)$/,
-  /^OTTLA_(?:CONFORMANCE|FULL|INTEROP|KAFKA|ORDERS|PYTHON)$/,
-  /^KAFKA_(?:JAVA|REFERENCE_HOME)$/,
-];
+import { isKnownVariable } from './variables.ts';
 
 /** Points the user's data and config directories of all systems into `home`. HOME stays, because npm, git and Maven need it. */
 export function useHome(home: string): void {
@@ -28,8 +20,7 @@ export function useHome(home: string): void {
 
 /** Runs once in vitest's own process. The workers inherit its variables. */
 export default function setUp(): void {
-  for (const name of Object.keys(process.env))
-    if (PRODUCT_VARIABLE.test(name) && !TEST_VARIABLES.some((pattern) => pattern.test(name))) delete process.env[name];
+  for (const name of Object.keys(process.env)) if (!isKnownVariable(name)) delete process.env[name];
   // .ci/install puts programs here.
   process.env['PATH'] = [join(ROOT, 'node_modules/.cache/bin'), process.env['PATH']].join(delimiter);
 

@@ -9,12 +9,13 @@ import { afterAll, afterEach, expect } from 'vitest';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { recordTestFile } from './crashes.ts';
+import './kafkajs-timer.ts';
 import { useHome } from './sandbox.ts';
 
-// All timers of the product come from this clock. It outlasts a test file, and is changed only once. Its times stay the machine's,
-// because a broker converts between the monotonic time and the time of day when it compares events.
-if (!('hasOwnTimers' in systemClock))
-  Object.assign(systemClock, { schedule: loadTolerantClock({ ...systemClock }).schedule, hasOwnTimers: true });
+// The product's timers and its monotonic time must agree: otherwise a session expires while its heartbeat is not yet due.
+// The clock outlasts a test file, and is changed only once.
+if (!('isLoadTolerant' in systemClock))
+  Object.assign(systemClock, loadTolerantClock({ ...systemClock }), { isLoadTolerant: true });
 
 // When its event loop stalls for 250 ms, Node gives up an address of localhost even though it has accepted the connection.
 setDefaultAutoSelectFamilyAttemptTimeout(60_000);

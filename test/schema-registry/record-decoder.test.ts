@@ -2,21 +2,22 @@
  * Goal: keys and values that serializers wrote are decoded with the schema that they name, and can be encoded again; all other bytes are
  * left alone.
  */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { SchemaRegistry } from '../../src/schema-registry/index.ts';
 import { type Broker, startBroker } from '../../src/testing/start-broker.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { ask, avroRecord, registryAt } from './harness.ts';
 
 let broker: Broker;
 let registry: SchemaRegistry;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker();
   registry = registryAt(broker.bootstrapServers);
   await ask(registry, 'POST /subjects/users-value/versions', { schema });
-});
-afterAll(async () => {
-  registry.close();
-  await broker.close();
+  return async () => {
+    registry.close();
+    await broker.close();
+  };
 });
 
 const schema = avroRecord('User', { name: 'name', type: 'string' });

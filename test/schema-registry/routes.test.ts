@@ -2,9 +2,10 @@
  * Goal: each route answers with the status, code and text of Confluent's registry, and writes the same records. The first table is
  * a recorded session of cp-schema-registry 7.4.0.
  */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { SchemaRegistry } from '../../src/schema-registry/index.ts';
 import { type Broker, startBroker } from '../../src/testing/start-broker.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { ask, avroRecord, registryAt, requestOf } from './harness.ts';
 
 type Row = [line: string, body: unknown, status: number, expected: unknown];
@@ -23,13 +24,13 @@ async function checkRows(registry: SchemaRegistry, rows: readonly Row[]): Promis
 describe('a recorded session', () => {
   let broker: Broker;
   let registry: SchemaRegistry;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await startBroker();
     registry = registryAt(broker.bootstrapServers);
-  });
-  afterAll(async () => {
-    registry.close();
-    await broker.close();
+    return async () => {
+      registry.close();
+      await broker.close();
+    };
   });
 
   test('has the same answers', async () => {
@@ -113,13 +114,13 @@ describe('a recorded session', () => {
 describe('the other routes', () => {
   let broker: Broker;
   let registry: SchemaRegistry;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await startBroker();
     registry = registryAt(broker.bootstrapServers);
-  });
-  afterAll(async () => {
-    registry.close();
-    await broker.close();
+    return async () => {
+      registry.close();
+      await broker.close();
+    };
   });
   const name = { name: 'name', type: 'string' };
   const user = avroRecord('User', name);

@@ -1,18 +1,19 @@
 /** Goal: every setting, field and parameter that the registry accepts has the effect that it has in Confluent's; the others are refused by name. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type SchemaRegistry, TopicDecoder, TopicEncoder } from '../../src/schema-registry/index.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { ask, avroRecord, registryAt, requestOf } from './harness.ts';
 
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let registry: SchemaRegistry;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker();
   registry = registryAt(broker.bootstrapServers);
-});
-afterAll(async () => {
-  registry.close();
-  await broker.close();
+  return async () => {
+    registry.close();
+    await broker.close();
+  };
 });
 
 /** A request, and the body that its answer must match. An answer with `error_code` is a refusal. */

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { type Clock, systemClock, type Timer } from '../../src/common/base/clock.ts';
+import type { Clock, Timer } from '../../src/common/base/clock.ts';
 
 // A test may install fake timers later.
 const { nodeTiming } = performance;
@@ -18,7 +18,7 @@ function idleAndCpuMs(): number {
  * do not expire just because the machine is busy. The process's own work still counts, and the wall-clock time is
  * unchanged.
  */
-export function loadTolerantClock(real: Clock = systemClock, usedMs: () => number = idleAndCpuMs): Clock {
+export function loadTolerantClock(real: Clock, usedMs: () => number = idleAndCpuMs): Clock {
   let sampledAtMs = real.monotonicMs();
   let sampledProcessMs = usedMs();
   let stalledMs = 0;

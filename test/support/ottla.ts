@@ -2,8 +2,9 @@
 import type { ProcessIo, TerminalFlags } from '../../src/cli/framework/context.ts';
 import { runByName } from '../../src/cli/main.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
+import { wordsOf } from './words.ts';
 
-/** A string is split at spaces, without quoting. */
+/** A string is split by {@link wordsOf}. */
 export type CommandLine = string | readonly string[];
 
 export interface OttlaOptions
@@ -42,7 +43,7 @@ function createIo({ address, defaultAddress, args, stdin, terminal, env, io, ...
  * Kafka's tools, such as `kafka-topics --list`, runs that tool.
  */
 export function ottla(line: CommandLine, options: OttlaOptions = {}): RunningCommand {
-  const [name = 'ottla', ...argv] = typeof line === 'string' ? line.split(' ') : line;
+  const [name = 'ottla', ...argv] = typeof line === 'string' ? wordsOf(line) : line;
   const bootstrap = options.address === undefined ? [] : ['--bootstrap-server', options.address];
   const io = createIo(options);
   const result: Promise<ToolResult> = runByName(name, [...argv, ...bootstrap, ...(options.args ?? [])], io)

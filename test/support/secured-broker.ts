@@ -13,6 +13,7 @@ import { BrokerServer } from '../../src/server/broker/broker-server.ts';
 import { createTempDir, removeTempDir } from './processes.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
 import { type CapturedOptions, type Runnable, runCaptured, type ToolResult } from './tool-io.ts';
+import { wordsOf } from './words.ts';
 
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const USERS = ['admin', 'alice', 'bob', 'carol'];
@@ -94,7 +95,7 @@ export class SecuredBroker {
       '--command-config',
       this.settingsFile(saslPlainSettings(user)),
     ];
-    return runCaptured(tool, [...connectionArgs, ...line.split(' ')], options);
+    return runCaptured(tool, [...connectionArgs, ...wordsOf(line)], options);
   }
 
   async allow(user: string, line: string): Promise<void> {

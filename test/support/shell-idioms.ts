@@ -4,8 +4,9 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { afterAll, beforeAll, describe, test } from 'vitest';
+import { describe, test } from 'vitest';
 import { createTempDir, freePort, removeTempDir, repository, run, type ServedBroker, serve } from './processes.ts';
+import { sharedSetup } from './shared-setup.ts';
 
 /**
  * The shell definitions of each tool. `$RUNS` are arguments with which it keeps running, reading `$INPUT` and writing to `out`.
@@ -117,13 +118,13 @@ const IDIOMS: Readonly<Record<string, Idiom>> = {
 export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string): void {
   let root: string;
   let broker: ServedBroker;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     root = createTempDir();
     broker = await serve(['--topic', 'first']);
-  });
-  afterAll(async () => {
-    await broker.stop();
-    removeTempDir(root);
+    return async () => {
+      await broker.stop();
+      removeTempDir(root);
+    };
   });
 
   describe.each(Object.keys(TOOLS) as ToolName[])('%s', (tool) => {

@@ -5,9 +5,8 @@ import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts'
 import type { Tool } from '../../src/cli/framework/tool.ts';
 import { runKafkaTool } from '../../src/cli/kafka/runner/run-tool.ts';
 import { runByName } from '../../src/cli/main.ts';
-import type { Clock } from '../../src/common/base/clock.ts';
+import { type Clock, systemClock } from '../../src/common/base/clock.ts';
 import { type Random, seededRandom } from '../../src/common/base/random.ts';
-import { loadTolerantClock } from './load-tolerant-clock.ts';
 
 /** Collects the output of a tool. */
 export class CapturedOutput implements ToolOutput {
@@ -39,7 +38,7 @@ export class TestIo implements CommandContext {
   readonly terminal: TerminalFlags = { stdin: false, stdout: false, stderr: false };
   readonly calledAs: string = 'kafka-test';
   readonly columns: number = 80;
-  readonly clock: Clock = loadTolerantClock();
+  readonly clock: Clock = systemClock;
   readonly random: Random = seededRandom(1);
   readonly name: string = 'ottla test';
   readonly output: CommandContext['output'] = 'text';

@@ -7,12 +7,12 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll } from 'vitest';
 import { runtimeDirectories } from '../../src/common/base/system/files/runtime-directory.ts';
 import { registerNode } from '../../src/instances/running-nodes.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { ottla } from './ottla.ts';
 import { createTempDir, removeTempDir } from './processes.ts';
+import { sharedSetup } from './shared-setup.ts';
 import { isolatedInstancesEnv } from './system.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
 
@@ -55,16 +55,16 @@ export function twoBrokers() {
   };
   const addressOf = (side: Side): string => brokers.get(side)?.bootstrapServers ?? '';
 
-  beforeAll(async () => {
+  sharedSetup(async () => {
     rootDir = createTempDir();
     for (const side of SIDES) brokers.set(side, await startBroker({ topics: ['orders', side], page: true }));
     subscribe('net.client.socket', onSocket);
-  });
-  afterAll(async () => {
-    socketsOfRun.disable();
-    unsubscribe('net.client.socket', onSocket);
-    await Promise.all([...brokers.values()].map((broker) => broker.close()));
-    removeTempDir(rootDir);
+    return async () => {
+      socketsOfRun.disable();
+      unsubscribe('net.client.socket', onSocket);
+      await Promise.all([...brokers.values()].map((broker) => broker.close()));
+      removeTempDir(rootDir);
+    };
   });
 
   function newDirectory(): string {

@@ -1,13 +1,14 @@
 /** Goal: a test suite writes and checks records with schemas as easily as others. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
+import { sharedSetup } from '../support/shared-setup.ts';
 import { LONG_TIMEOUT } from '../support/wait.ts';
 
 let broker: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ schemaRegistry: true, topics: ['plain'] });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const RECORD = { type: 'record', name: 'Order', fields: [{ name: 'total', type: 'long' }] };
 

@@ -1,6 +1,6 @@
 /** Goal: the doctor says in plain words why it is not let in, and never calls healthy what its user may not see. */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
@@ -21,6 +21,7 @@ import {
   settingsFile,
   TRUST_STORE,
 } from '../../support/secured-http.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
@@ -31,7 +32,7 @@ const ports = { open: 0, login: 0, expired: 0, foreign: 0, mutual: 0 };
 const prefixed = (name: string, settings: Record<string, string>) =>
   Object.fromEntries(Object.entries(settings).map(([key, value]) => [`listener.name.${name}.${key}`, value]));
 
-beforeAll(async () => {
+sharedSetup(async () => {
   folder = createTempDir();
   const names = Object.keys(ports) as (keyof typeof ports)[];
   for (const name of names) ports[name] = await freePort();
@@ -64,11 +65,11 @@ beforeAll(async () => {
   });
   // The first request loads the page, which takes seconds while tests compile it.
   await fetch(`http://localhost:${ports.open}/healthz`);
-});
-afterAll(async () => {
-  admin.close();
-  await broker.close();
-  removeTempDir(folder);
+  return async () => {
+    admin.close();
+    await broker.close();
+    removeTempDir(folder);
+  };
 });
 
 function run(settings: Record<string, string>, argv: readonly string[] = [], port = broker.port) {

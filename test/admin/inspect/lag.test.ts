@@ -1,5 +1,5 @@
 /** Goal: all of ottla's own views count the same lag, in records that an application would get. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { Doctor } from '../../../src/admin/doctor/diagnose.ts';
 import { type CountLimits, RecordCounter } from '../../../src/admin/inspect/record-counter.ts';
 import { topicOverviews } from '../../../src/admin/inspect/topic-overview.ts';
@@ -12,6 +12,7 @@ import { readGroupStatus } from '../../../src/services/test-api/groups/status.ts
 import type { GroupDetail, GroupsEvent } from '../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 
 let broker: Broker;
@@ -20,7 +21,7 @@ const WHOLE = { topic: 'orders', partition: 0, offset: 0, endOffset: 9 };
 
 // In each topic, 0 and 1 are committed, 2 is their marker, 3 is aborted, 5 is committed, 7 is aborted and 8 is its marker.
 // `open` also has an open transaction at 9 and 10. `trimmed` starts at 5. `plain` has six records, no transaction, and starts at 4.
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true, topics: ['orders', 'open', 'trimmed', 'plain'] });
   client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
   const producer = await RawProducer.start(broker.bootstrapServers, 'shop');
@@ -39,10 +40,10 @@ beforeAll(async () => {
     { topic: 'plain', partition: 0, beforeOffset: 4 },
   ];
   unwrapResults(await deleteRecords(client, deletions));
-});
-afterAll(async () => {
-  client.close();
-  await broker.close();
+  return async () => {
+    client.close();
+    await broker.close();
+  };
 });
 
 async function firstEvent<T>(path: string, name: string): Promise<T> {

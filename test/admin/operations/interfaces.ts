@@ -10,10 +10,10 @@ import type { AdminContext, ItemReport } from '../../../src/admin/operations/out
 import { applyReset } from '../../../src/admin/operations/reset-group.ts';
 import { planReset, type ResetSpec, readGroup } from '../../../src/admin/operations/reset-plan.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
+import { systemClock } from '../../../src/common/base/clock.ts';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import { runCall } from '../../../src/services/test-api/calls.ts';
 import { TestApiSession } from '../../../src/services/test-api/session.ts';
-import { loadTolerantClock } from '../../support/load-tolerant-clock.ts';
 import { ottla } from '../../support/ottla.ts';
 import { type Alter, type Change, isOfGroups, type Position, type Reset } from './cases.ts';
 import type { Move } from './model.ts';
@@ -185,7 +185,7 @@ const testCalls: Interface = {
       kind: 'cluster',
       connectionInfo: () => ({ bootstrapServers: address, access: { users: [], tls: false } }),
       clientProperties: () => Object.entries({ ...settings, 'bootstrap.servers': address }),
-      clientEnvironment: { clock: loadTolerantClock() },
+      clientEnvironment: { clock: systemClock },
       brokers: () => [],
     });
     const call = (change: Change, name: string | undefined) => {

@@ -5,10 +5,10 @@
  */
 import { describe, expect, test } from 'vitest';
 import { ConfigResourceType } from '../../../src/client/admin/configs.ts';
+import { systemClock } from '../../../src/common/base/clock.ts';
 import { type Random, seededRandom } from '../../../src/common/base/random.ts';
 import type { FaultRule } from '../../../src/server/broker/faults/types.ts';
 import { pageServers } from '../../services/web-ui/web-ui-server.ts';
-import { loadTolerantClock } from '../../support/load-tolerant-clock.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
 import { BROKERS, type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';
@@ -22,7 +22,7 @@ const SEED = seedOf(1, 'OTTLA_OPERATIONS_SEED');
 const SHORT_TIMEOUTS = { 'request.timeout.ms': '1000', 'default.api.timeout.ms': '2000' };
 
 const startCluster = testClusters();
-const servePage = pageServers(loadTolerantClock());
+const servePage = pageServers(systemClock);
 
 interface Trial extends Case {
   readonly scenario: string;

@@ -1,16 +1,17 @@
 /** Goal: the commands follow what a server says about the named resource, where it differs from Apache Kafka. A proxy imitates that. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ApiKey } from '../../../src/common/protocol/api-keys.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 
 const env = { OTTLA_PASSWORD: 'secret' };
 let broker: SecuredBroker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start();
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 const direct = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env }));
 
 /** Runs commands with `--json` through a proxy, which edits the responses of one API as Latin-1 text. */

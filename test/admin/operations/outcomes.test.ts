@@ -1,19 +1,20 @@
 /** Goal: a verb looks at the truth after a lost response, never applies a relative change twice, and checks all items before the first. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as groups } from '../../../src/cli/ottla/groups/command.ts';
 import { command as topics } from '../../../src/cli/ottla/topics/command.ts';
 import { isSameTopicConfig } from '../../../src/common/configs/topic-configs.ts';
 import { parseErrorResponse } from '../../../src/services/test-api/remote.ts';
 import { ottla } from '../../support/ottla.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([], true);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 async function runJson(line: string, io = new TestIo()) {
   const target = ['-b', bench.broker.bootstrapServers, '-X', 'client.id=operator'];
@@ -109,7 +110,7 @@ describe('a missing permission for the second item', () => {
       JSON.parse(stdout).map(({ topic, group, partitions, configs }: never) => [topic, group, partitions, configs]),
     );
   };
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await SecuredBroker.start();
     await broker.run(topics, 'admin', 'create mine theirs');
     for (const name of ['mine', 'theirs']) {
@@ -118,8 +119,8 @@ describe('a missing permission for the second item', () => {
     }
     await broker.allow('alice', '--operation All --topic mine --group mine --resource-pattern-type prefixed');
     await broker.allow('alice', '--operation Describe --topic theirs --group theirs');
+    return () => broker.close();
   });
-  afterAll(() => broker.close());
 
   test.each([
     [topics, 'create mine2 theirs2'],

@@ -1,10 +1,11 @@
 /** Goal: every command takes the address forms of Kafka's client, and lists whose commas PowerShell has turned into blanks. */
-import { beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseHostPort } from '../../../src/client/connections/bootstrap.ts';
 import { parseTunnels } from '../../../src/common/network/tunnels.ts';
 import { externalClusterSettings } from '../../../src/services/test-api/external-cluster/external-run.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottla } from '../../support/ottla.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 import { COMMAND_LINES, INVALID_ADDRESSES, prepare, VALID_ADDRESSES, withOptions } from './command-lines.ts';
 
@@ -13,7 +14,7 @@ const filled = (form: string): string => form.replaceAll('#', addressOf('left').
 const WITH_BLANK = 'localhost:# 127.0.0.1:#';
 const LINES = [...COMMAND_LINES, ['fault list', /^/] as const, ['schemas list', /^/] as const];
 
-beforeAll(async () => {
+sharedSetup(async () => {
   await ottla('topics delete orders --yes', { address: addressOf('left') });
   await prepare(ottla, addressOf('left'));
 });

@@ -1,10 +1,11 @@
 /** Goal: a command warns when no advertised address can be reached, even if the bootstrap connection serves it. Slow DNS is no such case. */
 import { isIP, Socket } from 'node:net';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sleep, systemClock } from '../../../src/common/base/clock.ts';
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
 import { ottla as runOttla } from '../../support/ottla.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import type { ToolResult } from '../../support/tool-io.ts';
 
 const ADVERTISED = 'broker.test:9092';
@@ -29,11 +30,11 @@ const COMMANDS = [
 ];
 
 let broker: Awaited<ReturnType<typeof startBroker>>;
-beforeAll(async () => {
+sharedSetup(async () => {
   const config = { 'advertised.listeners': `PLAINTEXT://${ADVERTISED}` };
   broker = await startBroker({ topics: ['orders'], config, page: false });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 /** @param lookups the time that the lookup of each name takes, in ms; other names are unknown */
 function ottla(line: string, lookups: Readonly<Record<string, number>> = {}): Promise<ToolResult> {

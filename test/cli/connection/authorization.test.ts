@@ -3,16 +3,17 @@
  * gets advice that works, and nobody gets a password.
  */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Tool } from '../../../src/cli/framework/tool.ts';
 import { OAUTH_BEARER_MODULE } from '../../../src/common/security/sasl/jaas.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../server/broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';
 import { SecuredBroker, saslPlainSettings } from '../../support/secured-broker.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
 let broker: SecuredBroker;
-beforeAll(async () => {
+sharedSetup(async () => {
   const tls = { ...stores(serverKey), 'listener.name.mutual.ssl.client.auth': 'required' };
   const bearer = {
     'listener.name.login.sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
@@ -23,8 +24,8 @@ beforeAll(async () => {
   await broker.allow('carol', '--operation Describe --topic orders --group seen');
   await broker.allow('carol', '--operation Read --group joined --group shared');
   await broker.allow('carol', '--operation Write --topic other');
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 async function toolNamed(name = ''): Promise<Tool> {
   const module = await loadTool(name);

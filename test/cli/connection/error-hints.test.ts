@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
 import { setVariableLine } from '../../../src/common/base/system/shell-word.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
@@ -14,6 +14,7 @@ import { loadTool } from '../../support/commands.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
 import { clientOf, settingsFile } from '../../support/secured-http.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
@@ -28,7 +29,7 @@ async function runLine(line: string, options: CapturedOptions) {
 describe('a broker with --user, --tls and --acls', () => {
   let broker: Broker;
   let folder: string;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     folder = createTempDir();
     broker = await startBroker({
       users: { admin: 'secret', weak: 'secret', billing: 'secret', writer: 'secret' },
@@ -42,10 +43,10 @@ describe('a broker with --user, --tls and --acls', () => {
     await createTopics(admin, topics);
     admin.close();
     await broker.produce('payroll', [{ value: Buffer.from([0, 0, 0, 0, 1, 2]) }]);
-  });
-  afterAll(async () => {
-    await broker.close();
-    removeTempDir(folder);
+    return async () => {
+      await broker.close();
+      removeTempDir(folder);
+    };
   });
 
   /** `@` stands for the address. */
@@ -158,15 +159,15 @@ describe('a broker with --user, --tls and --acls', () => {
 
 describe('a broker with client certificates', () => {
   let broker: SecuredBroker;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     const settings = {
       ...stores(serverKey),
       'listener.name.mutual.ssl.client.auth': 'required',
       'super.users': 'User:admin',
     };
     broker = await SecuredBroker.start(settings, ['MUTUAL']);
+    return () => broker.close();
   });
-  afterAll(() => broker.close());
 
   function run(line: string, settings: Record<string, string>) {
     const env = { OTTLA_COMMAND_CONFIG: broker.settingsFile({ 'security.protocol': 'SSL', ...settings }) };

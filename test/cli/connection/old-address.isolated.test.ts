@@ -1,10 +1,11 @@
 /** Goal: options from the time of ZooKeeper still work when a broker runs at the usual address. */
 
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
 import { freePort } from '../../support/processes.ts';
 import { answerPrompts } from '../../support/prompts.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
@@ -19,11 +20,11 @@ vi.mock('../../../src/cli/targeting/local-broker.ts', async (original) => ({
 }));
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 1 }]);
   local.address = bench.broker.bootstrapServers;
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 beforeEach(() => {
   local.isThere = true;
 });

@@ -1,7 +1,7 @@
 /** Goal: --connect-to reaches a cluster whose advertised addresses are out of reach, and every command suggests it. */
 import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
 import { parseTunnels, serverNameOf, tunnelsIn, tunnelTo } from '../../../src/common/network/tunnels.ts';
 import { metadataRequest, metadataResponse } from '../../../src/common/protocol/messages/03-metadata.ts';
@@ -10,6 +10,7 @@ import { startBroker } from '../../../src/testing/start-broker.ts';
 import { FakeCluster } from '../../client/fake-cluster.ts';
 import { certified, stores } from '../../server/broker/tls/harness.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
 const { addressOf, envWithBrokers, run } = twoBrokers();
@@ -19,11 +20,11 @@ let broker: Awaited<ReturnType<typeof startBroker>>;
 let local = '';
 const runLine = (line: string, env = envWithBrokers()) => run(line.split(' '), { env, stdin: 'a\n' });
 
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ topics: ['orders'], config: { 'advertised.listeners': `PLAINTEXT://${ADVERTISED}` } });
   local = `127.0.0.1:${broker.port}`;
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 describe('the option', () => {
   test.each([
@@ -102,12 +103,12 @@ describe('with a tunnel', () => {
 
 describe('TLS through a tunnel', () => {
   let secured: SecuredBroker;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     const key = certified('CN=server', { hosts: ['kafka.test', 'other.test'] });
     const advertised = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SSL://kafka.test:9093';
     secured = await SecuredBroker.start({ ...stores(key), 'advertised.listeners': advertised }, ['SSL']);
+    return () => secured.close();
   });
-  afterAll(() => secured.close());
   const line = (command: string, name: string): string => {
     const settings = secured.settingsFile({ 'security.protocol': 'SSL', ...stores(undefined) });
     return `${command} -b ${name}:9093 --connect-to ${name}:9093=${secured.address('SSL')} --command-config ${settings}`;

@@ -1,8 +1,9 @@
 /** Goal: kafka-delegation-tokens prints Kafka's text for scripts and plain text for people, and shows each user the right tokens. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool } from '../../../src/cli/kafka/delegation-tokens/command.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 
 const CREATE = '--create --max-life-time-period -1';
 const DATE = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d`;
@@ -10,10 +11,10 @@ const TITLES =
   'TOKENID         HMAC                           OWNER           REQUESTER       RENEWERS                  ISSUEDATE       EXPIRYDATE      MAXDATE        ';
 
 let broker: SecuredBroker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start();
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 async function json<T>(user: string, line: string): Promise<T> {
   return JSON.parse((await broker.run(tool, user, `${line} --output json`)).stdout);

@@ -1,7 +1,7 @@
 /** Goal: every entry of the table of old spellings works with one warning, and every command that is suggested instead runs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../../src/cli/commands.ts';
 import {
   LEGACY_CLASSES,
@@ -13,6 +13,7 @@ import {
 import { startBroker } from '../../../src/index.ts';
 import { type OttlaOptions, ottla } from '../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 
 const cwd = createTempDir();
 let broker: Awaited<ReturnType<typeof startBroker>>;
@@ -40,7 +41,7 @@ async function runOld(line: string, options: OttlaOptions = {}): Promise<string>
 const suggestionIn = (stderr: string): string => /^ {2}(kafka-.*)/m.exec(stderr)?.[1]?.replace(/['"]/g, '') ?? stderr;
 const CONSUME = 'kafka-console-consumer AT --from-beginning --max-messages 1';
 
-beforeAll(async () => {
+sharedSetup(async () => {
   const config = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:ANONYMOUS',
@@ -53,10 +54,10 @@ beforeAll(async () => {
   await run(
     'kafka-producer-perf-test AT --topic scratch --num-records 1000 --record-size 1 --throughput -1 --transactional-id tx',
   );
-});
-afterAll(async () => {
-  await broker.close();
-  removeTempDir(cwd);
+  return async () => {
+    await broker.close();
+    removeTempDir(cwd);
+  };
 });
 
 describe('options', () => {

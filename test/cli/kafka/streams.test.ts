@@ -1,12 +1,13 @@
 /** Goal: the tools for Kafka Streams explain groups to people and to programs, and never harm a running application. */
 
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { tool as features } from '../../../src/cli/kafka/features/command.ts';
 import { tool as resetTool } from '../../../src/cli/kafka/streams-application-reset/command.ts';
 import { tool as groupsTool } from '../../../src/cli/kafka/streams-groups/command.ts';
 import { tool as topicsTool } from '../../../src/cli/kafka/topics/command.ts';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import { startBroker } from '../../../src/index.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { sendRawRequest } from '../../support/side-by-side.ts';
 import { DESCRIPTION, StreamThread, taskNames, topologyOf } from '../../support/streams.ts';
 import { RemoteGroup, startStreamsFixtures } from '../../support/streams-fixtures.ts';
@@ -15,13 +16,13 @@ import { until } from '../../support/wait.ts';
 
 let bench: ToolFixture;
 let stopGroups: () => void;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([]);
   stopGroups = await startStreamsFixtures(bench.broker.bootstrapServers);
-});
-afterAll(async () => {
-  stopGroups();
-  await bench.close();
+  return async () => {
+    stopGroups();
+    await bench.close();
+  };
 });
 
 const groups = (line: string, terminal = false) => bench.run(groupsTool, line.split(' '), { terminal });

@@ -1,18 +1,19 @@
 /** Goal: `ottla consume` and `ottla produce` give a client setting its effect, or say that they do not. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../src/cli/ottla/produce/command.ts';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { withClient } from '../../support/sasl-clients.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders' }, { name: 'written' }, { name: 'atomic' }]);
   await bench.produce('orders', 0, 2);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const ALL = 'v0\nv1\n';
 

@@ -1,17 +1,18 @@
 /** Goal: the views send a fixed number of requests to each broker, however many groups there are, and ask for nothing twice. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { DelayingProxy, KAFKA_2_8, type Traffic } from '../../support/delaying-proxy.ts';
 import { ottla } from '../../support/ottla.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 
 const GROUP_COUNT = 60;
 const TOPICS = ['a', 'b', 'c'];
 
 let broker: Broker;
 const proxies = new Map<string, DelayingProxy>();
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ topics: TOPICS.map((name) => ({ name, partitions: 1 })), page: false });
   for (const topic of TOPICS) await broker.produce(topic, ['1', '2', '3']);
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
@@ -20,10 +21,10 @@ beforeAll(async () => {
   client.close();
   proxies.set('new', await DelayingProxy.start(broker.bootstrapServers));
   proxies.set('old', await DelayingProxy.start(broker.bootstrapServers, { maxVersions: KAFKA_2_8, roundTripMs: 40 }));
-});
-afterAll(async () => {
-  for (const proxy of proxies.values()) await proxy.close();
-  await broker.close();
+  return async () => {
+    for (const proxy of proxies.values()) await proxy.close();
+    await broker.close();
+  };
 });
 
 async function trafficOf(line: string, kafka = 'new'): Promise<Traffic & { stdout: string }> {

@@ -1,12 +1,13 @@
 /** Goal: every consumer prints all records that it fetched before an error, and commits exactly those that it printed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { batchesIn, computeCrc } from '../../../src/common/records/record-batch.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { connectTo, produceBatch } from '../../support/raw-client.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
@@ -46,14 +47,14 @@ async function fillAndDamage(topic: Topic): Promise<void> {
   if (topic === 'recovered') broker = await startBroker({ dataDir, allowControl: true, config: FAST_HEARTBEATS });
 }
 
-beforeAll(async () => {
+sharedSetup(async () => {
   dataDir = createTempDir();
   broker = await startBroker({ dataDir, topics: TOPICS.map((name) => ({ name, partitions: 2 })) });
   for (const topic of TOPICS) await fillAndDamage(topic);
-});
-afterAll(async () => {
-  await broker.close();
-  removeTempDir(dataDir);
+  return async () => {
+    await broker.close();
+    removeTempDir(dataDir);
+  };
 });
 
 describe.each(TOPICS)('before a damaged batch (%s)', (topic) => {

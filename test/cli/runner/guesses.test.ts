@@ -1,19 +1,20 @@
 /** Goal: a harmless command of another tool works, any other gets a hint, and none takes the place of one of ottla's. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { loadCommand, resolveCommandName } from '../../../src/cli/commands.ts';
 import type { CommandDeclaration } from '../../../src/cli/framework/declaration.ts';
 import { findGuess, GUESSES } from '../../../src/cli/runner/guesses.ts';
 import { startBroker } from '../../../src/index.ts';
 import { ottlaWith } from '../../support/ottla.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 
 let broker: Awaited<ReturnType<typeof startBroker>>;
 const ottla = ottlaWith(() => ({ defaultAddress: broker.bootstrapServers }));
-beforeAll(async () => {
+sharedSetup(async () => {
   // The topic `list` changes the meaning of the released `topics list`, but not that of a guess.
   broker = await startBroker({ topics: ['orders', 'list'], page: true });
   await ottla('produce orders', { stdin: 'a\nb\n' });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 async function declared(name: string) {
   const command = (await loadCommand((await resolveCommandName(name)) ?? '')) as CommandDeclaration | undefined;

@@ -1,21 +1,22 @@
 /** Goal: a command line with a word that was not read as meant acts on no default broker or folder, and a person learns which word. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { loadTool, toolNames } from '../../support/commands.ts';
 import { ottla } from '../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import type { ToolResult } from '../../support/tool-io.ts';
 
 const home = createTempDir();
 let usual: Broker;
 let named: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   const topics = [{ name: 'stock', records: ['tea'] }];
   [usual, named] = await Promise.all([startBroker({ topics, page: true }), startBroker({ topics })]);
-});
-afterAll(async () => {
-  await Promise.all([usual.close(), named.close()]);
-  removeTempDir(home);
+  return async () => {
+    await Promise.all([usual.close(), named.close()]);
+    removeTempDir(home);
+  };
 });
 
 /** Splits the line at plain spaces, as a shell does; `␣` is a space in quotes. `NAMED` is the address of the other broker. */

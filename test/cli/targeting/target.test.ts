@@ -4,9 +4,10 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/testing/start-broker.ts';
 import { repository } from '../../support/processes.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
 const { addressOf, envWithBrokers, file, run } = twoBrokers();
@@ -263,10 +264,10 @@ test.each(['request.timeout.ms=30000', 'request.timeout.ms=120000', 'default.api
 
 describe('the login in OTTLA_COMMAND_CONFIG', () => {
   let guarded: Broker;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     guarded = await startBroker({ users: { alice: 'secret' }, topics: ['guarded'] });
+    return () => guarded.close();
   });
-  afterAll(() => guarded.close());
   const exported = (address: string) => ({
     ...envWithBrokers(),
     OTTLA_COMMAND_CONFIG: file(

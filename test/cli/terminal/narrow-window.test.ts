@@ -1,6 +1,6 @@
 /** Goal: tables fit a window of 60 columns and are sorted for people, and a sentence replaces an empty table. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool as apiVersions } from '../../../src/cli/kafka/broker-api-versions/command.ts';
 import { tool as cluster } from '../../../src/cli/kafka/cluster/command.ts';
 import { tool as configs } from '../../../src/cli/kafka/configs/command.ts';
@@ -15,6 +15,7 @@ import { tool as transactions } from '../../../src/cli/kafka/transactions/comman
 import { command as groupOverview } from '../../../src/cli/ottla/groups/command.ts';
 import { command as overview } from '../../../src/cli/ottla/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { type Runnable, runCaptured } from '../../support/tool-io.ts';
 
@@ -23,7 +24,7 @@ const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCod
 
 let bench: ToolFixture;
 let empty: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   empty = await ToolFixture.start([]);
   bench = await ToolFixture.start([
     { name: 'orders', partitions: 12 },
@@ -41,8 +42,8 @@ beforeAll(async () => {
       '--execute',
     ]);
   }
+  return () => Promise.all([bench.close(), empty.close()]);
 });
-afterAll(() => Promise.all([bench.close(), empty.close()]));
 
 const at = async (columns: number, tool: Runnable, argv: readonly string[], on = bench) =>
   plain((await on.run(tool, argv, { terminal: true, columns })).stdout);

@@ -1,6 +1,6 @@
 /** Goal: a person at a terminal is asked for missing arguments; a script gets Kafka's error. */
 
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { Tool } from '../../../src/cli/framework/tool.ts';
 import { tool as configs } from '../../../src/cli/kafka/configs/command.ts';
 import { tool as consoleConsumer } from '../../../src/cli/kafka/console-consumer/command.ts';
@@ -10,6 +10,7 @@ import { tool as getOffsets } from '../../../src/cli/kafka/get-offsets/command.t
 import { tool as leaderElection } from '../../../src/cli/kafka/leader-election/command.ts';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { answerPrompts } from '../../support/prompts.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../support/tool-io.ts';
 
@@ -55,7 +56,7 @@ const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCod
 const withPipedStderr = () => Object.assign(new TestIo(), { terminal: { stdin: true, stdout: true, stderr: false } });
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([
     { name: 'orders', partitions: 1 },
     { name: 'pay', partitions: 1 },
@@ -63,8 +64,8 @@ beforeAll(async () => {
   await bench.produce('orders', 0, 3);
   const offsets = bench.file('plan.csv', 'orders,0,2\n');
   await bench.run(consumerGroups, ['--reset-offsets', '--group', 'billing', '--from-file', offsets, '--execute']);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 beforeEach(() => {
   person.asked = [];
   person.answers = [];

@@ -1,18 +1,19 @@
 /** Goal: a transaction of our producer is visible as a whole or not at all, with both transaction versions and after failures. */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { tool as features } from '../../../src/cli/kafka/features/command.ts';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 import { until } from '../../support/wait.ts';
 
 describe.each([0, 2])('transaction.version %d', (level) => {
   let bench: ToolFixture;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([]);
     if (level < 2) await bench.run(features, ['downgrade', '--feature', `transaction.version=${level}`]);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
 
   /** A producer whose transactional id is also its topic. */
   async function open(name: string, settings: Record<string, string> = {}) {

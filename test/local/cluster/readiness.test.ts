@@ -1,5 +1,5 @@
 /** Goal: a broker of a local cluster is ready only when it has the cluster's id, and sees every expected broker unfenced. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { unsyncedFileSystem } from '../../../src/common/base/system/files/file-system.ts';
@@ -7,13 +7,14 @@ import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
 import { Cluster } from '../../../src/local/cluster/cluster.ts';
 import type { NodeSpec } from '../../../src/local/cluster/layout.ts';
 import { unreadyNodes } from '../../../src/local/cluster/readiness.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 /** Broker 1 answers for both nodes. So each responds at once, and lists only broker 1, as it does while broker 2 is fenced. */
 function twoNodes(clusterId: string): Cluster {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { afterEach } from 'vitest';
+import { systemClock } from '../../../src/common/base/clock.ts';
 import { BrokerServer } from '../../../src/server/broker/broker-server.ts';
 import type { BrokerEnvironment } from '../../../src/server/broker/config/environment.ts';
-import { loadTolerantClock } from '../../support/load-tolerant-clock.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
@@ -36,7 +36,7 @@ export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
 }
 
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
-export function clusters(clock = loadTolerantClock()) {
+export function clusters(clock = systemClock) {
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
   const folders: string[] = [];

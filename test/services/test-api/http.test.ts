@@ -1,21 +1,22 @@
 /** Goal: over HTTP, records stay exact, wrong fields change nothing, and the guards of the page hold. */
 import { existsSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import type { TestApiCall } from '../../../src/services/test-api/call.ts';
 import { CALLS } from '../../../src/services/test-api/calls.ts';
 import { loadTool } from '../../support/commands.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { open } from '../../support/secured-http.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { call } from './harness.ts';
 
 let broker: Broker;
 let topicCount = 0;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 async function newTopic(): Promise<string> {
   await broker.createTopic(`topic-${++topicCount}`);

@@ -2,10 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { repository } from '../../support/processes.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { call } from './harness.ts';
 import type { Fields } from './interfaces.ts';
 
@@ -14,15 +15,15 @@ const ajv = new Ajv2020();
 const ajvForAddresses = new Ajv2020({ coerceTypes: true });
 let broker: Broker;
 let operations: Fields[];
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true });
   const { status, json } = await call(broker.url, 'GET /openapi.json');
   expect(status, json.message).toBe(200);
   operations = Object.entries<Fields>(json.paths).flatMap(([path, methods]) =>
     Object.entries<Fields>(methods).map(([method, operation]) => ({ path, method, ...operation })),
   );
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const named = (id: string): Fields => operations.find(({ operationId }) => operationId === id);
 

@@ -1,22 +1,23 @@
 /** Goal: a wait for records returns what `records` would return at that moment, whatever happens to the topic meanwhile. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { command as waitTool } from '../../../src/cli/ottla/wait/command.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../../src/index.ts';
 import { TopicRecordCounter } from '../../../src/services/test-api/records/counter.ts';
 import { TopicReader } from '../../../src/services/test-api/records/topic-reader.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { type RawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { LONG_TIMEOUT } from '../../support/wait.ts';
 
 let broker: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker();
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 afterEach(() => void vi.restoreAllMocks());
 
 const valuesOf = (records: readonly StoredRecord[]): string => records.map(({ value }) => value).join(' ');

@@ -1,5 +1,5 @@
 /** Goal: every screen counts records as `ottla topics` does, without markers, and counting is no traffic and reads nothing twice. */
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { NO_DIAGNOSTICS } from '../../../src/admin/inspect/diagnostics.ts';
 import { RecordCounter } from '../../../src/admin/inspect/record-counter.ts';
 import { GroupObserver } from '../../../src/admin/inspect/status/observer.ts';
@@ -23,6 +23,7 @@ import type { FlowEvent } from '../../../src/services/web-ui/flow/api.ts';
 import { RateTracker } from '../../../src/services/web-ui/rates.ts';
 import { connectTo, readAll } from '../../support/raw-client.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
+import { sharedSetup } from '../../support/shared-setup.ts';
 import { runTool } from '../../support/tool-io.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './web-ui-server.ts';
@@ -42,7 +43,7 @@ async function transact(topic: string, values: string, isCommitted = true): Prom
 }
 
 // In `invoices`, 0, 1 and 5 are records, 3 is aborted, and 2, 4 and 6 are markers.
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true, topics: ['invoices'] });
   const properties = { 'bootstrap.servers': broker.bootstrapServers, 'client.id': 'ottla-topics' };
   client = await KafkaClient.create('admin', new Map(Object.entries(properties)));
@@ -51,10 +52,10 @@ beforeAll(async () => {
   await transact('invoices', 'x', false);
   await transact('invoices', 'c');
   await alterConsumerGroupOffsets(client, 'mailer', [{ topic: 'invoices', partition: 0, offset: 1 }]);
-});
-afterAll(async () => {
-  client.close();
-  await broker.close();
+  return async () => {
+    client.close();
+    await broker.close();
+  };
 });
 
 async function firstEvent<T>(url: string, name: string): Promise<T> {

@@ -1,20 +1,21 @@
 /** Goal: kafka-acls adds, lists and removes ACLs with Kafka's text, and shows a person what it is about to remove. */
 
 import { stripVTControlCharacters } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/acls/command.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { SecuredBroker } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const person = { answer: false };
 answerPrompts(() => person.answer);
 
 let broker: SecuredBroker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start();
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const run = (line: string, terminal = false) => broker.run(tool, 'admin', line, { terminal });
 async function listed(line: string): Promise<string[]> {

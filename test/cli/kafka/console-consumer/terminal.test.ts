@@ -1,19 +1,20 @@
 /** Goal: the console tools print short messages for people at a terminal, and the texts of Kafka's tools for programs. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { freePort } from '../../../support/processes.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const READ_ALL = ['--topic', 'orders', '--from-beginning', '--timeout-ms', '1000'];
 

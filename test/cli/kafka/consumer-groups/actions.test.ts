@@ -1,18 +1,19 @@
 /** Goal: kafka-consumer-groups works on the groups of a broker and prints what Kafka's tool prints. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { GroupConsumer } from '../../../../src/client/consumer/group/group-consumer.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runTool } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   await bench.produce('orders', 0, 5);
   await bench.produce('orders', 1, 3);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const HEADER = '\nGROUP           TOPIC           PARTITION  NEW-OFFSET\n';
 const groups = (...argv: string[]) => bench.run(tool, argv);
@@ -137,10 +138,10 @@ describe('--describe', () => {
 
 describe('a group with a member', () => {
   let member: GroupConsumer;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     member = await startMember('busy');
+    return () => member.close();
   });
-  afterAll(() => member.close());
 
   test("is described with its member, the member's partitions and its state", async () => {
     const { stdout } = await groups('--describe', '--group', 'busy', '--members', '--verbose');

@@ -1,14 +1,15 @@
 /** Goal: the small tools for offsets, groups and disk usage print what Kafka's tools print. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as consumerGroups } from '../../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as deleteRecords } from '../../../../src/cli/kafka/delete-records/command.ts';
 import { tool as getOffsets } from '../../../../src/cli/kafka/get-offsets/command.ts';
 import { tool as groups } from '../../../../src/cli/kafka/groups/command.ts';
 import { tool as logDirs } from '../../../../src/cli/kafka/log-dirs/command.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([
     { name: 'orders', partitions: 3 },
     { name: 'audit' },
@@ -17,8 +18,8 @@ beforeAll(async () => {
   await bench.produce('orders', 0, 5);
   await bench.produce('orders', 2, 3);
   await bench.produce('purged', 0, 4);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 describe('kafka-get-offsets', () => {
   test.each([
@@ -133,7 +134,7 @@ describe('kafka-log-dirs', () => {
 });
 
 describe('kafka-groups', () => {
-  beforeAll(async () => {
+  sharedSetup(async () => {
     const line = ['--reset-offsets', '--group', 'a-group', '--topic', 'orders', '--to-latest', '--execute'];
     expect((await bench.run(consumerGroups, line)).code).toBe(0);
   });

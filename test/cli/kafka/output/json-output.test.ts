@@ -1,5 +1,5 @@
 /** Goal: with `--output json`, stdout is always one JSON document, and Kafka's messages still go to stderr. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { CommandContext } from '../../../../src/cli/framework/context.ts';
 import { CommandError } from '../../../../src/cli/framework/error.ts';
 import type { Tool } from '../../../../src/cli/framework/tool.ts';
@@ -11,6 +11,7 @@ import { joptTool } from '../../../../src/cli/kafka/parsers/jopt-tool.ts';
 import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as storage } from '../../../../src/cli/kafka/storage/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
@@ -114,10 +115,10 @@ describe('a tool that answers in JSON', () => {
 
 describe('failures of real tools', () => {
   let bench: ToolFixture;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([{ name: 'orders', partitions: 1 }]);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
 
   test.each<[string, Tool, string[], unknown]>([
     ['a missing topic', topics, ['--describe', '--topic', 'x'], "Topic 'x' does not exist as expected"],

@@ -1,6 +1,6 @@
 /** Goal: a person at a terminal reads in one sentence what was wrong and what to do; a script gets Kafka's texts. */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Tool } from '../../../../src/cli/framework/tool.ts';
 import { tool as cluster } from '../../../../src/cli/kafka/cluster/command.ts';
 import { tool as configs } from '../../../../src/cli/kafka/configs/command.ts';
@@ -12,6 +12,7 @@ import { runKafkaTool } from '../../../../src/cli/kafka/runner/run-tool.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { ottla } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
@@ -43,10 +44,10 @@ describe('the error for a mistyped option suggests the right one, and nothing el
 
 describe('with a broker', () => {
   let bench: ToolFixture;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
 
   test('options that exclude each other are named as typed, without the usage', async () => {
     const argv = ['--list', '--partitions', '3'];

@@ -1,8 +1,9 @@
 /** Goal: no prompt leads to an operation that ignores a part of the command line. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ottla } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const asked: string[] = [];
@@ -12,10 +13,10 @@ answerPrompts(({ message, choices }: { message: string; choices?: string[] }) =>
 });
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 't', partitions: 1 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 test.each([
   ['topics --alter --topic t', ['Number of partitions (1 now):']],

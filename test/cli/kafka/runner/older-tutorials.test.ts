@@ -1,18 +1,19 @@
 /** Goal: at a terminal, a line of an older tutorial gets today's form, and a producer says what it has done. Scripts get Kafka's texts. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runTool, TestIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const atTerminal = (tool: Runnable, line: string) => bench.run(tool, line.split(' '), { terminal: true });
 

@@ -2,19 +2,20 @@
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { InteractiveIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
 let topic = 't';
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([], true);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 beforeEach(async () => {
   topic += 't';
   await ottla(`topics create ${topic} --partitions 1`);

@@ -1,6 +1,6 @@
 /** Goal: kafka-share-groups tells a person and a program what is locked, delivered how often, and waiting; a pipe gets Kafka's text. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { explainDeliveries, fetchDeliveries } from '../../../../src/admin/doctor/share-deliveries.ts';
 import { tool } from '../../../../src/cli/kafka/share-groups/command.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
@@ -8,6 +8,7 @@ import { type Broker, startBroker } from '../../../../src/index.ts';
 import { registerNode } from '../../../../src/instances/running-nodes.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { busyQueue, type ShareQueue } from '../../../support/share-queue.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../../support/system.ts';
 import { type CapturedOptions, runCaptured } from '../../../support/tool-io.ts';
 
@@ -15,19 +16,18 @@ const env = isolatedInstancesEnv(createTempDir());
 let broker: Broker;
 let queue: ShareQueue;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ page: true, keepAlive: true });
   const { bootstrapServers, clusterId } = broker;
   registerNode(env, { nodeId: 1, roles: ['broker'], bootstrapServers, clusterId, startedAtMs: 0 });
   queue = await busyQueue(bootstrapServers);
   // The first request loads the page from its sources, which takes longer than the tool waits.
   await (await fetch(`${broker.url}/_/groups/jobs/deliveries`)).json();
-});
-
-afterAll(async () => {
-  queue?.close();
-  await broker?.close();
-  removeTempDir(env.TMPDIR);
+  return async () => {
+    queue?.close();
+    await broker?.close();
+    removeTempDir(env.TMPDIR);
+  };
 });
 
 async function describeJobs(options: CapturedOptions, ...args: string[]): Promise<string> {

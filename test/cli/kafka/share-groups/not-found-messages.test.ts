@@ -1,10 +1,11 @@
 /** Goal: the tools for share groups and streams groups name a wrong group or topic to a person, and suggest the right one. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool as shareGroups } from '../../../../src/cli/kafka/share-groups/command.ts';
 import { tool as resetTool } from '../../../../src/cli/kafka/streams-application-reset/command.ts';
 import { tool as streamsGroups } from '../../../../src/cli/kafka/streams-groups/command.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { busyQueue, type ShareQueue } from '../../../support/share-queue.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { startStreamsFixtures } from '../../../support/streams-fixtures.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
@@ -16,16 +17,16 @@ let queue: ShareQueue;
 let stopGroups: () => void;
 const run = (tool: Runnable, line: string, terminal = true) => bench.run(tool, line.split(' '), { terminal });
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([]);
   queue = await busyQueue(bench.broker.bootstrapServers);
   stopGroups = await startStreamsFixtures(bench.broker.bootstrapServers);
   await run(shareGroups, `${REWIND} --group workers --topic jobs`);
-});
-afterAll(async () => {
-  stopGroups();
-  queue.close();
-  await bench.close();
+  return async () => {
+    stopGroups();
+    queue.close();
+    await bench.close();
+  };
 });
 
 test.each([

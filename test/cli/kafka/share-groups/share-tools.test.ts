@@ -2,7 +2,7 @@
  * Goal: the tools of share groups explain themselves to a person, answer in JSON and lose no record. Their texts for pipes are
  * compared with Kafka's in test/e2e/conformance/cases.
  */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as shareConsumer } from '../../../../src/cli/kafka/console-share-consumer/command.ts';
 import { tool as consumerGroups } from '../../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as groups } from '../../../../src/cli/kafka/groups/command.ts';
@@ -13,6 +13,7 @@ import { tool as verifiable } from '../../../../src/cli/kafka/verifiable-share-c
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { type Runnable, runTool, TestIo } from '../../../support/tool-io.ts';
 
@@ -23,13 +24,13 @@ const rewind = (group: string, tool = shareGroups) =>
   run(tool, `--reset-offsets --group ${group} --topic jobs --to-earliest --execute`);
 const lagOf = async (group: string) => (await json(shareGroups, `--describe --group ${group}`))[0].offsets[0].lag;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'jobs', partitions: 1 }]);
   await bench.produce('jobs', 0, 3);
   await rewind('idle');
   await rewind('index', consumerGroups);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 describe('groups of several kinds', () => {
   test.each([

@@ -1,11 +1,12 @@
 /** Goal: kafka-topics refuses what Kafka's refuses, with its texts, streams and exit codes. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { checkTopicConfigs } from '../../../../src/cli/kafka/admin/topic-config-check.ts';
 import { TopicFilter } from '../../../../src/cli/kafka/admin/topic-filter.ts';
 import { tool } from '../../../../src/cli/kafka/topics/command.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from '../../../../src/cli/kafka/topics/values.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { ottla } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -98,10 +99,10 @@ describe('values', () => {
 
 describe('--describe at a terminal', () => {
   let bench: ToolFixture;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([{ name: 'customers.invoices.changed.v1' }]);
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
 
   test.each([50, 80, 120])("has Kafka's labels within %d columns", async (columns) => {
     const { stdout } = await bench.run(tool, ['--describe'], { terminal: true, columns });

@@ -1,8 +1,9 @@
 /** Goal: kafka-transactions keeps a person from losing records and explains wrong names at once; a pipe gets Kafka's behaviour. */
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/transactions/command.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -18,11 +19,11 @@ async function openTransaction(id: string, topic: string): Promise<RawProducer> 
   return producer;
 }
 
-beforeAll(async () => {
+sharedSetup(async () => {
   const topics = ['ledger', 'agreed', 'piped', 'unsure', 'payments'].map((name) => ({ name, partitions: 1 }));
   bench = await ToolFixture.start([...topics, { name: 'a-topic-with-a-long-name', partitions: 4 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 describe('abort of a transaction that its coordinator knows', () => {
   const abort = (topic: string, terminal = true) =>

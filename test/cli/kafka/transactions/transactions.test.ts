@@ -1,5 +1,5 @@
 /** Goal: the tools make sense of markers, aborted records and open transactions, and they can end a transaction. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as configs } from '../../../../src/cli/kafka/configs/command.ts';
 import { tool as consoleConsumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as shareConsumer } from '../../../../src/cli/kafka/console-share-consumer/command.ts';
@@ -11,6 +11,7 @@ import { command as consume } from '../../../../src/cli/ottla/consume/command.ts
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { inHashOrder, topicPartitionHash } from '../../../../src/common/base/java/hash.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -22,7 +23,7 @@ let bench: ToolFixture;
 const run = (tool: Runnable, line: string, terminal = false) => bench.run(tool, line.split(' '), { terminal });
 const json = async (tool: Runnable, line: string) => JSON.parse((await run(tool, `${line} --output json`)).stdout);
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([
     { name: 'orders' },
     { name: 'hanging' },
@@ -36,8 +37,8 @@ beforeAll(async () => {
   await producer.end(false);
   await producer.untilWritten('orders', 'open');
   await bench.produce('orders', 0, 1);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 describe('readers', () => {
   test.each(['', ' --tail 1', ' --group backup'])(

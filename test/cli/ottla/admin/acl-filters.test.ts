@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { readAcls } from '../../../../src/admin/operations/change-acls.ts';
 import {
   type Acl,
@@ -17,6 +17,7 @@ import {
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { SecuredBroker } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 
 const TARGET: Acl = {
   resourceType: AclResource.TOPIC,
@@ -62,9 +63,13 @@ const ORDERS = '--topic orders --resource-pattern-type literal';
 
 let broker: SecuredBroker;
 let admin: KafkaClient;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start();
   admin = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.address('PLAINTEXT')]]));
+  return () => {
+    admin.close();
+    return broker.close();
+  };
 });
 beforeEach(() =>
   createAcls(
@@ -72,10 +77,6 @@ beforeEach(() =>
     ACLS.map(({ acl }) => acl),
   ),
 );
-afterAll(() => {
-  admin.close();
-  return broker.close();
-});
 
 const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT') }));
 

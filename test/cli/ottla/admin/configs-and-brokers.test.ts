@@ -1,18 +1,19 @@
 /** Goal: `ottla configs` shows where each value comes from and catches typos, and `ottla brokers` shows the cluster as it is. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const startCluster = testClusters();
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 

@@ -1,10 +1,11 @@
 /** Goal: `ottla acls` and `ottla users` change only what the line says, never show a password, and say why they cannot work. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { withPermissionHint } from '../../../../src/admin/operations/outcome.ts';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
@@ -12,14 +13,14 @@ const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 let broker: SecuredBroker;
 /** It has no authorizer and no SASL listener. */
 let open: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256',
     'listener.name.login.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
   });
   open = await ToolFixture.start([]);
+  return () => Promise.all([broker.close(), open.close()]);
 });
-afterAll(() => Promise.all([broker.close(), open.close()]));
 
 let answers: unknown[] = [];
 answerPrompts(() => answers.shift());

@@ -1,9 +1,10 @@
 /** Goal: a change of a SCRAM user reaches exactly the named user and mechanisms. The test authenticates to see which passwords work. */
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { SecuredBroker } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
@@ -11,7 +12,7 @@ const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 let broker: SecuredBroker;
 const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env: { OTTLA_PASSWORD: 'old' } }));
 
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': MECHANISMS.join(),
     'listener.name.login.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
@@ -19,12 +20,12 @@ beforeAll(async () => {
     'connection.failed.authentication.delay.ms': '0',
   });
   await ottla('users create anna');
+  return () => broker.close();
 });
 beforeEach(async () => {
   await ottla('users delete ann --if-exists');
   expect((await ottla('users create ann')).code).toBe(0);
 });
-afterAll(() => broker.close());
 
 async function workingPassword(user: string, mechanism: string): Promise<string> {
   for (const password of ['old', 'new']) {

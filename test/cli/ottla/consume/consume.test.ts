@@ -1,6 +1,6 @@
 /** Goal: `ottla consume` shows exactly the requested records and leaves no group or topic behind. */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as consoleConsumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { listConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
@@ -10,6 +10,7 @@ import { deleteTopics } from '../../../../src/client/admin/topics/topic-changes.
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { InteractiveIo, runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -18,7 +19,7 @@ const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 let bench: ToolFixture;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }, { name: 'empty' }]);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   await producer.connectTopic('orders');
@@ -30,8 +31,8 @@ beforeAll(async () => {
     producer.send('orders', { partition: i % 3, key, value: Buffer.from(`r${i}`), timestampMs });
   }
   await producer.close();
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 async function lines(...argv: string[]): Promise<string[]> {
   const { stdout, stderr, code } = await bench.run(tool, argv);

@@ -1,5 +1,5 @@
 /** Goal: a running `ottla consume` prints nothing from before its place, and follows the changes of its topics. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
 import { deleteRecords } from '../../../../src/client/admin/topics/offsets.ts';
@@ -8,6 +8,7 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runTool, TestIo, type ToolResult } from '../../../support/tool-io.ts';
 import { NEVER_MS, until } from '../../../support/wait.ts';
@@ -16,17 +17,17 @@ let bench: ToolFixture;
 let client: KafkaClient;
 const running: { io: TestIo; result: Promise<ToolResult> }[] = [];
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([]);
   client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
+  return async () => {
+    client.close();
+    await bench.close();
+  };
 });
 afterEach(async () => {
   for (const { io } of running) io.interrupt('SIGINT');
   await Promise.all(running.splice(0).map(({ result }) => result));
-});
-afterAll(async () => {
-  client.close();
-  await bench.close();
 });
 
 /** With this, a commit for a deleted topic would be retried for longer than any test. */
@@ -172,7 +173,7 @@ test('--tail gives the newest records of generated partitions', async () => {
 describe('a pattern', () => {
   const sorted = async (...argv: string[]) => (await start(...argv, '-e').result).stdout.split(' ').slice(0, -1).sort();
 
-  beforeAll(async () => {
+  sharedSetup(async () => {
     await Promise.all([topicWith('shop.eu', 1, 1), topicWith('shop.us', 1), topicWith('shopping', 1)]);
   });
 

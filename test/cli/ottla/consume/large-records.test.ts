@@ -1,7 +1,8 @@
 /** Goal: a terminal gets only the start of a large record, and the command that is offered with it shows the rest. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -29,7 +30,7 @@ const CASES = [
 ] as const;
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }], true);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   for (const topic of ['large', 'usual', 'avro']) await producer.connectTopic(topic);
@@ -39,8 +40,8 @@ beforeAll(async () => {
   // Avro writes the length of 50,007 characters as these three bytes.
   producer.send('avro', { key: null, value: Buffer.concat([Buffer.of(0xae, 0x8d, 0x06), long('x')]) });
   await producer.close();
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const AT_TERMINAL = { terminal: true, columns: COLUMNS };
 const shown = async (...argv: string[]) => (await bench.run(tool, argv, AT_TERMINAL)).stdout;

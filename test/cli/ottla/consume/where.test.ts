@@ -1,9 +1,10 @@
 /** Goal: `ottla consume --where` and the page's search select the same records, and a model that knows neither agrees with both. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { seedOf } from '../../../support/seeds.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 const random = seededRandom(seedOf(48));
@@ -35,7 +36,7 @@ function bytesOf({ topic, order }: Facts): Buffer | null {
   return Buffer.from(`{"id":${order.id}, "user":{"name":"${order.name}"},"items":${items},"total":${order.total}}`);
 }
 
-beforeAll(async () => {
+sharedSetup(async () => {
   const topics = ['plain', 'typed'];
   bench = await ToolFixture.start(
     topics.map((name) => ({ name, partitions: 2 })),
@@ -64,8 +65,8 @@ beforeAll(async () => {
     producer.send(topic, { partition, timestampMs: facts.timeMs, key, value: bytesOf(facts), headers });
   }
   await producer.close();
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 type Case = readonly [text: string, holds: (facts: Facts) => boolean];
 type Numeric = number | bigint;

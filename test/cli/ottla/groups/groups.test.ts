@@ -1,23 +1,24 @@
 /** Goal: `ottla groups` shows each group with its lag and verdict; a reset or a deletion does what was asked, or fails and does nothing. */
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { groupOverviewJson } from '../../../../src/admin/inspect/group-overview.ts';
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { InteractiveIo, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   const configs = { 'retention.ms': -1 };
   bench = await ToolFixture.start(['orders', 'prices'].map((name) => ({ name, partitions: 2, configs })));
   await bench.produce('orders', 0, 5);
   await bench.produce('orders', 1, 2);
   await bench.produce('prices', 0, 4);
   await ottla('groups reset both --create -t orders:0 -t prices:0 --to 1 -y');
+  return () => bench.close();
 });
 beforeEach(() => ottla('groups reset billing --create -t orders --to 1 -y'));
-afterAll(() => bench.close());
 
 const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 

@@ -1,17 +1,18 @@
 /** Goal: a record that is decoded, edited and encoded again changes only where it was edited, or it is refused. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 let broker: Broker;
 let topics = 0;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ schemaRegistry: true });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const run = (tool: Runnable, argv: readonly string[], stdin = '') =>
   runCaptured(tool, ['--bootstrap-server', broker.bootstrapServers, ...argv], { stdin });

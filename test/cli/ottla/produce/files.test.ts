@@ -1,11 +1,12 @@
 /** Goal: files, tombstones and separators become the records that the user means, and a mistake is named before anything is sent. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool as consoleProducer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 const ORDER = '{\r\n  "id": 1\r\n}\r\n';
@@ -23,15 +24,15 @@ const file = (...names: string[]): string[] => names.flatMap((name) => ['--file'
 let broker: Broker;
 let cwd: string;
 let topics = 0;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker();
   cwd = createTempDir();
   mkdirSync(join(cwd, 'folder'));
   for (const [name, content] of Object.entries(FILES)) writeFileSync(join(cwd, name), content);
-});
-afterAll(async () => {
-  await broker.close();
-  removeTempDir(cwd);
+  return async () => {
+    await broker.close();
+    removeTempDir(cwd);
+  };
 });
 
 async function produce(argv: string[], stdin: string | Buffer = '') {

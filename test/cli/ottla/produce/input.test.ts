@@ -1,18 +1,19 @@
 /** Goal: input as people save it gives the records of the clean file, or a message that names the line and the cause. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { tool as consoleProducer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { RecordInput } from '../../../../src/common/base/text/lines/input.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 let broker: Broker;
 let topics = 0;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker();
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 async function produce(stdin: string | Buffer, ...argv: string[]) {
   const topic = `t${topics++}`;

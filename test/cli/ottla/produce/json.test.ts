@@ -1,17 +1,18 @@
 /** Goal: the commands for records and tests report results and failures as JSON, with a truthful code and outcome. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as fault } from '../../../../src/cli/ottla/fault/command.ts';
 import { command as force } from '../../../../src/cli/ottla/force/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { type Runnable, runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders' }, { name: '_schemas' }], true);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 async function json(command: Runnable, line: string, stdin = '') {
   const { code, stdout } = await bench.run(command, [...line.split(' '), '--json'], { stdin });

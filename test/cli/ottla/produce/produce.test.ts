@@ -1,12 +1,13 @@
 /** Goal: `ottla produce` sends each line as the options say, and shows a person the partitions and offsets. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { tool as consoleProducer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { batchesIn, batchSizeBytes } from '../../../../src/common/records/record-batch.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { InteractiveIo, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -14,10 +15,10 @@ import { until } from '../../../support/wait.ts';
 let bench: ToolFixture;
 let topics = 0;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 3 }]);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 interface Sent {
   readonly partition: number;

@@ -1,11 +1,12 @@
 /** Goal: `ottla produce` and `ottla consume --tail` ask nothing twice, and large input travels in full requests. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
 import { startBroker } from '../../../../src/index.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -18,13 +19,13 @@ const SUCCESS = { code: 0, stderr: '' };
 
 let bench: ToolFixture;
 let proxy: DelayingProxy;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'one' }, { name: 'many' }, { name: 'tail', partitions: 3 }]);
   proxy = await DelayingProxy.start(bench.broker.bootstrapServers);
-});
-afterAll(async () => {
-  await proxy.close();
-  await bench.close();
+  return async () => {
+    await proxy.close();
+    await bench.close();
+  };
 });
 
 test('one record takes one connection, one Metadata and no config', async () => {

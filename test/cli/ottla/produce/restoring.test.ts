@@ -1,8 +1,9 @@
 /** Goal: lines with schemas keep their meaning in another cluster or context and through edits, or the user is told. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const record = (name: string, fields: Record<string, unknown>) => ({
@@ -42,15 +43,15 @@ function edited(line: string, value: object, decoded: object = {}): string {
 let a: Broker;
 let b: Broker;
 let orders: string;
-beforeAll(async () => {
+sharedSetup(async () => {
   [a, b] = await Promise.all([startBroker({ schemaRegistry: true }), startBroker({ schemaRegistry: true })]);
   await register(a, 'orders-value', ORDER);
   await register(b, 'users-value', record('User', { name: 'string', age: 'long' }));
   await register(b, 'orders-value', ORDER);
   await produce(a, 'orders', TEA, '--schema');
   orders = await dump(a, 'orders');
+  return () => Promise.all([a.close(), b.close()]);
 });
-afterAll(() => Promise.all([a.close(), b.close()]));
 
 describe('in another cluster', () => {
   test('the bytes are sent, with one remark that their id means another schema', async () => {

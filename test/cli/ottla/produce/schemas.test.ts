@@ -1,8 +1,9 @@
 /** Goal: `ottla produce --schema` writes what deserializers can read, and `ottla consume` shows it. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import {
   type CapturedOptions,
@@ -14,12 +15,12 @@ import {
 import { untilTrue } from '../../../support/wait.ts';
 
 let broker: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ schemaRegistry: true, topics: ['orders', 'hints', 'plain', 'lost'] });
   for (const subject of ['orders-value', 'hints-value']) await register(subject, ORDER);
   await register('orders-key', 'string');
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const ORDER = {
   type: 'record',

@@ -1,28 +1,30 @@
 /** Goal: a profile keeps an address with its login in a private file, shows no secret, and never leads a command to another Kafka. */
 import { appendFileSync, chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { command as profile } from '../../../../src/cli/ottla/profile/command.ts';
 import { type Broker, startBroker } from '../../../../src/testing/start-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { twoBrokers, type Variables } from '../../../support/two-brokers.ts';
+import { wordsOf } from '../../../support/words.ts';
 
 const PASSWORD = 's3"cr\\et$&';
 const VARIABLE = ['$', '{env:STAGING_PASSWORD}'].join('');
 const { addressOf, envWithBrokers, file, run } = twoBrokers();
 let guarded: Broker;
 let env: Variables;
-beforeAll(async () => {
+sharedSetup(async () => {
   guarded = await startBroker({ users: { alice: PASSWORD }, topics: ['guarded'] });
+  return () => guarded.close();
 });
-afterAll(() => guarded.close());
 beforeEach(() => {
   env = envWithBrokers('left');
 });
 
 const runLine = (line: string, more: Variables = {}) =>
-  run(line.replace('RIGHT', addressOf('right')).replace('GUARDED', guarded.bootstrapServers).split(' '), {
+  run(wordsOf(line.replace('RIGHT', addressOf('right')).replace('GUARDED', guarded.bootstrapServers)), {
     env: { ...env, ...more },
   });
 const pathOf = (name: string): string => join(env['XDG_CONFIG_HOME'] ?? '', 'ottla', 'profiles', `${name}.properties`);

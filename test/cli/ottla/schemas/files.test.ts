@@ -1,9 +1,10 @@
 /** Goal: `--schema-file` reads and writes records without a registry's prefix, and a wrong file is named with its line. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
@@ -59,11 +60,11 @@ async function topicWith(...values: (Buffer | null)[]): Promise<string> {
   return topic;
 }
 
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([], true);
   write(FILES);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 test.each([
   ['"bytes"', 'bytes', '0008636166e9'],

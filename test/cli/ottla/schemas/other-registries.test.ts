@@ -3,18 +3,19 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { NEVER_MS } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'pay' }], true);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const ottla = ottlaWith(() => ({ cwd: bench.directory, defaultAddress: bench.broker.bootstrapServers }));
 const schemas = async (line: string, stdin = '', clock = systemClock) =>

@@ -1,7 +1,7 @@
 /** Goal: `--schema-registry` takes schemas over HTTP, keeps a login with its address, and names the cause when a registry fails. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { redactArgs } from '../../../../src/cli/framework/process-title.ts';
 import { command as consume } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/cli/ottla/produce/command.ts';
@@ -10,6 +10,7 @@ import { command as ui } from '../../../../src/cli/ottla/ui/command.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { certificateOf, TEST_CA } from '../../../support/secured-http.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -77,7 +78,7 @@ const guarded: Handler = (request, response) =>
 const read = (url: string, ...more: string[]) =>
   bench.run(consume, ['orders', '-e', '--schema-registry', url, ...more]);
 
-beforeAll(async () => {
+sharedSetup(async () => {
   [bench, home] = await Promise.all([
     ToolFixture.start(['orders', 'mixed', 'parcels', 'copy', 'staged', 'sent', 'lost'].map((name) => ({ name }))),
     startBroker({ schemaRegistry: true }),
@@ -95,8 +96,8 @@ beforeAll(async () => {
   await register(':.staging:staged-value', { schema: '"long"' });
   await bench.broker.produce('orders', Array(3).fill({ value: named(1, '0261') }));
   await bench.broker.produce('mixed', [{ value: 'plain' }, { value: named(1, '0261') }, { value: 'last' }]);
+  return () => Promise.all([bench.close(), home.close()]);
 });
-afterAll(() => Promise.all([bench.close(), home.close()]));
 beforeEach(() => {
   requests = [];
 });

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { findRecordTimestamps } from '../../../../src/admin/inspect/record-times.ts';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
@@ -13,6 +13,7 @@ import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { InteractiveIo, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -21,7 +22,7 @@ const TIMES = Array.from({ length: 500 }, (_, i) => Date.now() - (500 - i) * HOU
 
 let broker: Broker;
 let client: KafkaClient;
-beforeAll(async () => {
+sharedSetup(async () => {
   const compacted = { name: 'billing.prices', configs: { 'cleanup.policy': 'compact' } };
   const old = { name: 'old', configs: { 'retention.ms': '-1' } };
   // Without HTTP, the tools cannot tell this broker from another Kafka behind a tunnel.
@@ -45,10 +46,10 @@ beforeAll(async () => {
   const at = (topic: string, offset: number) => ({ topic, partition: 0, offset });
   await alterConsumerGroupOffsets(client, 'done', [at('billing.paid', 3)]);
   await alterConsumerGroupOffsets(client, 'late', [at('billing.paid', 0), at('plain', 1), at('old', 400)]);
-});
-afterAll(async () => {
-  client.close();
-  await broker.close();
+  return async () => {
+    client.close();
+    await broker.close();
+  };
 });
 
 /** Faults count no requests of ottla's own client ids. */

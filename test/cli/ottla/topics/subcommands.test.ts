@@ -1,16 +1,17 @@
 /** Goal: the subcommands of `ottla topics` do what they say, change nothing after a mistake, and leave older command lines their meaning. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { assignReplicas } from '../../../../src/admin/operations/replicas.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { InteractiveIo } from '../../../support/tool-io.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   await bench.produce('orders', 1, 3);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 
@@ -186,7 +187,7 @@ test('--watch repeats no change', async () => {
 
 describe('a topic that is named like a subcommand', () => {
   const VERBS = ['create', 'delete', 'list', 'rm', 'consume', 'add-partitions'];
-  beforeAll(() => ottla(`topics create ${VERBS.join(' ')}`));
+  sharedSetup(() => ottla(`topics create ${VERBS.join(' ')}`));
 
   test.each(VERBS)('%s is shown, alone and with others', async (verb) => {
     expect(await json(`topics ${verb}`)).toMatchObject([{ topic: verb, records: 0 }]);

@@ -1,16 +1,17 @@
 /** Goal: `ottla topics` gives an overview of the topics, and empties a topic without disturbing its readers. */
 import { stripVTControlCharacters } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { retentionText } from '../../../../src/admin/inspect/topic-overview.ts';
 import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
 import { durationText } from '../../../../src/common/base/text/durations.ts';
 import { sizeText } from '../../../../src/common/base/text/sizes.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 let bench: ToolFixture;
-beforeAll(async () => {
+sharedSetup(async () => {
   bench = await ToolFixture.start([
     { name: 'orders', partitions: 2 },
     { name: 'state', configs: { 'cleanup.policy': 'compact' } },
@@ -20,8 +21,8 @@ beforeAll(async () => {
   const keyed = ['--topic', 'state', '--reader-property', 'parse.key=true'];
   await bench.run(producer, keyed, { stdin: 'k\tv\n' });
   await bench.run(consumer, ['--topic', 'orders', '--group', 'workers', '--from-beginning', '--max-messages', '4']);
+  return () => bench.close();
 });
-afterAll(() => bench.close());
 
 test('an action of kafka-topics may have one dash, as in that tool', async () => {
   expect((await bench.run(topics, ['-list', '-exclude-internal'])).stdout).toBe('orders\nstate\n');

@@ -1,5 +1,5 @@
 /** Goal: a value that could not be read is shown as unknown with its reason, and a broker's error response is not taken for success. */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
@@ -7,6 +7,7 @@ import { readGroup } from '../../../../src/services/test-api/groups/status.ts';
 import { DelayingProxy, KAFKA_2_8 } from '../../../support/delaying-proxy.ts';
 import { ottla, ottlaWith } from '../../../support/ottla.ts';
 import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 
 async function commit(address: string, groupId: string, topic: string): Promise<void> {
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', address]]));
@@ -21,14 +22,14 @@ describe('with missing permissions', () => {
       args: ['--command-config', broker.settingsFile(saslPlainSettings(user))],
     });
   const json = async (user: string, line: string) => JSON.parse((await as(user, `${line} --json`)).stdout);
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await SecuredBroker.start();
     await as('admin', 'topics create orders -c retention.ms=1h');
     await commit(broker.address('PLAINTEXT'), 'billing', 'orders');
     for (const user of ['alice', 'bob']) await broker.allow(user, '--operation Read --topic orders');
     await broker.allow('bob', '--operation Describe --cluster');
+    return () => broker.close();
   });
-  afterAll(() => broker.close());
 
   test('the configs, size and groups of a topic are unknown', async () => {
     const unavailable = {
@@ -60,14 +61,14 @@ describe('with error responses', () => {
   let old: DelayingProxy;
   // Faults spare ottla's own client ids.
   const asApp = ottlaWith(() => ({ address: broker.bootstrapServers, args: ['-X', 'client.id=app'] }));
-  beforeAll(async () => {
+  sharedSetup(async () => {
     broker = await startBroker({ topics: ['orders', 'a', 'zebra'], page: false });
     await commit(broker.bootstrapServers, 'billing', 'orders');
     old = await DelayingProxy.start(broker.bootstrapServers, { maxVersions: KAFKA_2_8 });
-  });
-  afterAll(async () => {
-    await old.close();
-    await broker.close();
+    return async () => {
+      await old.close();
+      await broker.close();
+    };
   });
 
   async function fail(rule: Parameters<Broker['fault']>[0]): Promise<void> {

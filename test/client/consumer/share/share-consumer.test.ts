@@ -1,10 +1,11 @@
 /** Goal: the share consumer delivers exactly the records that it has locked, and every acknowledgement gets a true result. */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { tool as shareGroups } from '../../../../src/cli/kafka/share-groups/command.ts';
 import { ShareCompletedFetch } from '../../../../src/client/consumer/share/share-completed-fetch.ts';
 import { type AcknowledgeType, ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
 import { ZERO_UUID } from '../../../../src/common/base/uuid.ts';
 import { batchOf, withByte } from '../../../support/batches.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 
 describe('acquired records', () => {
@@ -40,14 +41,14 @@ describe('acquired records', () => {
 
 describe('with a broker', () => {
   let bench: ToolFixture;
-  beforeAll(async () => {
+  sharedSetup(async () => {
     bench = await ToolFixture.start([{ name: 'jobs', partitions: 1 }]);
     await bench.produce('jobs', 0, 4);
     for (const group of ['outcomes', 'pair', 'lost']) {
       await bench.run(shareGroups, `--reset-offsets --group ${group} --topic jobs --to-earliest --execute`.split(' '));
     }
+    return () => bench.close();
   });
-  afterAll(() => bench.close());
 
   async function join(group: string, settings: Record<string, string> = {}) {
     const own = { 'bootstrap.servers': bench.broker.bootstrapServers, 'group.id': group };

@@ -1,5 +1,5 @@
 /** Goal: a SASL listener answers good and bad logins as Apache Kafka does, and no bytes of a stranger open it or break it. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { encodeRequest } from '../../../../src/common/protocol/header.ts';
@@ -11,18 +11,19 @@ import type { HttpCredentials } from '../../../../src/common/security/sasl/mecha
 import { connectTo } from '../../../support/raw-client.ts';
 import { bearer, jwt, saslHandshake, scramFinal, sendToken } from '../../../support/raw-sasl.ts';
 import { seedOf } from '../../../support/seeds.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { addUsers, CONVERSATIONS, converse, loginConfigs } from './handshakes.ts';
 import { Nodes } from './harness.ts';
 
 const nodes = new Nodes();
 let broker: Awaited<ReturnType<Nodes['start']>>;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   const listeners = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SIGNED://localhost:0';
   broker = await nodes.start({ ...loginConfigs(nodes.folder), listeners });
   await addUsers(broker);
+  return () => nodes.close();
 });
-afterAll(() => nodes.close());
 
 test.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {
   expect(await converse(broker[listener], steps)).toEqual(answers);

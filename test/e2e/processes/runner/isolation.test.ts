@@ -59,6 +59,18 @@ test('a worker thread that takes vitest with it names its file', async () => {
   expect(code).not.toBe(0);
 });
 
+test('a shared setup is renewed after a failed test, and only then', async () => {
+  const sample = `
+    import { sharedSetup } from ${JSON.stringify(inRepository('test/support/shared-setup.ts'))};
+    const events = [];
+    sharedSetup(() => events.push('up') && (() => events.push('down')));
+    test('passes', () => {});
+    test('fails', () => expect.unreachable());
+    test.each([1, 2])('neighbor', () => expect(events).toEqual(['up', 'down', 'up']));`;
+  writeFileSync(join(project, 'shared.test.js'), sample);
+  expect((await runTests('forks', {})).stdout).toContain('1 failed | 3 passed');
+});
+
 test("tests get neither the developer's directories nor their variables, on any system", async () => {
   const load = (name: string): string =>
     `await import(${JSON.stringify(inRepository(`src/common/base/system/files/${name}`))})`;
@@ -72,7 +84,16 @@ test("tests get neither the developer's directories nor their variables, on any 
     const seen = { directories, cache: cacheDirectory(env), names: Object.keys(env).filter((name) => env[name] === 'mine') };
     (await import('node:fs')).writeFileSync('seen.json', JSON.stringify(seen));`;
   const places = ['HOME', 'XDG_DATA_HOME', 'XDG_CONFIG_HOME', 'XDG_CACHE_HOME', 'LOCALAPPDATA', 'APPDATA'];
-  const variables = ['OTTLA_USE', 'OTTLA_USERS', 'KAFKA_OPTS', 'LOG_DIR', 'COMPOSE_FILE', 'OTTLA_FUZZ_SEED'];
+  const variables = [
+    'OTTLA_USE',
+    'OTTLA_USERS',
+    'KAFKA_OPTS',
+    'LOG_DIR',
+    'COMPOSE_FILE',
+    'FORCE_COLOR',
+    'ANY_OTHER',
+    'OTTLA_FUZZ_SEED',
+  ];
   const env = Object.fromEntries([...places.map((name) => [name, own]), ...variables.map((name) => [name, 'mine'])]);
   expect(await runTests('forks', { sample }, env)).toMatchObject({
     code: 0,

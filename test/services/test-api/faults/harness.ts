@@ -1,10 +1,11 @@
-import { afterAll, afterEach, beforeAll } from 'vitest';
+import { afterEach } from 'vitest';
 import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import { heartbeatRequest, heartbeatResponse } from '../../../../src/common/protocol/messages/12-heartbeat.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../../src/index.ts';
 import { batchOf } from '../../../support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../../support/raw-client.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 
 /** One broker for the tests of a file. After each test it is cleared, and the connections are closed. */
 export function sharedBroker(options: StartBrokerOptions) {
@@ -18,14 +19,14 @@ export function sharedBroker(options: StartBrokerOptions) {
     },
     values: async (topic: string) => (await shared.broker.records(topic)).map(({ value }) => value).sort(),
   };
-  beforeAll(async () => {
+  sharedSetup(async () => {
     shared.broker = await startBroker(options);
+    return () => shared.broker.close();
   });
   afterEach(async () => {
     for (const connection of connections.splice(0)) connection.close();
     await shared.broker.clear();
   });
-  afterAll(() => shared.broker.close());
   return shared;
 }
 

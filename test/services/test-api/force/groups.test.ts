@@ -1,5 +1,5 @@
 /** Goal: `rebalance`, `expireMember` and `expireLocks` work on each type of group, and the groups of test brokers are quick. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/force/command.ts';
 import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import type { DescribeGroupsResponse } from '../../../../src/common/protocol/messages/15-describe-groups.ts';
@@ -11,6 +11,7 @@ import { joinAlone } from '../../../support/joined-group.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { ShareQueue } from '../../../support/share-queue.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { type Body, sendRawRequest } from '../../../support/side-by-side.ts';
 import { StreamThread, taskNames, topologyOf } from '../../../support/streams.ts';
 import { runTool } from '../../../support/tool-io.ts';
@@ -31,10 +32,10 @@ async function started(options: StartBrokerOptions): Promise<Broker> {
   return one;
 }
 
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await started({ page: true, config: LONG_SESSIONS });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const refusal = (errorName: string, text: string) => ({ errorName, message: expect.stringContaining(text) });
 

@@ -1,21 +1,22 @@
 /** Goal: `compact`, `applyRetention` and `expireTransaction` leave exactly the records that time would leave, or refuse and change nothing. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { type Broker, type RecordToWrite, startBroker } from '../../../../src/index.ts';
 import { batchOf, keyedBatchOf } from '../../../support/batches.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 
 const DAY_MS = 86_400_000;
 const COMPACTED = { 'cleanup.policy': 'compact' };
 let broker: Broker;
 
-beforeAll(async () => {
+sharedSetup(async () => {
   // The broker's own retention check must not come first.
   broker = await startBroker({ config: { 'log.initial.task.delay.ms': DAY_MS } });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const daysAgo = (days: number): number => Date.now() - days * DAY_MS;
 /** `a=1` is a record, and `a=` a tombstone. */

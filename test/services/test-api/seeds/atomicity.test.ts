@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
 import { command as seedTool } from '../../../../src/cli/ottla/seed/command.ts';
 import { AlterConfigOpType } from '../../../../src/client/admin/configs.ts';
@@ -12,23 +12,24 @@ import { alterConfigsAndWait } from '../../../../src/services/test-api/changes.t
 import { joinAlone } from '../../../support/joined-group.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { committed, seedFile, valuesOf, withAdmin } from './harness.ts';
 
 let broker: Broker;
 let dataDir: string;
 let empty: string;
-beforeAll(async () => {
+sharedSetup(async () => {
   dataDir = createTempDir();
   const config = { 'offsets.topic.num.partitions': 1 };
   broker = await startBroker({ dataDir, config, schemaRegistry: true, allowControl: true });
   empty = await broker.remember();
+  return async () => {
+    await broker.close();
+    removeTempDir(dataDir);
+  };
 });
 afterEach(() => broker.restore(empty));
-afterAll(async () => {
-  await broker.close();
-  removeTempDir(dataDir);
-});
 
 const server = (): string[] => ['--bootstrap-server', broker.bootstrapServers];
 const seedByCommand = (path: string) => runCaptured(seedTool, [path, ...server()]);

@@ -1,14 +1,15 @@
 /** Goal: a seed arrives exactly as it was written, or is refused with its place before anything is written. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { sharedSetup } from '../../../support/shared-setup.ts';
 import { committed, seedFile, valuesOf, withAdmin } from './harness.ts';
 
 let broker: Broker;
-beforeAll(async () => {
+sharedSetup(async () => {
   broker = await startBroker({ schemaRegistry: true });
+  return () => broker.close();
 });
-afterAll(() => broker.close());
 
 const post = async (body: string) => {
   const response = await fetch(`${broker.url}/ottla/v1/seed`, { method: 'POST', body });
