@@ -8,6 +8,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeLaunchers } from './build/launchers.mjs';
 import { writeLicenses } from './build/licenses.mjs';
+import { PARTIAL_BUNDLES } from './build/partial-bundles.mjs';
 import { build, manifest, oldestNode, root } from './build/project.mjs';
 import { writeTypes } from './build/types.mjs';
 import { buildPage } from './build/web-ui.mjs';
@@ -39,15 +40,6 @@ const latePackages = {
     const filter = new RegExp(`^(?:${LATE_PACKAGES.join('|')})$`);
     onResolve({ filter }, ({ path }) => ({ path: `./packages/${path}.js`, external: true }));
   },
-};
-
-/**
- * A start reads its whole bundle, so the daily client commands have smaller ones. Each also needs the commands to which its own
- * pass a command line. One for the broker would save 5 % of its start, but take the package past its limit of 10 MB.
- */
-const PARTIAL_BUNDLES = {
-  admin: ['ottla-topics', 'ottla-groups', 'kafka-topics', 'kafka-groups', 'kafka-consumer-groups'],
-  records: ['ottla-produce', 'ottla-consume', 'kafka-console-producer', 'kafka-console-consumer'],
 };
 
 /**

@@ -6,6 +6,11 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { vi } from 'vitest';
+import { runInProcess } from './built-ottla.ts';
+import type { CapturedOutput } from './captured-output.ts';
+import { IS_FULL_RUN } from './full-run.ts';
 import { apacheKafka, repository, run } from './processes.ts';
 import { untilMetadataPropagated } from './settled.ts';
 import { startStreamsFixtures } from './streams-fixtures.ts';
@@ -54,6 +59,25 @@ async function startSettleServer(brokers: string): Promise<Server> {
   return server;
 }
 
+/** Starts the server for the kit's `--tool-server` option. A request is a line of JSON, and bytes are hexadecimal. */
+async function startToolServer(): Promise<Server> {
+  // The kit gives its own processes this time zone.
+  vi.stubEnv('TZ', 'UTC');
+  const hex = ({ chunks }: CapturedOutput): string => Buffer.concat(chunks).toString('hex');
+  const server = createServer(async (socket) => {
+    const [line] = await once(createInterface(socket), 'line');
+    const { words, cwd, stdin, seconds } = JSON.parse(line);
+    const options = { cwd, input: Buffer.from(stdin, 'hex'), timeoutMs: seconds * 1000 };
+    const response = await runInProcess(words[0], words.slice(1), options).then(
+      ({ code, stdout, stderr }) => ({ code, stdout: hex(stdout), stderr: hex(stderr) }),
+      (error: unknown) => ({ code: String(error), stdout: '', stderr: '' }),
+    );
+    socket.end(JSON.stringify(response));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return server;
+}
+
 export async function runKit(kit: KitRun): Promise<KitResult> {
   const { tools, bootstrap, dataDir, laggingBrokers, only, cases, slow = 1 } = kit;
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
@@ -66,8 +90,11 @@ export async function runKit(kit: KitRun): Promise<KitResult> {
   const stopGroups = needsGroups ? await startStreamsFixtures(bootstrap) : undefined;
   const settleServer = laggingBrokers === undefined ? undefined : await startSettleServer(laggingBrokers);
   if (settleServer !== undefined) args.push('--settle', String((settleServer.address() as AddressInfo).port));
+  const toolServer = IS_FULL_RUN || tools === apacheKafka ? undefined : await startToolServer();
+  if (toolServer !== undefined) args.push('--tool-server', String((toolServer.address() as AddressInfo).port));
   const { stdout } = await run(conformanceKit, args, { timeoutMs: KIT_TIMEOUT_MS })
     .finally(() => settleServer?.close())
+    .finally(() => toolServer?.close())
     .finally(stopGroups);
   return {
     failed: [...stdout.matchAll(/^FAIL\s+(\S+)/gm)].flatMap((match) => match[1] ?? []),

@@ -1,32 +1,13 @@
 import { PassThrough, Readable } from 'node:stream';
 import { COMMAND_LIST } from '../../src/cli/commands.ts';
-import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/cli/framework/context.ts';
+import type { CommandContext, ShutdownSignal, TerminalFlags } from '../../src/cli/framework/context.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
 import type { Tool } from '../../src/cli/framework/tool.ts';
 import { runKafkaTool } from '../../src/cli/kafka/runner/run-tool.ts';
 import { runByName } from '../../src/cli/main.ts';
 import { type Clock, systemClock } from '../../src/common/base/clock.ts';
 import { type Random, seededRandom } from '../../src/common/base/random.ts';
-
-/** Collects the output of a tool. */
-export class CapturedOutput implements ToolOutput {
-  readonly chunks: Buffer[] = [];
-  needsDrain = false;
-  closed = false;
-
-  write(data: string | Uint8Array): void {
-    this.chunks.push(Buffer.from(data));
-  }
-
-  drained(): Promise<void> {
-    this.needsDrain = false;
-    return Promise.resolve();
-  }
-
-  get text(): string {
-    return Buffer.concat(this.chunks).toString();
-  }
-}
+import { CapturedOutput } from './captured-output.ts';
 
 /** The environment of a tool under test: streams, clock, terminal and signals. */
 export class TestIo implements CommandContext {

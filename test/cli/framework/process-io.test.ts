@@ -5,8 +5,9 @@ import { describe, expect, test, vi } from 'vitest';
 import type { ShutdownSignal } from '../../../src/cli/framework/context.ts';
 import { GracefulShutdown } from '../../../src/cli/framework/graceful-shutdown.ts';
 import { type GuardedProcess, InterruptGuard, scheduleExit } from '../../../src/cli/framework/process-io.ts';
+import { CapturedOutput } from '../../support/captured-output.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { CapturedOutput, TestIo } from '../../support/tool-io.ts';
+import { TestIo } from '../../support/tool-io.ts';
 
 function guarded() {
   const signals = new EventEmitter();
