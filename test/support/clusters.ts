@@ -1,4 +1,5 @@
-import { createTempDir, ottla, removeTempDir } from './processes.ts';
+import { ottla } from './built-ottla.ts';
+import { createTempDir, removeTempDir } from './processes.ts';
 
 /** The output of `ottla cluster start --output json`. */
 export interface StartedCluster {

@@ -7,9 +7,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Kafka, Producer } from 'kafkajs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { ottla } from '../../../support/built-ottla.ts';
 import { TestCluster, valuesOf } from '../../../support/clusters.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
-import { apacheKafka, BackgroundProcess, isMissing, ottla, run } from '../../../support/processes.ts';
+import { apacheKafka, BackgroundProcess, isMissing, run } from '../../../support/processes.ts';
 import { untilInSync, untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 

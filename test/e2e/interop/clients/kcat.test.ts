@@ -2,15 +2,8 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import {
-  BackgroundProcess,
-  isMissing,
-  ottla,
-  repository,
-  run,
-  type ServedBroker,
-  serve,
-} from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { BackgroundProcess, isMissing, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 
 describe.skipIf(isMissing('kcat'))('kcat', () => {

@@ -3,15 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { GroupOverview } from '../../../../src/admin/inspect/group-overview.ts';
-import {
-  BackgroundProcess,
-  isMissing,
-  ottla,
-  repository,
-  run,
-  type ServedBroker,
-  serve,
-} from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { BackgroundProcess, isMissing, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
 
 /** The Python that .ci/run installs; OTTLA_PYTHON may name another one that has confluent-kafka. */
 const virtualEnvironment = join(repository, 'node_modules/.cache/ottla-python/bin/python');

@@ -4,9 +4,10 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ottla } from '../../../support/built-ottla.ts';
 import { FAST_JVM } from '../../../support/java.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { isMissing, ottla, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
+import { isMissing, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
 
 const programs = join(repository, 'test/e2e/interop/clients/schema-registry');
 /** The packages that .ci/run installs. */

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OAUTH_BEARER_MODULE } from '../../../../src/common/security/sasl/jaas.ts';
 import { MECHANISMS } from '../../../../src/common/security/sasl/mechanism.ts';
 import { unsecuredToken } from '../../../../src/common/security/sasl/unsecured-tokens.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { linesOf, runJava } from '../../../support/java.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import {
@@ -17,7 +18,6 @@ import {
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
   repository,
   run,

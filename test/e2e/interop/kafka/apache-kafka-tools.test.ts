@@ -2,12 +2,12 @@
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { INVALID_ADDRESSES, VALID_ADDRESSES } from '../../../cli/connection/command-lines.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { ottla as inProcess } from '../../../support/ottla.ts';
 import {
   apacheKafka,
   BackgroundProcess,
   isMissing,
-  ottla,
   run,
   type ServedBroker,
   serve,

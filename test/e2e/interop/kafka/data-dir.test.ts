@@ -8,6 +8,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { seedFile } from '../../../services/test-api/seeds/harness.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import type { DataDirState, WrittenState } from '../../../support/data-dir-state.ts';
 import {
   apacheKafka,
@@ -15,7 +16,6 @@ import {
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
   run,
   type ServedBroker,

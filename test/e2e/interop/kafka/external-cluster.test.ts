@@ -16,13 +16,13 @@ import { unwrapResults } from '../../../../src/client/results.ts';
 import { type StartBrokerOptions, startBroker, startCluster } from '../../../../src/index.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from '../../../services/test-api/seeds/harness.ts';
 import { findChromium, openPage, startBrowser } from '../../../support/browser.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import {
   apacheKafka,
   BackgroundProcess,
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
   repository,
   run,

@@ -15,6 +15,7 @@ import { decodeCommittedBatches } from '../../../../src/server/raft/raft-listene
 import { parseSnapshot, parseSnapshotFileName } from '../../../../src/server/raft/storage/snapshot-format.ts';
 import { KRaftControlState } from '../../../../src/server/raft/voters/control-state.ts';
 import { VoterSet } from '../../../../src/server/raft/voters/voter-set.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { linesOf } from '../../../support/java.ts';
 import {
   apacheKafka,
@@ -22,7 +23,6 @@ import {
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
 } from '../../../support/processes.ts';
 import { sendUntilSuccess, untilTopicsKnown } from '../../../support/side-by-side.ts';

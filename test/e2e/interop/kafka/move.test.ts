@@ -9,11 +9,12 @@ import { join } from 'node:path';
 import type { Kafka } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../src/common/base/system/processes/process-identity.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { TestCluster, valuesOf } from '../../../support/clusters.ts';
 import { type ConsumedRecord, GroupMember } from '../../../support/group-member.ts';
 import { KafkaNode } from '../../../support/kafka-node.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
-import { apacheKafka, createTempDir, freePort, isMissing, ottla, removeTempDir } from '../../../support/processes.ts';
+import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir } from '../../../support/processes.ts';
 import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitUntilTopicsKnown } from '../../../../src/client/admin/topics/known-topics.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { KafkaNode } from '../../../support/kafka-node.ts';
 import {
   apacheKafka,
@@ -13,7 +14,6 @@ import {
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../support/processes.ts';

@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readPropertiesFile } from '../../../../src/common/configs/properties.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import {
   apacheKafka,
   BackgroundProcess,
   createTempDir,
   freePort,
   isMissing,
-  ottla,
   removeTempDir,
   run,
   serve,

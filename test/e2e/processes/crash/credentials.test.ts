@@ -8,14 +8,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { type ClusterSpec, portsOf } from '../../../../src/local/cluster/layout.ts';
-import {
-  BackgroundProcess,
-  createTempDir,
-  freePort,
-  ottla,
-  removeTempDir,
-  repository,
-} from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { BackgroundProcess, createTempDir, freePort, removeTempDir, repository } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { until } from '../../../support/wait.ts';
 import { tryLogin } from '../../crash/try-authentication.ts';

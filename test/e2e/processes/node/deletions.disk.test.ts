@@ -4,7 +4,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startBroker, startCluster } from '../../../../src/index.ts';
-import { createTempDir, freePort, ottla, removeTempDir } from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 
 let parent: string;

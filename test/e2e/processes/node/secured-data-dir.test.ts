@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { plainJaasConfig } from '../../../../src/common/security/setup/node-properties.ts';
 import { type StartBrokerOptions, startBroker } from '../../../../src/index.ts';
-import { createTempDir, ottla, removeTempDir, serve } from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { createTempDir, removeTempDir, serve } from '../../../support/processes.ts';
 import { saslProperties, visibleTopics } from '../../../support/sasl-clients.ts';
 
 let parent: string;

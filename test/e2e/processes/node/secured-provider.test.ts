@@ -7,7 +7,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../../../src/common/base/random.ts';
 import { createCa, issueCertificate } from '../../../../src/common/security/certificates/certificates.ts';
 import { OAUTH_BEARER_MODULE } from '../../../../src/common/security/sasl/jaas.ts';
-import { createTempDir, freePort, ottla, removeTempDir } from '../../../support/processes.ts';
+import { ottla } from '../../../support/built-ottla.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../support/processes.ts';
 import { jwt } from '../../../support/raw-sasl.ts';
 
 const HANDLERS = 'org.apache.kafka.common.security.oauthbearer';

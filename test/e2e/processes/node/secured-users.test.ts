@@ -6,15 +6,9 @@ import { alterUserScramCredentials } from '../../../../src/client/admin/security
 import { readPropertiesFile } from '../../../../src/common/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import { batchOf } from '../../../support/batches.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
-import {
-  BackgroundProcess,
-  createTempDir,
-  ottla,
-  removeTempDir,
-  repository,
-  serve,
-} from '../../../support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../../support/processes.ts';
 import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../../support/sasl-clients.ts';
 import { until } from '../../../support/wait.ts';
 

@@ -6,11 +6,11 @@ import { redactArgs } from '../../../../src/cli/framework/process-title.ts';
 import { withoutSecrets as hiddenInError } from '../../../../src/cli/kafka/admin/without-secrets.ts';
 import { isSecretProperty } from '../../../../src/common/base/text/secret-names.ts';
 import { readPropertiesFile } from '../../../../src/common/configs/properties.ts';
+import { ottla } from '../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   HAS_PTY,
-  ottla,
   removeTempDir,
   repository,
   serve,

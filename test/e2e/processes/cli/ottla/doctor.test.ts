@@ -12,10 +12,11 @@ import { type Broker, startBroker } from '../../../../../src/index.ts';
 import { registerNode } from '../../../../../src/instances/running-nodes.ts';
 import { OPERATIONS_PATH } from '../../../../../src/services/test-api/remote.ts';
 import type { Diagnosis } from '../../../../../src/services/web-ui/api.ts';
+import { ottla as spawnOttla } from '../../../../support/built-ottla.ts';
 import { fastForwardClock } from '../../../../support/fast-forward-clock.ts';
 import { createKafka } from '../../../../support/kafkajs.ts';
 import { type OttlaOptions, ottla } from '../../../../support/ottla.ts';
-import { createTempDir, freePort, removeTempDir, ottla as spawnOttla } from '../../../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
 
 let folder: string;

@@ -7,10 +7,10 @@ import { delimiter, join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
-  ottla,
   removeTempDir,
   repository,
   run,

@@ -14,13 +14,13 @@ import { nodeFileSystem } from '../../../../../src/common/base/system/files/file
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { Cluster } from '../../../../../src/local/cluster/cluster.ts';
 import { unreadyNodes } from '../../../../../src/local/cluster/readiness.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import type { StartedCluster } from '../../../../support/clusters.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
   isInstalled,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';

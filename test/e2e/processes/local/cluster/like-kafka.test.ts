@@ -6,8 +6,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ErrorCode } from '../../../../../src/common/protocol/error-codes.ts';
 import type { MetadataResponse } from '../../../../../src/common/protocol/messages/03-metadata.ts';
 import { startCluster } from '../../../../../src/index.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import { TestCluster } from '../../../../support/clusters.ts';
-import { createTempDir, freePort, ottla, removeTempDir, repository } from '../../../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir, repository } from '../../../../support/processes.ts';
 import { sendRawRequest } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
 

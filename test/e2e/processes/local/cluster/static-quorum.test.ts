@@ -6,11 +6,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ottla } from '../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';

@@ -9,16 +9,10 @@ import { BrokerStatusReporter } from '../../../../../src/cli/connection/broker-s
 import { detectPortProtocol } from '../../../../../src/cli/connection/port-protocol.ts';
 import { systemClock } from '../../../../../src/common/base/clock.ts';
 import { nodeOnPort } from '../../../../../src/instances/running-nodes.ts';
+import { ottla as spawnOttla } from '../../../../support/built-ottla.ts';
 import type { StartedCluster } from '../../../../support/clusters.ts';
 import { ottla } from '../../../../support/ottla.ts';
-import {
-  BackgroundProcess,
-  createTempDir,
-  removeTempDir,
-  repository,
-  serve,
-  ottla as spawnOttla,
-} from '../../../../support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../../../support/processes.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
 import { TestIo } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';

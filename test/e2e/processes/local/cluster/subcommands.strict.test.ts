@@ -3,15 +3,9 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import type { StartedCluster } from '../../../../support/clusters.ts';
-import {
-  BackgroundProcess,
-  createTempDir,
-  HAS_PTY,
-  ottla,
-  removeTempDir,
-  repository,
-} from '../../../../support/processes.ts';
+import { BackgroundProcess, createTempDir, HAS_PTY, removeTempDir, repository } from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 

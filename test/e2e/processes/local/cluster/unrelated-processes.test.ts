@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
-import { BackgroundProcess, createTempDir, ottla, removeTempDir } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
+import { BackgroundProcess, createTempDir, removeTempDir } from '../../../../support/processes.ts';
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 

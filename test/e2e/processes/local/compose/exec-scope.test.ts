@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { localInstances } from '../../../../../src/instances/instances.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import { ottla as ottlaInProcess } from '../../../../support/ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
   HAS_PTY,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';

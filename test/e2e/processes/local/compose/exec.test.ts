@@ -3,12 +3,12 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { usesZooKeeper } from '../../../../../src/cli/ottla/compose/exec-addresses.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
   HAS_PTY,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';

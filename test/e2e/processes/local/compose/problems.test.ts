@@ -9,7 +9,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { command as composeCommand } from '../../../../../src/cli/ottla/compose/command.ts';
 import { nodeFileSystem } from '../../../../../src/common/base/system/files/file-system.ts';
 import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
-import { createTempDir, ottla, removeTempDir } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
+import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
 
 type Files = Record<string, string | Buffer>;

@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { ottla } from '../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../support/processes.ts';

@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createTempDir, freePort, ottla, removeTempDir } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 
 let folder: string;
 let port: number;

@@ -13,7 +13,8 @@ import { nodeProperties } from '../../../../../src/local/cluster/spec/server-pro
 import { planCompose } from '../../../../../src/local/compose/planning/plan.ts';
 import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
 import { splitWords } from '../../../../../src/local/compose/shell/shell.ts';
-import { createTempDir, freePort, ottla, removeTempDir } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { saslProperties, visibleTopics } from '../../../../support/sasl-clients.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';

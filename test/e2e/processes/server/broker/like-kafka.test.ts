@@ -20,8 +20,9 @@ import { endTxnRequest, endTxnResponse } from '../../../../../src/common/protoco
 import type { DescribeConfigsResponse } from '../../../../../src/common/protocol/messages/32-describe-configs.ts';
 import type { ShareGroupHeartbeatResponse } from '../../../../../src/common/protocol/messages/76-share-group-heartbeat.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../../../src/index.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import { createKafka } from '../../../../support/kafkajs.ts';
-import { freePort, ottla } from '../../../../support/processes.ts';
+import { freePort } from '../../../../support/processes.ts';
 import { connectTo } from '../../../../support/raw-client.ts';
 import { coordinatorOf, RawProducer, readCommitted, stableOffset } from '../../../../support/raw-transactions.ts';
 import { type RawRequest, sendRawRequest, sendUntilSuccess } from '../../../../support/side-by-side.ts';

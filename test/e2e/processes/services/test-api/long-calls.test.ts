@@ -5,7 +5,7 @@ import { startNode } from '../../../../../src/node/start-node.ts';
 import { AUTHENTICATION_TIMEOUT_MS } from '../../../../../src/server/broker/listeners/sasl-guard.ts';
 import { JumpingClock } from '../../../../common/security/sasl/harness.ts';
 import { call, startOwned } from '../../../../services/test-api/harness.ts';
-import { ottla } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import { until } from '../../../../support/wait.ts';
 
 /** The pause of a broker between two looks at the hits of a rule. */

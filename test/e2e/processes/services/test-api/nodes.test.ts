@@ -4,7 +4,8 @@ import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '../../../../../src/index.ts';
 import { call, startOwned } from '../../../../services/test-api/harness.ts';
-import { createTempDir, ottla, removeTempDir } from '../../../../support/processes.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
+import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 import { http } from '../../../../support/secured-http.ts';
 import { until } from '../../../../support/wait.ts';
 

@@ -7,8 +7,8 @@ import { readGroupStatus } from '../../../../../src/services/test-api/groups/sta
 import type { FlowEvent } from '../../../../../src/services/web-ui/flow/api.ts';
 import { brokers } from '../../../../server/broker/harness.ts';
 import { EventReader } from '../../../../services/web-ui/event-reader.ts';
+import { ottla } from '../../../../support/built-ottla.ts';
 import { createKafka } from '../../../../support/kafkajs.ts';
-import { ottla } from '../../../../support/processes.ts';
 import { sendRawRequest } from '../../../../support/side-by-side.ts';
 import { LONG_TIMEOUT, until } from '../../../../support/wait.ts';
 

@@ -6,11 +6,11 @@ import { tool as start } from '../../../../../../src/cli/kafka/server-start/comm
 import { tool as stop } from '../../../../../../src/cli/kafka/server-stop/command.ts';
 import { isListening } from '../../../../../../src/cli/targeting/local-broker.ts';
 import { runningNodes } from '../../../../../../src/instances/running-nodes.ts';
+import { ottla } from '../../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
   freePort,
-  ottla,
   removeTempDir,
   repository,
 } from '../../../../../support/processes.ts';

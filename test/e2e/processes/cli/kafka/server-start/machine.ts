@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { localInstances } from '../../../../../../src/instances/instances.ts';
-import { createTempDir, ottla, removeTempDir } from '../../../../../support/processes.ts';
+import { ottla } from '../../../../../support/built-ottla.ts';
+import { createTempDir, removeTempDir } from '../../../../../support/processes.ts';
 
 export function newMachine() {
   const cwd = createTempDir();

@@ -6,7 +6,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePort, ottla } from '../../../../../support/processes.ts';
+import { ottla } from '../../../../../support/built-ottla.ts';
+import { freePort } from '../../../../../support/processes.ts';
 import { User } from './harness.ts';
 
 const user = new User();

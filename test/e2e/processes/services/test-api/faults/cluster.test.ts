@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../../../src/index.ts';
 import { beat } from '../../../../../services/test-api/faults/harness.ts';
-import { ottla } from '../../../../../support/processes.ts';
+import { ottla } from '../../../../../support/built-ottla.ts';
 import { connectTo } from '../../../../../support/raw-client.ts';
 
 const error = 'FENCED_INSTANCE_ID';

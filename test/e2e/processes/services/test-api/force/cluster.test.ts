@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { type Kafka, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../../../src/index.ts';
+import { ottla } from '../../../../../support/built-ottla.ts';
 import { createKafka } from '../../../../../support/kafkajs.ts';
-import { ottla, repository, serve } from '../../../../../support/processes.ts';
+import { repository, serve } from '../../../../../support/processes.ts';
 import { LONG_TIMEOUT, until } from '../../../../../support/wait.ts';
 
 let cluster: RunningCluster;
