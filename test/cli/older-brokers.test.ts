@@ -46,7 +46,7 @@ function run(line: string, stdin = '') {
   return ottla([name, ...argv], { stdin, calledAs: name, env: isolatedInstancesEnv(folder) });
 }
 
-test.each([
+const SESSION = [
   ['kafka-topics --create --topic t --partitions 1 --replication-factor 1', 'Created topic t.'],
   ['kafka-topics --describe', 'PartitionCount: 1'],
   ['kafka-console-producer --topic t', ''],
@@ -60,10 +60,14 @@ test.each([
   ['ottla consume t --exit', 'a\na\n'],
   ['ottla topics', 'g (~2 behind)'],
   ['ottla doctor', 'Group g has no active members'],
-])('%s', async (line, text) => {
-  const { code, stdout, stderr } = await run(line, 'a\n');
-  expect(code, stderr).toBe(0);
-  expect(stdout, stderr).toContain(text);
+] as const;
+
+test('the daily commands work, one after the other', async () => {
+  for (const [line, text] of SESSION) {
+    const { code, stdout, stderr } = await run(line, 'a\n');
+    expect(code, `${line}: ${stderr}`).toBe(0);
+    expect(stdout, `${line}: ${stderr}`).toContain(text);
+  }
 });
 
 test('a request that the broker lacks is named', async () => {
@@ -72,6 +76,7 @@ test('a request that the broker lacks is named', async () => {
 });
 
 test('the page gets configs without their documentation', async () => {
+  await run('kafka-topics --create --if-not-exists --topic t --partitions 1 --replication-factor 1');
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
   const resources = [{ type: ConfigResourceType.TOPIC, name: 't' }];
   const [described] = await describeConfigs(client, resources, { includeDocumentation: true }).finally(() =>

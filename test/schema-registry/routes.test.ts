@@ -85,9 +85,8 @@ describe('a recorded session', () => {
       ['GET /schemas/ids/1/versions', undefined, 404, refused(40403, 'Schema not found')],
       ['GET /subjects/i/versions/5/referencedby', undefined, 200, []],
     ]);
-  });
 
-  test('wrote the same records to _schemas, byte for byte', async () => {
+    // It has written the same records to _schemas, byte for byte.
     const schemaOf = (subject: string, version: number, id: number, schema: string | undefined, deleted = false) => {
       return JSON.stringify({ subject, version, id, schema, deleted });
     };
@@ -169,6 +168,7 @@ describe('the other routes', () => {
 
   test('an incompatible schema is refused with the reason', async () => {
     await checkRows(registry, [
+      ['POST /subjects/users-value/versions', { schema: user }, 200, { id: 1, version: 1 }],
       ['POST /subjects/users-value/versions', { schema: userWithAge }, 200, { id: 2, version: 2 }],
       [
         'POST /compatibility/subjects/users-value/versions/latest',
@@ -333,6 +333,7 @@ describe('the other routes', () => {
   });
 
   test('lists types, the latest versions, the cluster and the version of the interface', async () => {
+    for (const schema of [user, userWithAge]) await ask(registry, 'POST /subjects/users-value/versions', { schema });
     const { body } = await ask(registry, 'GET /schemas?subjectPrefix=users&latestOnly=true');
     expect(body).toMatchObject([{ subject: 'users-value', version: 2 }]);
     await checkRows(registry, [
@@ -344,6 +345,7 @@ describe('the other routes', () => {
   });
 
   test('read-only mode for all subjects stops every change, and import mode needs an empty registry', async () => {
+    for (const schema of [user, userWithAge]) await ask(registry, 'POST /subjects/users-value/versions', { schema });
     await checkRows(registry, [
       ['PUT /mode', { mode: 'WRONG' }, 422, { error_code: 42204 }],
       ['PUT /mode', { mode: 'IMPORT' }, 422, refused(42205, 'Cannot import since found existing subjects')],

@@ -3,6 +3,9 @@ import { BatchBuilder, type BatchOptions } from '../../src/common/records/batch-
 /** The timestamp of the first record of a test's batches. */
 export const T0 = 1_700_000_000_000;
 
+/** The broker config for records with fixed timestamps, which retention would delete 30 s after the start. */
+export const NO_RETENTION_CHECK = { 'log.initial.task.delay.ms': '86400000' };
+
 /** A batch of values without keys. The timestamps are one ms apart. */
 export function batchOf(values: readonly string[], options: BatchOptions = {}, timestamp = T0): Buffer {
   const builder = new BatchBuilder();

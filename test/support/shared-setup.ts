@@ -1,28 +1,21 @@
-import { afterAll, beforeAll, beforeEach } from 'vitest';
+import { afterAll, beforeEach } from 'vitest';
 
 /**
- * Like `beforeAll`, for a broker or other state that tests share. A failed test may have left that state changed, so the next
- * test gets a new one. A function that `setUp` returns is its teardown.
+ * Sets up a broker or other state that tests share, before the first of them. A failed test may have left that state changed, so
+ * the next test gets a new one. A function that `setUp` returns is its teardown.
  */
-export function sharedSetup(setUp: () => unknown): void {
-  let result: unknown;
-  let isSuspect = false;
+export function sharedSetup(setUp: () => Promise<unknown>): void {
+  let current: Promise<unknown> | undefined;
   const tearDown = async (): Promise<void> => {
-    const last = result;
-    result = undefined;
-    if (typeof last === 'function') await last();
+    const result = await current?.catch(() => undefined);
+    current = undefined;
+    if (typeof result === 'function') await result();
   };
-  const renew = async (): Promise<void> => {
-    await tearDown();
-    result = await setUp();
-    isSuspect = false;
-  };
-  beforeAll(renew);
-  beforeEach(async ({ onTestFailed }) => {
-    if (isSuspect) await renew();
-    onTestFailed(() => {
-      isSuspect = true;
-    });
+  beforeEach(async ({ task, onTestFailed }) => {
+    // The neighbors of a concurrent test may still be running.
+    if (!task.concurrent) onTestFailed(tearDown);
+    current ??= setUp();
+    await current;
   });
   afterAll(tearDown);
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { type Broker, startBroker, type TopicDefinition } from '../../src/index.ts';
+import { NO_RETENTION_CHECK } from './batches.ts';
 import {
   type CapturedOptions,
   InteractiveIo,
@@ -27,7 +28,7 @@ export class ToolFixture {
       await startBroker({
         topics,
         ...(hasWebUi && { page: hasWebUi }),
-        config: { 'group.initial.rebalance.delay.ms': 0 },
+        config: { 'group.initial.rebalance.delay.ms': 0, ...NO_RETENTION_CHECK },
       }),
     );
   }

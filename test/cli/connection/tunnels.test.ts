@@ -12,13 +12,14 @@ import { certified, stores } from '../../server/broker/tls/harness.ts';
 import { SecuredBroker } from '../../support/secured-broker.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
+import { wordsOf } from '../../support/words.ts';
 
 const { addressOf, envWithBrokers, run } = twoBrokers();
 /** Nothing listens at these. */
 const [ADVERTISED, OTHER] = ['127.0.0.1:1', '127.0.0.1:2'];
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let local = '';
-const runLine = (line: string, env = envWithBrokers()) => run(line.split(' '), { env, stdin: 'a\n' });
+const runLine = (line: string, env = envWithBrokers()) => run(wordsOf(line), { env, stdin: 'a\n' });
 
 sharedSetup(async () => {
   broker = await startBroker({ topics: ['orders'], config: { 'advertised.listeners': `PLAINTEXT://${ADVERTISED}` } });

@@ -6,6 +6,7 @@ import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { withClient } from '../../support/sasl-clients.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
 import { ToolFixture } from '../../support/tool-fixture.ts';
+import { wordsOf } from '../../support/words.ts';
 
 let bench: ToolFixture;
 
@@ -18,7 +19,7 @@ sharedSetup(async () => {
 const ALL = 'v0\nv1\n';
 
 async function read(line: string, topic = 'orders'): Promise<[string, string]> {
-  const { stdout, stderr, code } = await bench.run(consume, [topic, '-e', ...line.split(' ')]);
+  const { stdout, stderr, code } = await bench.run(consume, [topic, '-e', ...wordsOf(line)]);
   expect(code, stderr).toBe(0);
   return [stdout, stderr];
 }

@@ -13,10 +13,11 @@ import { IS_WINDOWS } from '../../support/system.ts';
 import { InteractiveIo } from '../../support/tool-io.ts';
 import { twoBrokers, type Variables } from '../../support/two-brokers.ts';
 import { until } from '../../support/wait.ts';
+import { wordsOf } from '../../support/words.ts';
 
 const { addressOf, envWithBrokers, file, run } = twoBrokers();
 const words = (line: string): string[] =>
-  line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')).split(' ');
+  wordsOf(line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')));
 const runLine = (line: string, env: Variables = envWithBrokers()) => run(words(line), { env, stdin: 'a\n' });
 const portOf = (address: string): number => Number(address.split(':').at(-1));
 

@@ -74,6 +74,7 @@ beforeEach(() => {
 });
 
 const atTerminal = { terminal: true } as const;
+const ensureTopicNew = () => bench.run(topics, '--create --if-not-exists --topic new --partitions 4'.split(' '));
 
 async function committed(group: string): Promise<string> {
   const { stdout } = await bench.run(consumerGroups, ['--describe', '--group', group]);
@@ -141,6 +142,10 @@ describe('at a terminal', () => {
   });
 
   test('a group chosen from a list is deleted only after a yes', async () => {
+    await bench.run(
+      consumerGroups,
+      '--reset-offsets --group billing --topic orders --to-offset 1 --execute'.split(' '),
+    );
     person.answers = ['group', 'billing', false];
     const { code } = await bench.run(consumerGroups, ['--delete'], atTerminal);
     expect([code, await committed('billing')]).toEqual([1, '1']);
@@ -166,6 +171,7 @@ describe('at a terminal', () => {
   });
 
   test('kafka-topics --alter offers the existing topics and accepts only a larger number of partitions', async () => {
+    await ensureTopicNew();
     person.answers = ['new', '4', '5'];
     const { code } = await bench.run(topics, ['--alter'], atTerminal);
     expect([code, person.told]).toEqual([0, ['It must be a whole number from 5 to 10000.']]);
@@ -173,6 +179,7 @@ describe('at a terminal', () => {
   });
 
   test('a topic chosen from a list is deleted only after a yes', async () => {
+    await ensureTopicNew();
     person.answers = ['new', false];
     const refused = await bench.run(topics, ['--delete'], atTerminal);
     expect([refused.code, refused.stderr]).toEqual([1, 'kafka-topics: nothing was deleted\n']);

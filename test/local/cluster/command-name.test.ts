@@ -2,6 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { shellWord } from '../../../src/common/base/system/shell-word.ts';
 import { commandName } from '../../../src/local/cluster/processes/command-name.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
@@ -27,7 +28,7 @@ function link(launcher: string, ...path: string[]): string {
 }
 
 /** Windows cannot run a script by its first line. */
-const byFullPath = (launcher: string, word = launcher): string => (IS_WINDOWS ? `node "${launcher}"` : word);
+const byFullPath = (launcher: string, word = shellWord(launcher)): string => (IS_WINDOWS ? `node "${launcher}"` : word);
 
 test('a global installation is called as ottla', () => {
   const launcher = makeLauncher('lib', 'node_modules', 'ottla');

@@ -130,7 +130,7 @@ test('info lists the formatted folders and the problems', async () => {
   await format(config, '-s');
   const info = await runCaptured(tool, ['info', '-c', config]);
   expect(info.stdout).toMatch(
-    /^Found log directory:\n {2}\S+\n\nFound metadata: \{cluster\.id=\S+, .*version=1\}\n\n$/,
+    /^Found log directory:\n {2}\S.*\n\nFound metadata: \{cluster\.id=\S+, .*version=1\}\n\n$/,
   );
   expect(info.code).toBe(0);
 });

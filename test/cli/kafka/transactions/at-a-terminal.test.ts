@@ -22,6 +22,7 @@ async function openTransaction(id: string, topic: string): Promise<RawProducer> 
 sharedSetup(async () => {
   const topics = ['ledger', 'agreed', 'piped', 'unsure', 'payments'].map((name) => ({ name, partitions: 1 }));
   bench = await ToolFixture.start([...topics, { name: 'a-topic-with-a-long-name', partitions: 4 }]);
+  await RawProducer.start(bench.broker.bootstrapServers, 'books');
   return () => bench.close();
 });
 

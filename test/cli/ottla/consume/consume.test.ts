@@ -145,6 +145,7 @@ test('at a terminal, time, position, key and value are shown, and the progress o
 });
 
 test('leaves no group behind except the one given with --group, and no topic', async () => {
+  for (const options of [[], ['--group', 'workers']]) await lines('orders', '--exit', ...options);
   const missing = await bench.run(tool, ['ordres', '--exit']);
   expect(missing).toEqual({
     code: 1,

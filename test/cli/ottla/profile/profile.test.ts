@@ -261,7 +261,8 @@ test('a tunnel for an existing profile gets a line that keeps its settings', asy
   await runLine('profile add pf -b RIGHT --read-only -X client.id=kept');
   const { code, stderr } = await runLine('profile add pf --connect-to kafka-0:9092=localhost:9192');
   expect([code, stderr]).toEqual([1, expect.stringContaining('the profile pf exists')]);
-  const [, line = '', path = ''] = /ottla (profile add .*--command-config (\S+).*)/.exec(stderr) ?? [];
+  const [, line = '', path = ''] =
+    /ottla (profile add .*--command-config (.+\.properties).*)/.exec(stderr.replace(/['"]/g, '')) ?? [];
   expect(await runLine(line)).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('read-only') });
   expect(readFileSync(path, 'utf8')).toMatch(/client.id=kept.*ottla.connect.to=kafka-0/s);
 });

@@ -1,6 +1,7 @@
 /** Goal: JAAS configurations are read as Java reads them, wrong ones stop the start, and no error shows a password. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../../src/client/client.ts';
@@ -56,7 +57,9 @@ test("a JAAS file serves broker and client, and a listener's own section has pri
     Client { org.apache.zookeeper.server.auth.DigestLoginModule required; };
     KafkaClient { ${PLAIN_MODULE} required username="alice" password="$\{pw}"; };`,
   );
-  const javaOptions = (password: string) => `-Xmx1g -Djava.security.auth.login.config=${path} -Dpw=${password}`;
+  // As in Kafka's scripts, a space ends the option.
+  const location = path.includes(' ') ? pathToFileURL(path) : path;
+  const javaOptions = (password: string) => `-Xmx1g -Djava.security.auth.login.config=${location} -Dpw=${password}`;
   const { login } = await nodes.start({ 'sasl.enabled.mechanisms': 'PLAIN' }, { javaOptions: javaOptions('') });
   const list = async (password: string) => {
     const settings = { 'bootstrap.servers': login, 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN' };

@@ -63,7 +63,7 @@ test('a shared setup is renewed after a failed test, and only then', async () =>
   const sample = `
     import { sharedSetup } from ${JSON.stringify(inRepository('test/support/shared-setup.ts'))};
     const events = [];
-    sharedSetup(() => events.push('up') && (() => events.push('down')));
+    sharedSetup(async () => events.push('up') && (() => events.push('down')));
     test('passes', () => {});
     test('fails', () => expect.unreachable());
     test.each([1, 2])('neighbor', () => expect(events).toEqual(['up', 'down', 'up']));`;
