@@ -129,7 +129,9 @@ test('over TLS, a quota counts for the user who has logged in, and for nobody el
   expect((await ottla('ottla', ['configs', '--alter', ...quota], { env })).code).toBe(0);
   const pauseOf = (name: string, password: string): Promise<number> =>
     withClient({ ...adminProperties(), ...saslProperties(name, password) }, async (client) => {
-      const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batchOf(['x'.repeat(50_000)]) }] }];
+      const topicData = [
+        { name: 'orders', partitionData: [{ index: 0, records: batchOf(['x'.repeat(50_000)], {}, Date.now()) }] },
+      ];
       const body = () => ({ acks: 1, timeoutMs: 10_000, topicData });
       const call = {
         name: 'produce',

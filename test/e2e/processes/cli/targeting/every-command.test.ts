@@ -3,12 +3,13 @@
  * table and their lines from their help. Each runs with every way to name a cluster, and with every pair of ways that disagree.
  */
 
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../../../../src/cli/commands.ts';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
 import { commandsOf } from '../../../../../src/local/compose/shell/shell.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { seedOf } from '../../../../support/seeds.ts';
+import { sharedSetup } from '../../../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
 import { SIDES, type Side, twoBrokers, type Variables } from '../../../../support/two-brokers.ts';
 
@@ -70,7 +71,7 @@ const WAYS: Record<string, Spelling[]> = {
 };
 const ON_THE_LINE = ['--bootstrap-server', '-X', '--profile', '--command-config'];
 
-beforeAll(async () => {
+sharedSetup(async () => {
   for (const side of SIDES) {
     files.set(`${side} java`, file(`bootstrap.servers: ${addressOf(side)}\nrequest.timeout.ms=30000\n`));
     files.set(`${side} kcat`, file(`metadata.broker.list=${addressOf(side)}\n`));

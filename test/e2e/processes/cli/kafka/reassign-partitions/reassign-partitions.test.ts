@@ -143,7 +143,7 @@ describe('at a terminal', () => {
       const producer = await Producer.create(properties);
       await producer.connectTopic('big');
       const value = Buffer.alloc(100_000);
-      for (let i = 0; i < 40; i++) producer.send('big', { partition: 0, timestampMs: 1, key: null, value });
+      for (let i = 0; i < 40; i++) producer.send('big', { partition: 0, timestampMs: Date.now(), key: null, value });
       await producer.close();
       const path = bench.file(
         'big.json',
