@@ -8,6 +8,7 @@ import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach, expect } from 'vitest';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
+import { killBackgroundProcesses } from '../support/processes.ts';
 import { recordTestFile } from './crashes.ts';
 import './kafkajs-timer.ts';
 import { useHome } from './sandbox.ts';
@@ -37,9 +38,10 @@ const home = join(tmpdir(), `home-${process.pid}-${threadId}`);
 useHome(home);
 afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
 
-// The next file runs in the same process, and must not inherit variables.
+// The next file runs in the same process, and must not inherit variables or processes.
 const variables = { ...process.env };
 afterAll(() => {
+  killBackgroundProcesses();
   for (const name of Object.keys(process.env)) if (!(name in variables)) delete process.env[name];
   Object.assign(process.env, variables);
 });

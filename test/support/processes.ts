@@ -83,10 +83,11 @@ export function ottla(tool: string, args: readonly string[], options: RunOptions
 
 /** All background processes that still run. */
 const running = new Set<ChildProcessWithoutNullStreams>();
-// A failed test or a stopped benchmark must not leave brokers running.
-process.on('exit', () => {
+
+/** A failed test or a stopped benchmark must not leave brokers running. */
+export function killBackgroundProcesses(): void {
   for (const child of running) child.kill('SIGKILL');
-});
+}
 
 /** Returns false when the process is no running broker. */
 async function requestBrokerStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
@@ -111,7 +112,7 @@ export class BackgroundProcess {
   constructor(command: string, args: readonly string[], options: RunOptions = {}) {
     this.#env = { ...process.env, ...options.env };
     this.child = spawn(command, args, { cwd: options.cwd ?? repository, env: this.#env });
-    running.add(this.child);
+    if (running.add(this.child).size === 1) process.on('exit', killBackgroundProcesses);
     this.child.stdout.on('data', (chunk: Buffer) => {
       this.stdout += chunk.toString();
     });
@@ -122,6 +123,7 @@ export class BackgroundProcess {
     this.child.on('close', (code, signal) => {
       this.exit = { code, signal };
       running.delete(this.child);
+      if (running.size === 0) process.off('exit', killBackgroundProcesses);
     });
   }
 
