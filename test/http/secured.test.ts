@@ -95,6 +95,9 @@ describe('a listener with TLS, logins and ACLs', () => {
   });
 
   test('metrics leave out the topics and groups that a user may not describe', async () => {
+    await ask('/_/topics', { method: 'POST', user: 'admin', json: { name: 'orders', partitionCount: 1 } });
+    await allow(admin, 'bob', 'DESCRIBE', 'CLUSTER', 'kafka-cluster');
+    await until('bob gets metrics', async () => (await statusOf('/metrics', { user: 'bob' })) === 200);
     await alterConsumerGroupOffsets(admin, 'a "b"', [{ topic: 'orders', partition: 0, offset: 1 }]);
     const metrics = async (user: string): Promise<string> => (await ask('/metrics', { user })).text;
     const ofGroup = 'kafka_consumergroup_current_offset{consumergroup="a \\"b\\"",topic="orders",partition="0"} 1';

@@ -11,6 +11,7 @@ import { loadTool } from '../../support/commands.ts';
 import { SecuredBroker, saslPlainSettings } from '../../support/secured-broker.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
+import { wordsOf } from '../../support/words.ts';
 
 let broker: SecuredBroker;
 sharedSetup(async () => {
@@ -39,7 +40,7 @@ async function run(
   settings: Record<string, string>,
   options: CapturedOptions & { listener?: string } = {},
 ) {
-  const [name, ...argv] = line.replace('@', `--bootstrap-server ${broker.address(options.listener)}`).split(' ');
+  const [name, ...argv] = wordsOf(line.replace('@', `--bootstrap-server ${broker.address(options.listener)}`));
   const env = { OTTLA_COMMAND_CONFIG: broker.settingsFile(settings) };
   const result = await runCaptured(await toolNamed(name), argv, { stdin: 'one\n', env, ...options });
   return { ...result, text: result.stdout + result.stderr };

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
-import { setVariableLine } from '../../../src/common/base/system/shell-word.ts';
+import { setVariableLine, shellWord } from '../../../src/common/base/system/shell-word.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { registerNode } from '../../../src/instances/running-nodes.ts';
 import { BrokerServer } from '../../../src/server/broker/broker-server.ts';
@@ -17,9 +17,10 @@ import { clientOf, settingsFile } from '../../support/secured-http.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
+import { wordsOf } from '../../support/words.ts';
 
 async function runLine(line: string, options: CapturedOptions) {
-  const [name = '', ...argv] = line.split(' ');
+  const [name = '', ...argv] = wordsOf(line);
   const module = await loadTool(name);
   if (module === undefined) throw new Error(`there is no tool ${name}`);
   const result = await runCaptured(module.tool, argv, { stdin: 'one\n', terminal: true, ...options });
@@ -137,7 +138,7 @@ describe('a broker with --user, --tls and --acls', () => {
       expect(text, command).toContain(setVariableLine('OTTLA_COMMAND_CONFIG', commandConfig));
     }
     const { stderr } = await run('weak', 'kafka-acls @ --list', { env });
-    expect(stderr).toContain(`--command-config ${commandConfig} --allow-principal`);
+    expect(stderr).toContain(`--command-config ${shellWord(commandConfig)} --allow-principal`);
   });
 
   test('the settings that are printed for a new token work', async () => {

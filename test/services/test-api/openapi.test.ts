@@ -5,6 +5,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Broker, startBroker } from '../../../src/index.ts';
+import { NO_RETENTION_CHECK } from '../../support/batches.ts';
 import { repository } from '../../support/processes.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
 import { call } from './harness.ts';
@@ -16,7 +17,7 @@ const ajvForAddresses = new Ajv2020({ coerceTypes: true });
 let broker: Broker;
 let operations: Fields[];
 sharedSetup(async () => {
-  broker = await startBroker({ page: true });
+  broker = await startBroker({ page: true, config: NO_RETENTION_CHECK });
   const { status, json } = await call(broker.url, 'GET /openapi.json');
   expect(status, json.message).toBe(200);
   operations = Object.entries<Fields>(json.paths).flatMap(([path, methods]) =>

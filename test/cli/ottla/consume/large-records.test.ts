@@ -90,7 +90,7 @@ test('the command keeps the schema of a decoded record, but not the login of a r
   const registry = ['--schema-registry', bench.broker.url.replace('//', '//anna:secret@')];
   const text = await shown('avro', '-e', ...schema, ...registry);
   expect(text).toContain('Cut: a value of 50 KB as JSON. This shows all of it, if you add your --schema-registry:');
-  expect(text).toMatch(/ --full --schema-file \S*text\.avsc\S?\n$/);
+  expect(text).toMatch(/ --full --schema-file \S.*text\.avsc\S?\n$/);
   expect(text).not.toContain('secret');
   expect(await shown('avro', '-e', '--full', ...schema)).toContain(`${END}"`);
 });

@@ -37,6 +37,7 @@ function bytesOf({ topic, order }: Facts): Buffer | null {
 }
 
 sharedSetup(async () => {
+  records.length = 0;
   const topics = ['plain', 'typed'];
   bench = await ToolFixture.start(
     topics.map((name) => ({ name, partitions: 2 })),

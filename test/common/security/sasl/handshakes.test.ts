@@ -15,10 +15,11 @@ import { sharedSetup } from '../../../support/shared-setup.ts';
 import { addUsers, CONVERSATIONS, converse, loginConfigs } from './handshakes.ts';
 import { Nodes } from './harness.ts';
 
-const nodes = new Nodes();
+let nodes: Nodes;
 let broker: Awaited<ReturnType<Nodes['start']>>;
 
 sharedSetup(async () => {
+  nodes = new Nodes();
   const listeners = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SIGNED://localhost:0';
   broker = await nodes.start({ ...loginConfigs(nodes.folder), listeners });
   await addUsers(broker);

@@ -9,6 +9,7 @@ import { AlterConfigOpType } from '../../../../src/client/admin/configs.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { type Broker, type Seed, startBroker } from '../../../../src/index.ts';
 import { alterConfigsAndWait } from '../../../../src/services/test-api/changes.ts';
+import { NO_RETENTION_CHECK } from '../../../support/batches.ts';
 import { joinAlone } from '../../../support/joined-group.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
@@ -21,7 +22,7 @@ let dataDir: string;
 let empty: string;
 sharedSetup(async () => {
   dataDir = createTempDir();
-  const config = { 'offsets.topic.num.partitions': 1 };
+  const config = { 'offsets.topic.num.partitions': 1, ...NO_RETENTION_CHECK };
   broker = await startBroker({ dataDir, config, schemaRegistry: true, allowControl: true });
   empty = await broker.remember();
   return async () => {

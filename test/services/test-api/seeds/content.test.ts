@@ -2,12 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { NO_RETENTION_CHECK } from '../../../support/batches.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { committed, seedFile, valuesOf, withAdmin } from './harness.ts';
 
 let broker: Broker;
 sharedSetup(async () => {
-  broker = await startBroker({ schemaRegistry: true });
+  broker = await startBroker({ schemaRegistry: true, config: NO_RETENTION_CHECK });
   return () => broker.close();
 });
 
