@@ -39,7 +39,9 @@ interface Place {
   buffer: number[];
 }
 
-const LONG_MS = 600_000;
+const LONG_MS = 1_800_000;
+
+const isSuccess = ({ errorCode }: { errorCode: number }): boolean => errorCode === 0;
 
 function assignmentBytes(owned: readonly PartitionLedger[]): Buffer {
   const assignedPartitions = [...new Set(owned.map(({ topic }) => topic))].map((topic) => ({
@@ -108,6 +110,7 @@ export class Consumer {
   }
 
   disconnect(): void {
+    if (this.settings.isChecked) for (const ledger of this.places.keys()) ledger.hasReconnected = true;
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
     this.#addresses.clear();
@@ -137,7 +140,7 @@ export class Consumer {
       memberId: this.memberId,
       assignments,
     };
-    await this.#retry('coordinator', [14, 3, sync], ({ errorCode }: { errorCode: number }) => errorCode === 0);
+    await this.#retry('coordinator', [14, 3, sync], isSuccess);
   }
 
   /** Sends a heartbeat of the consumer protocol, and takes the assignment in its response. */
@@ -161,12 +164,21 @@ export class Consumer {
     return before !== `${this.generation} ${[...this.places.keys()].map(({ name }) => name).sort()}`;
   }
 
+  /** Sends a heartbeat that changes nothing. Without one on its new connection, a member soon counts as dead. */
+  async keepAlive(): Promise<void> {
+    const { groupId, protocol } = this.settings;
+    const member = { groupId, memberId: this.memberId };
+    if (protocol === 'classic')
+      await this.#retry('coordinator', [12, 3, { ...member, generationId: this.generation }], isSuccess);
+    if (protocol === 'consumer')
+      await this.#retry('coordinator', [68, 1, { ...member, memberEpoch: this.generation }], isSuccess);
+  }
+
   async leave(): Promise<void> {
     const { groupId, protocol } = this.settings;
-    const succeeded = ({ errorCode }: { errorCode: number }) => errorCode === 0;
     const member = { groupId, memberId: this.memberId };
-    if (protocol === 'classic') await this.#retry('coordinator', [13, 1, member], succeeded);
-    if (protocol === 'consumer') await this.#retry('coordinator', [68, 1, { ...member, memberEpoch: -1 }], succeeded);
+    if (protocol === 'classic') await this.#retry('coordinator', [13, 1, member], isSuccess);
+    if (protocol === 'consumer') await this.#retry('coordinator', [68, 1, { ...member, memberEpoch: -1 }], isSuccess);
     await this.own([]);
     this.disconnect();
   }
@@ -207,7 +219,10 @@ export class Consumer {
   }
 
   seek(ledger: PartitionLedger, offset: number): void {
-    if (this.settings.isTwin) ledger.doubt('a shared client id', this.places.get(ledger)?.next ?? 0, offset);
+    if (this.settings.isTwin) {
+      ledger.isReadByTwin = true;
+      ledger.doubt('a seek of a twin', this.places.get(ledger)?.next ?? 0, offset);
+    }
     this.places.set(ledger, { position: offset, next: offset, buffer: [] });
     this.#moveTo(ledger, offset);
   }

@@ -7,30 +7,27 @@ import { startBroker } from '../../../../src/index.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../../support/seeds.ts';
+import { skipTime } from '../../../support/skip-time.ts';
+import { NEVER_MS } from '../../../support/wait.ts';
 import { PROFILES, type Stage } from './history.ts';
 import { CLASSES } from './ledger.ts';
 import { CONFIG, checkHistory } from './oracle.ts';
-
-/** These seeds have found bugs. Most have a twin: a program of another group with the same client id. */
-const REGRESSION_SEEDS = [
-  30, 46, 53, 167, 182, 191, 194, 236, 284, 398, 502, 560, 593, 611, 719, 857, 770135, 777007, 777010, 5000108, 5000123,
-  5000125, 5000137, 5000158, 5000170, 8000254, 8000384, 8000678, 9000012, 190726259, 305588988, 313755031, 418230002,
-  695706401, 937165416,
-];
+import { DEFAULT_SEED_COUNT, REGRESSION_SEEDS } from './pinned-seeds.ts';
 
 /** The last test always plays the seeds 0 to 2, one of each profile. */
 function chooseSeeds(): number[] {
-  const seeds = seedsOf(0, 24, 'OTTLA_ACCOUNT_SEEDS');
+  const seeds = seedsOf(0, DEFAULT_SEED_COUNT, 'OTTLA_ACCOUNT_SEEDS');
   if (hasFreshSeeds() || hasChosenSeeds('OTTLA_ACCOUNT_SEEDS')) return seeds;
   return [...(IS_FULL_RUN ? seeds.slice(PROFILES.length) : []), ...REGRESSION_SEEDS];
 }
 
-async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
-  const options = { page: true, config: CONFIG, dataDir: createTempDir() };
+async function play(seed: number, hooks: Pick<Stage, 'onAnswer' | 'beforeCheck'> = {}): Promise<void> {
+  const config = { ...CONFIG, 'broker.session.timeout.ms': NEVER_MS };
+  const options = { page: true, config, dataDir: createTempDir() };
   const stage = {
     kafka: await startBroker(options),
     isCluster: false,
-    ...(onAnswer && { onAnswer }),
+    ...hooks,
     async forget() {
       await stage.kafka.close();
       stage.kafka = await startBroker(options);
@@ -45,14 +42,22 @@ async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
 
 test.each(chooseSeeds())('history %i', (seed) => play(seed));
 
+test('a healthy consumer with assign() that reconnects twice gets no wrong answer', () => play(614200053));
+
+test.each([614200002, 614200062, 614200074])('history %i also passes with 11 s before each check', (seed) =>
+  play(seed, { beforeCheck: () => skipTime(11_000) }),
+);
+
 test.each(PROFILES)(
   'in a %s history, the oracle rejects an implementation that always answers unknown',
   async (profile) => {
     const rejections: boolean[] = [];
-    await play(PROFILES.indexOf(profile), (ledger, records) => {
-      const unknown = CLASSES.reduce((sum, name) => sum + records[name], 0);
-      const answer = { read: 0, waiting: 0, skipped: 0, deleted: 0, unknown };
-      if (unknown > records.unknown) rejections.push(ledger.objectionsTo(answer).length > 0);
+    await play(PROFILES.indexOf(profile), {
+      onAnswer(ledger, records) {
+        const unknown = CLASSES.reduce((sum, name) => sum + records[name], 0);
+        const answer = { read: 0, waiting: 0, skipped: 0, deleted: 0, unknown };
+        if (unknown > records.unknown) rejections.push(ledger.objectionsTo(answer).length > 0);
+      },
     });
     expect(rejections.filter(Boolean).length).toBeGreaterThan(rejections.length / 2);
     if (profile === 'healthy') expect(rejections).not.toContain(false);

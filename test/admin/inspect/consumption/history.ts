@@ -9,7 +9,8 @@ import { coordinatorOf, RawProducer } from '../../../support/raw-transactions.ts
 import { type RawRequest, sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 import { Consumer, type ConsumerSettings, leaderOf, metadataOf } from './consumer.ts';
-import { type Counts, PartitionLedger } from './ledger.ts';
+import { type Counts, type GroupTraits, PartitionLedger } from './ledger.ts';
+import { isPinned } from './pinned-seeds.ts';
 
 /** A `healthy` history has no trouble. A `plain` one has troubles, but no twin and no broker that forgets. A `wild` one has all. */
 export const PROFILES = ['healthy', 'plain', 'wild'] as const;
@@ -23,6 +24,8 @@ export interface Stage {
   readonly isCluster: boolean;
   /** Called with each answer of ottla that the oracle checks. */
   onAnswer?(ledger: PartitionLedger, records: Counts): void;
+  /** Called before each check of the oracle. */
+  beforeCheck?(): void;
 }
 
 const ALL_BYTES = 1 << 20;
@@ -34,6 +37,7 @@ export class History {
   readonly random: Random;
   readonly protocol: ConsumerSettings['protocol'];
   readonly reset: ConsumerSettings['reset'];
+  readonly traits: GroupTraits;
   /** The second topic is compacted, and may be created late. */
   readonly topics: readonly [string, string];
   readonly ledgers: PartitionLedger[] = [];
@@ -55,6 +59,7 @@ export class History {
     this.topics = [`orders${seed}`, `prices${seed}`];
     this.protocol = this.pick(['classic', 'classic', 'consumer', 'consumer', 'assign'] as const);
     this.reset = this.profile === 'healthy' ? 'earliest' : this.pick(['earliest', 'latest'] as const);
+    this.traits = { usesAssign: this.protocol === 'assign', isPinned: isPinned(seed) };
     this.note(`${this.profile}, ${this.protocol}, ${this.reset}`);
   }
 
@@ -87,7 +92,7 @@ export class History {
     const configs = name === this.topics[1] ? { 'cleanup.policy': 'compact,delete' } : {};
     await this.stage.kafka.createTopic({ name, partitions, configs });
     for (let partition = 0; partition < partitions; partition++)
-      this.ledgers.push(new PartitionLedger(name, partition));
+      this.ledgers.push(new PartitionLedger(name, partition, this.traits));
   }
 
   /** The value of each record is its offset. */

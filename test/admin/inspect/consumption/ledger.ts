@@ -1,4 +1,5 @@
 /** The oracle's model: the records of each partition, and which of them a group's application received. It uses no code of the product. */
+import { type Doubt, mayBeUnknown } from './unknown-causes.ts';
 
 export const CLASSES = ['read', 'waiting', 'skipped', 'deleted', 'unknown'] as const;
 export type RecordClass = (typeof CLASSES)[number];
@@ -11,17 +12,16 @@ type Slot = 'record' | 'filler' | 'compacted';
 type Answer = RecordClass | 'omitted';
 const ANSWERS: readonly Answer[] = [...CLASSES, 'omitted'];
 
-/** The causes for which the manual allows `unknown`. */
-type Cause =
-  | 'a new coordinator'
-  | 'a shared client id'
-  | 'fetched records without a commit'
-  | 'lost connections without an own commit'
-  | 'a commit for the fetches of another client';
+export interface GroupTraits {
+  readonly usesAssign: boolean;
+  /** True for a history of `pinned-seeds.ts`. */
+  readonly isPinned: boolean;
+}
 
 export class PartitionLedger {
   readonly topic: string;
   readonly partition: number;
+  readonly group: GroupTraits;
   readonly slots: Slot[] = [];
   logStart = 0;
   committed: number | undefined;
@@ -40,8 +40,8 @@ export class PartitionLedger {
   readonly passed = new Set<number>();
   /** The offsets that a consumer of another application with the group's client id has fetched. */
   readonly fetchedByTwins = new Set<number>();
-  /** The offsets that each cause covers. */
-  readonly doubts = new Map<Cause, Set<number>>();
+  /** The offsets that each event affects. */
+  readonly doubts = new Map<Doubt, Set<number>>();
   /** True from a change of the coordinator until the first commit: the group's consumer may have begun anywhere. */
   isStartForgotten = false;
 
@@ -55,14 +55,19 @@ export class PartitionLedger {
   hasNamesakes = false;
   /** True when the group uses `assign()` beside a twin. Until the first commit here, either of them may have started in this partition. */
   hasTwin = false;
+  /** True once a twin has consumed this partition. */
+  isReadByTwin = false;
+  /** True once a consumer of the group has lost its connections while it had this partition. */
+  hasReconnected = false;
   /** True when the last commit came from a producer. */
   isCommittedInTransaction = false;
   #firstCommitLogStart: number | undefined;
-  readonly #jumpedByPredecessors = new Set<number>();
+  readonly jumpedByPredecessors = new Set<number>();
 
-  constructor(topic: string, partition: number) {
+  constructor(topic: string, partition: number, group: GroupTraits = { usesAssign: false, isPinned: false }) {
     this.topic = topic;
     this.partition = partition;
+    this.group = group;
   }
 
   get name(): string {
@@ -88,17 +93,25 @@ export class PartitionLedger {
     this.committed = offset;
   }
 
-  /** Lets a cause cover the offsets from `from` up to `to`, or only those of them that are in `among`. */
-  doubt(cause: Cause, from: number, to: number, among?: ReadonlySet<number>): void {
-    const offsets = this.doubts.get(cause) ?? new Set();
+  /** Notes that an event affects the offsets from `from` up to `to`, or only those of them that are in `among`. */
+  doubt(event: Doubt, from: number, to: number, among?: ReadonlySet<number>): void {
+    const offsets = this.doubts.get(event) ?? new Set();
     for (let offset = from; offset < to; offset++) if (among?.has(offset) ?? true) offsets.add(offset);
-    this.doubts.set(cause, offsets);
+    this.doubts.set(event, offsets);
+  }
+
+  hasDoubt(event: Doubt, offset: number): boolean {
+    return this.doubts.get(event)?.has(offset) === true;
+  }
+
+  isForgotten(offset: number): boolean {
+    return this.isStartForgotten || this.hasDoubt('a new coordinator', offset);
   }
 
   /** Notes that a consumer with `assign()` gives up the partition at a position, and stays connected. */
   handOver(position: number): void {
     for (let offset = this.committed ?? 0; offset < position; offset++)
-      if (this.passed.has(offset) && !this.fetched.has(offset)) this.#jumpedByPredecessors.add(offset);
+      if (this.passed.has(offset) && !this.fetched.has(offset)) this.jumpedByPredecessors.add(offset);
   }
 
   /** The offset after everything that the group has committed, passed or fetched. */
@@ -136,30 +149,14 @@ export class PartitionLedger {
     return this.fetched.has(offset) ? ['read', 'skipped'] : ['skipped'];
   }
 
-  #mayBeUnknown(offset: number): boolean {
-    const isGone = offset < this.logStart;
-    const isCommitted = offset < (this.committed ?? 0);
-    if (this.slots[offset] === 'filler' && !isGone) return false;
-    // A record after a committed offset waits, whoever has fetched it.
-    if (this.committed !== undefined && !isCommitted && !isGone && !this.passed.has(offset)) return false;
-    if (this.isStartForgotten || (isGone && this.fetchedFillers.has(offset))) return true;
-    if (this.fetchedByTwins.has(offset) && !(isCommitted && this.processed.has(offset))) return true;
-    if (this.hasNamesakes && !isCommitted && (isGone || offset < this.furthest)) return true;
-    if (this.hasTwin && this.committed === undefined && offset < (this.consumer?.start ?? 0)) return true;
-    // One connection has jumped over it and another has fetched it. A commit with their client id fits both.
-    if (this.#jumpedByPredecessors.has(offset) && this.fetched.has(offset)) return true;
-    return [...this.doubts.values()].some((offsets) => offsets.has(offset));
-  }
-
   /** The accepted answers for each offset: the truth, or `unknown` where a cause covers it. */
   #answers(): Answer[][] {
     return this.slots.map((_, offset) => {
-      const isForgotten = this.isStartForgotten || this.doubts.get('a new coordinator')?.has(offset) === true;
       return [
         ...this.#truthOf(offset),
-        ...(this.#mayBeUnknown(offset) ? (['unknown'] as const) : []),
+        ...(mayBeUnknown(this, offset) ? (['unknown'] as const) : []),
         // A broker without its history does not know of records that are gone.
-        ...(isForgotten && offset < this.logStart ? (['omitted'] as const) : []),
+        ...(this.isForgotten(offset) && offset < this.logStart ? (['omitted'] as const) : []),
       ];
     });
   }

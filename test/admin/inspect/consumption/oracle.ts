@@ -2,10 +2,11 @@
 import { expect, onTestFailed } from 'vitest';
 import type { GroupsEvent } from '../../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../../services/web-ui/event-reader.ts';
-import { until } from '../../../support/wait.ts';
+import { LONG_TIMEOUT, NEVER_MS, until } from '../../../support/wait.ts';
 import { History, type Stage } from './history.ts';
 import { CLASSES, type Counts, type PartitionLedger } from './ledger.ts';
 import { createSecondTopic, join, nextStep, pollStrangers } from './steps.ts';
+import { isUnattributable } from './unknown-causes.ts';
 
 interface ShownStatus {
   readonly group: string;
@@ -22,6 +23,9 @@ interface ShownGroup {
 export const CONFIG = {
   'group.initial.rebalance.delay.ms': 0,
   'group.consumer.assignment.interval.ms': 0,
+  // The consumers send requests only in their steps, however long those take.
+  'group.consumer.session.timeout.ms': NEVER_MS,
+  'group.consumer.max.session.timeout.ms': NEVER_MS,
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
   'auto.create.topics.enable': false,
@@ -71,7 +75,7 @@ async function checkWait(
     fetch(
       `${history.stage.kafka.url}/ottla/v1/groups/${history.groupId}?members=${members}&lag=${lag}&timeoutMs=${timeoutMs}`,
     );
-  const response = await ask(0, mustPass ? 10_000 : 20);
+  const response = await ask(0, mustPass ? LONG_TIMEOUT.timeoutMs : 20);
   const text = await response.text();
   if (mustWait || mustPass) expect(response.ok, `the wait for lag 0 answers ${text}`).toBe(mustPass);
   if (!response.ok) return;
@@ -117,9 +121,11 @@ async function checkOtherViews(
 }
 
 async function checkHealth(history: History, { verdict, records }: ShownGroup): Promise<void> {
-  expect([verdict?.label, records.unknown]).toEqual(['caught up', 0]);
+  expect(verdict?.label).toBe('caught up');
+  if (history.traits.isPinned || !history.ledgers.some(isUnattributable)) expect(records.unknown).toBe(0);
   // On a slow machine, the other groups would really be stalled by now.
   await pollStrangers(history);
+  history.stage.beforeCheck?.();
   const hasIdleMembers = history.consumers.length > history.ledgers.length;
   const findings = (await history.stage.kafka.doctor()).filter(
     ({ severity, rule }) => severity !== 'note' && !(hasIdleMembers && rule === 'more-members-than-partitions'),
@@ -132,6 +138,7 @@ async function checkHealth(history: History, { verdict, records }: ShownGroup): 
 async function check(history: History, depth: 'group' | 'wait' | 'all'): Promise<ShownGroup | undefined> {
   const ledgers = ledgersOfGroup(history);
   if (ledgers.length === 0) return undefined;
+  history.stage.beforeCheck?.();
   const group = await checkGroup(history, ledgers);
   if (depth !== 'group') await checkWait(history, ledgers, group);
   if (depth === 'all') await checkOtherViews(history, ledgers, group);

@@ -66,7 +66,7 @@ const addPartition: Step = async (it) => {
   it.note('add a partition');
   await sendUntilSuccess(it.bootstrap, [37, 3, { topics: [{ name, count, assignments: null }], timeoutMs: 60_000 }]);
   await it.stage.kafka.createTopic({ name, partitions: count });
-  await takeUp(it, new PartitionLedger(name, count - 1));
+  await takeUp(it, new PartitionLedger(name, count - 1, it.traits));
 };
 
 /** The members hear of a new partition only after it may have got records. */
@@ -108,10 +108,11 @@ const reconnect = ofConsumer(async (it, consumer) => {
   if (unknown.length > 0 && it.profile === 'healthy') await consumer.commit();
   else
     for (const ledger of unknown)
-      ledger.doubt('lost connections without an own commit', ledger.committed ?? 0, ledger.furthest);
+      ledger.doubt('a reconnect without an own commit', ledger.committed ?? 0, ledger.furthest);
   consumer.disconnect();
   for (const ledger of [...consumer.places.keys()]) await consumer.fetch(ledger, 1);
   await consumer.commit();
+  await consumer.keepAlive();
 });
 
 /** A consumer of another group or of none. A twin has the client id of the group's consumers. */
