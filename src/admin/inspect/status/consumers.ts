@@ -33,6 +33,18 @@ export function sessionsByMemberId(sessions: readonly MemberSession[] = []): Map
   return new Map(sessions.map((session) => [session.memberId, session]));
 }
 
+/** A static member that leaves with epoch -2 stays in its group until its session expires (KIP-848). */
+export function hasLeftTemporarily({ end }: MemberSession): boolean {
+  return end?.kind === 'left' && end.text.startsWith('left temporarily');
+}
+
+/** True for a member that has left or was replaced. The members are read before the history, so it may still be listed. */
+export function hasDeparted(session: MemberSession | undefined): boolean {
+  return (
+    session !== undefined && session.end !== null && session.end.kind !== 'expired' && !hasLeftTemporarily(session)
+  );
+}
+
 /** False for the fetches of an older application, which may have the same client id as the member. */
 export function isOpenedBy(session: MemberSession | undefined, { firstMs }: FetchHistoryView): boolean {
   return firstMs >= (session?.connectedMs ?? 0) - CONNECT_TOLERANCE_MS;

@@ -1,6 +1,6 @@
 /** Finds consumer runs, each from an application's start to its exit, in a group's membership history. */
 import type { MemberSession } from '../../../server/broker/operations.ts';
-import { fetchHistoriesOf, isSameClient, sessionsByMemberId } from './consumers.ts';
+import { fetchHistoriesOf, hasDeparted, hasLeftTemporarily, isSameClient, sessionsByMemberId } from './consumers.ts';
 import type { GroupEvidence, MemberEvidence } from './types.ts';
 
 /** This many consecutive exits are a crash loop. Fewer may be manual restarts. */
@@ -37,8 +37,9 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
   const sessions = sessionsByMemberId(history?.sessions);
   return members.flatMap((member) => {
     const session = sessions.get(member.memberId);
-    const sinceMs = session?.closedMs ?? session?.end?.timeMs;
-    if (session === undefined || sinceMs === undefined) return [];
+    if (session === undefined || hasDeparted(session)) return [];
+    const sinceMs = session.closedMs ?? (hasLeftTemporarily(session) ? session.end?.timeMs : undefined);
+    if (sinceMs === undefined) return [];
     const candidates = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
     // A new connection with its client id counts as a reconnect, unless a new member with that client id has joined.
     const mayHaveReconnected = (): boolean =>

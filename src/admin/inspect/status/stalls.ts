@@ -9,7 +9,7 @@ import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { FetchHistoryView } from '../../../server/broker/operations.ts';
 import { type CommandPrefix, formatList } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
-import { type Consumer, openFetchHistories } from './consumers.ts';
+import { type Consumer, hasDeparted, openFetchHistories } from './consumers.ts';
 import { autoCommittedInFlight, fetchesOnDemand, isLikelyPaused, isReplaying, isRetryingRecord } from './libraries.ts';
 import * as messages from './messages.ts';
 import { hasLag, type LaggingPartition, lastCommitMs, maxOf, oldestLagArrival, sumOf } from './offset-history.ts';
@@ -211,6 +211,9 @@ export function stallStatus(
   evidence: GroupEvidence,
   prefix: CommandPrefix,
 ): Assessment | undefined {
+  // A library also leaves for an application that hangs, but then it stays connected.
+  if (hasDeparted(consumer.session) && lagging.every((it) => openFetchHistories(consumer, it).length === 0))
+    return undefined;
   const { groupType, assignor, history } = evidence;
   const minGapMs =
     groupType === 'streams' || assignor === 'stream'
