@@ -195,6 +195,7 @@ export class KafkaClient {
     let lastError: unknown;
     for (let tries = 0; ; ) {
       const connection = await this.assignNode(call.node, deadline(), call.name, lastError, wait);
+      wait.recordProgress(clock.nowMs());
       try {
         return await call.attempt(connection, this.#attemptTimeoutMs(deadline()));
       } catch (error) {
@@ -272,7 +273,7 @@ export class KafkaClient {
         this.assignNode(choice, deadlineMs, callName, lastError, newWait),
       );
     const { clock } = this.environment;
-    const limitMs = Math.max(deadlineMs, wait.sinceMs + this.config.throttledTimeoutMs);
+    const limitMs = Math.max(deadlineMs, wait.startMs + this.config.throttledTimeoutMs);
     const throttleAdjustedDeadline = this.network.throttle.deadline(deadlineMs - clock.nowMs());
     const deadline = (): number => Math.min(throttleAdjustedDeadline(), limitMs);
     for (;;) {

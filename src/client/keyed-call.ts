@@ -63,8 +63,8 @@ class KeyedCallDriver<K, V> {
   readonly #brokerIds = new Map<string, number>();
   /** The last retriable error of a key. */
   readonly #lastErrors = new Map<string, unknown>();
-  /** The last error response for a key, and the last failure of its connection. */
-  readonly #failures = new Map<string, OperationWait>();
+  /** The progress of a key, its last error response, and the last failure of its connection. */
+  readonly #waits = new Map<string, OperationWait>();
   /** The broker that each key was given to last. */
   readonly #lastBrokerIds = new Map<string, number>();
   readonly #startMs: number;
@@ -96,14 +96,20 @@ class KeyedCallDriver<K, V> {
   }
 
   #waitOf(id: string, key: K): OperationWait {
-    const { brokerError, connectionError } = this.#failures.get(id) ?? {};
+    const { brokerError, connectionError, sinceMs = this.#startMs } = this.#waits.get(id) ?? {};
     const subject = { ...this.#call.subjectOf(key), node: this.#lastBrokerIds.get(id) };
-    return new OperationWait(subject, this.#startMs).recordError(brokerError).recordError(connectionError);
+    const wait = new OperationWait(subject, this.#startMs);
+    wait.recordProgress(sinceMs);
+    return wait.recordError(brokerError).recordError(connectionError);
   }
 
   readonly #recordError = (id: string, error: KafkaError): void => {
-    getOrInsert(this.#failures, id, () => new OperationWait({}, this.#startMs)).recordError(error);
+    this.#storedWait(id).recordError(error);
   };
+
+  #storedWait(id: string): OperationWait {
+    return getOrInsert(this.#waits, id, () => new OperationWait({}, this.#startMs));
+  }
 
   async finish(): Promise<void> {
     for (;;) {
@@ -160,8 +166,13 @@ class KeyedCallDriver<K, V> {
 
   async #sendToBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
     const { name, api, attempt } = this.#call;
-    for (const id of keys.keys()) this.#lastBrokerIds.set(id, brokerId);
-    const untilMs = Math.min(this.#deadline(), this.#client.environment.clock.nowMs() + BROKER_CONNECT_TIMEOUT_MS);
+    const nowMs = this.#client.environment.clock.nowMs();
+    for (const id of keys.keys()) {
+      // A key that a response has omitted is sent again without an error.
+      if (this.#lastBrokerIds.get(id) !== brokerId) this.#storedWait(id).recordProgress(nowMs);
+      this.#lastBrokerIds.set(id, brokerId);
+    }
+    const untilMs = Math.min(this.#deadline(), nowMs + BROKER_CONNECT_TIMEOUT_MS);
     const connection = await this.#assignOrFail(brokerId, `${name}(api=${api})`, keys, untilMs);
     if (connection === undefined) return;
     try {

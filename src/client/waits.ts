@@ -32,20 +32,37 @@ export interface WaitSubject {
 /** The state of an operation that is waiting for the cluster, or that waited until it failed. */
 export class OperationWait {
   readonly subject: WaitSubject;
-  /** The wall-clock time at which the operation began, or last made progress. */
-  readonly sinceMs: number;
+  /** The wall-clock time at which the operation began. */
+  readonly startMs: number;
   /** The last error response from a broker. */
   brokerError: KafkaError | undefined;
   /** The last connection failure, unless a broker has responded since. */
   connectionError: KafkaError | undefined;
+  #sinceMs: number;
+  #hasFailed = false;
 
-  constructor(subject: WaitSubject, sinceMs: number) {
+  constructor(subject: WaitSubject, startMs: number) {
     this.subject = subject;
-    this.sinceMs = sinceMs;
+    this.startMs = startMs;
+    this.#sinceMs = startMs;
+  }
+
+  /** The wall-clock time at which the operation began, or last made progress. */
+  get sinceMs(): number {
+    return this.#sinceMs;
+  }
+
+  /**
+   * Notes that a step such as a lookup is complete, so that its time is not blamed on the broker that must respond next.
+   * The steps of a retry are no progress.
+   */
+  recordProgress(nowMs: number): void {
+    if (!this.#hasFailed) this.#sinceMs = nowMs;
   }
 
   recordError(error: unknown): this {
     if (!(error instanceof KafkaError)) return this;
+    this.#hasFailed = true;
     const inner = FAILED_WAITS.get(error)?.wait;
     for (const failure of inner === undefined ? [error] : [inner.brokerError, inner.connectionError])
       this.#record(failure);

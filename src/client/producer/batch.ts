@@ -56,6 +56,8 @@ export class BuilderPool {
 export class ProducerBatch {
   readonly queue: PartitionQueue;
   readonly createdAtMs: number;
+  /** 0 until the batch is sent. */
+  firstSentAtMs = 0;
   readonly builder: BatchBuilder;
   /** Position among the batches of its partition. The halves of a batch lie between its position and the next one. */
   readonly order: number;
@@ -229,7 +231,9 @@ export class PartitionQueue {
   /** Describes what a batch is waiting for, to explain delays and timeouts. */
   waitOf(batch: ProducerBatch): OperationWait {
     const { topic, partition, failures } = this;
-    const sinceMs = Math.max(batch.createdAtMs, this.deliveredAtMs);
+    // Until it was sent, the batch waited for a leader or a producer id, and not for a response.
+    const sentAtMs = failures === undefined ? batch.firstSentAtMs : 0;
+    const sinceMs = Math.max(batch.createdAtMs, sentAtMs, this.deliveredAtMs);
     return new OperationWait({ topic, partition, isWrite: true }, sinceMs)
       .recordError(failures?.brokerError)
       .recordError(failures?.connectionError);

@@ -196,6 +196,7 @@ export class ProducerSender {
       if (size > 0 && size + head.sizeBytes > this.#config.maxRequestSize) continue;
       queue.closed.shift();
       queue.inFlight.push(head);
+      head.firstSentAtMs ||= nowMs;
       size += head.sizeBytes;
       batches.push(head);
     }

@@ -12,7 +12,7 @@ export function lookUpTopic(
   maxBlockMs: number,
 ): Promise<number> {
   return client.waits.track({ topic }, async (wait) => {
-    const deadlineMs = wait.sinceMs + maxBlockMs;
+    const deadlineMs = wait.startMs + maxBlockMs;
     for (let tries = 0; ; tries++) {
       try {
         await sender.fetchMetadata([topic], deadlineMs);

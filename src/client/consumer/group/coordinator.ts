@@ -36,6 +36,8 @@ export class Coordinator {
   readonly key: string;
   readonly #keyType: number;
   readonly #client: KafkaClient;
+  /** The pending operations, which all depend on the lookup. */
+  readonly #waits = new Set<OperationWait>();
   #node: Node | undefined;
   #finding: Promise<Node> | undefined;
 
@@ -96,7 +98,10 @@ export class Coordinator {
   }
 
   #trackWait<T>(work: (wait: OperationWait) => Promise<T>): Promise<T> {
-    return this.#client.waits.track(coordinatorWaitSubject(this.#keyType, this.key), work);
+    return this.#client.waits.track(coordinatorWaitSubject(this.#keyType, this.key), (wait) => {
+      this.#waits.add(wait);
+      return work(wait).finally(() => this.#waits.delete(wait));
+    });
   }
 
   async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: OperationWait): Promise<void> {
@@ -151,6 +156,7 @@ export class Coordinator {
     for (let tries = 0; ; tries++) {
       try {
         this.#node = await this.#requestCoordinator(Math.min(remainingMs(), this.#client.config.defaultApiTimeoutMs));
+        for (const pending of this.#waits) pending.recordProgress(this.#client.environment.clock.nowMs());
         return this.#node;
       } catch (error) {
         if (!isRetriable(error)) throw error;
