@@ -1,6 +1,6 @@
 import type { ClientEnvironment } from '../client/index.ts';
-import { pollUntil, withTimeout } from '../common/base/async/deadline.ts';
-import type { Clock } from '../common/base/clock.ts';
+import { withTimeout } from '../common/base/async/deadline.ts';
+import { type Clock, sleep } from '../common/base/clock.ts';
 import { SCHEMAS_TOPIC } from '../common/base/internal-topics.ts';
 import { parseObject } from '../common/base/json-object.ts';
 import { KafkaError } from '../common/base/kafka-error.ts';
@@ -133,16 +133,26 @@ export class SchemaRegistry {
       const { state, nextOffset: offset } = this.#topic;
       return { offset, body: undefined, ...compactionSafeBatch(state, recordsToRestore(state, snapshot)) };
     };
-    if ((await this.#retryWrite(() => this.#commit(prepare))) === undefined)
+    if ((await this.#retryWrite((onAppend) => this.#commit(prepare, onAppend))) === undefined)
       throw new KafkaError('REQUEST_TIMED_OUT', 'the topic _schemas does not accept records');
   }
 
-  /** Retries a write, refreshing the leader, until it has a result; undefined on timeout. */
-  #retryWrite<T extends object>(write: () => Promise<T | undefined>): Promise<T | undefined> {
-    return pollUntil({ clock: this.#clock, timeoutMs: WRITE_TIMEOUT_MS, pauseMs: RETRY_MS }, async (_, retries) => {
-      if (retries > 0) await this.#topic.refreshLeader();
-      return write();
-    });
+  /**
+   * Retries a write, refreshing the leader, until it has a result; undefined on timeout. The timeout starts again at
+   * the first append, because checking a large schema can take all of it.
+   */
+  async #retryWrite<T extends object>(write: (onAppend: () => void) => Promise<T | undefined>): Promise<T | undefined> {
+    const clock = this.#clock;
+    const startMs = clock.monotonicMs();
+    let firstAppendMs: number | undefined;
+    for (;;) {
+      const result = await write(() => {
+        firstAppendMs ??= clock.monotonicMs();
+      });
+      if (result !== undefined || clock.monotonicMs() - (firstAppendMs ?? startMs) >= WRITE_TIMEOUT_MS) return result;
+      await sleep(clock, RETRY_MS);
+      await this.#topic.refreshLeaderForRetry();
+    }
   }
 
   #toRegistryError(error: unknown, { method, path }: RegistryRequest): errors.RegistryError {
@@ -227,11 +237,14 @@ export class SchemaRegistry {
     const match = pinned === undefined ? originalMatch : findRoute(request);
     const memoCache = new Map<string, unknown>();
     let isLocal = true;
-    const finalResponse = await this.#retryWrite(async () => {
+    const finalResponse = await this.#retryWrite(async (onAppend) => {
       const { leaderId } = this.#topic;
       isLocal = forwardRequest === undefined || leaderId === nodeId;
       const response = isLocal
-        ? await this.#commit(() => this.#prepareWrite(route, () => this.#createCall(request, match, memoCache)))
+        ? await this.#commit(
+            () => this.#prepareWrite(route, () => this.#createCall(request, match, memoCache)),
+            onAppend,
+          )
         : await this.#forwardToLeader(leaderId, request);
       if (response === undefined && request.isForwarded) throw errors.unknownLeader();
       return response;
@@ -263,13 +276,14 @@ export class SchemaRegistry {
    * in first, prepares it again with the cached results. Returns undefined when the request must be retried: the topic
    * has another leader, or records that cannot be read yet.
    */
-  async #commit(prepare: () => Promise<ConditionalWrite>): Promise<RegistryResponse | undefined> {
+  async #commit(prepare: () => Promise<ConditionalWrite>, onAppend: () => void): Promise<RegistryResponse | undefined> {
     const writesBefore = this.#writeCount;
     const first = await prepare();
     if (first.records.length === 0) return respond(first.body);
     return this.#enqueue(async () => {
       const { offset, records, warnings, body } = this.#writeCount === writesBefore ? first : await prepare();
       if (records.length === 0) return respond(body);
+      onAppend();
       try {
         if ((await this.#topic.append(records, offset)) === 'rejected') return undefined;
       } finally {

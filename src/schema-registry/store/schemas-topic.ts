@@ -37,7 +37,7 @@ export interface SchemasTopicOptions {
   readonly metadata?: MetadataResponse | undefined;
 }
 
-/** `rejected`: the log end offset was not the expected one, or the partition had no leader. */
+/** `rejected`: the log end offset was not the expected one, or the partition had no reachable leader. */
 export type AppendOutcome = 'written' | 'rejected';
 
 /** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
@@ -272,6 +272,15 @@ export class SchemasTopic {
     await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs);
   }
 
+  /** Ignores a lost connection, because the next retry asks again. */
+  async refreshLeaderForRetry(): Promise<void> {
+    try {
+      await this.refreshLeader();
+    } catch (error) {
+      if (this.#isClosed || !isStaleMetadata(error) || !isRetriable(error)) throw error;
+    }
+  }
+
   /**
    * The controller chooses the replicas. The other settings are explicit, because the controller may be Apache Kafka's.
    */
@@ -300,10 +309,13 @@ export class SchemasTopic {
     const codec = batch.sizeBytes > MAX_UNCOMPRESSED_BYTES ? 'gzip' : 'none';
     const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
     if (this.leaderId === undefined) return 'rejected';
+    let connection: Connection | undefined;
     try {
-      await produce(await this.#connectTo(this.leaderId, client), bytes, client.config.requestTimeoutMs);
+      connection = await this.#connectTo(this.leaderId, client);
+      await produce(connection, bytes, client.config.requestTimeoutMs);
       return 'written';
     } catch (error) {
+      if (connection === undefined && isRetriable(error)) return 'rejected';
       if (isStaleMetadata(error) || (error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE'))
         return 'rejected';
       throw error;
@@ -320,7 +332,7 @@ export class SchemasTopic {
     let lastError: unknown;
     const polling = client.pollOptions(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
     const done = await pollUntil(polling, async (_, tries) => {
-      if (tries > 0) await this.refreshLeader();
+      if (tries > 0) await this.refreshLeaderForRetry();
       if (tries > 0 && !(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
       try {
         if (this.leaderId === undefined) throw namedError('LEADER_NOT_AVAILABLE');
