@@ -5,19 +5,25 @@
 import { expect, test } from 'vitest';
 import { lenienciesOf } from '../../../../../../src/common/configs/leniencies.ts';
 import { metadataRequest, metadataResponse } from '../../../../../../src/common/protocol/messages/03-metadata.ts';
+import type { OffsetFetchResponse } from '../../../../../../src/common/protocol/messages/09-offset-fetch.ts';
+import type { describeGroupsResponse } from '../../../../../../src/common/protocol/messages/15-describe-groups.ts';
 import {
   describeConfigsRequest,
   describeConfigsResponse,
 } from '../../../../../../src/common/protocol/messages/32-describe-configs.ts';
+import type { Decoded } from '../../../../../../src/common/protocol/schema.ts';
 import type { BrokerServer } from '../../../../../../src/server/broker/broker-server.ts';
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../../../../src/server/metadata/metadata-image.ts';
 import { clusters, settle, type TestNode } from '../../../../../server/broker/cluster-harness.ts';
+import { joinAlone } from '../../../../../support/joined-group.ts';
 import { coordinatorOf } from '../../../../../support/raw-transactions.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../../../../support/side-by-side.ts';
 import { until } from '../../../../../support/wait.ts';
 
 const { plan, connect } = clusters();
 const TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state', '_schemas'];
 const SMALL = {
+  'group.initial.rebalance.delay.ms': '0',
   'offsets.topic.num.partitions': '3',
   'transaction.state.log.num.partitions': '2',
   'share.coordinator.state.topic.num.partitions': '1',
@@ -62,6 +68,29 @@ async function described(node: BrokerServer): Promise<string[]> {
   });
 }
 
+/** The group `g` gets a committed offset and a member. */
+async function createGroup(coordinator: BrokerServer): Promise<void> {
+  const address = coordinator.bootstrapServers;
+  await sendUntilSuccess(address, [3, 12, { topics: [{ name: 'orders' }], allowAutoTopicCreation: true }]);
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 42 }] }];
+  await sendUntilSuccess(address, [8, 8, { groupId: 'g', topics }]);
+  await joinAlone(await connect(coordinator), { groupId: 'g', protocolType: 'connect', groupInstanceId: 'worker' });
+}
+
+/** The group `g` at the coordinator that a node names. */
+async function groupAt(node: BrokerServer) {
+  const address = await coordinatorOf(node.bootstrapServers, 'g', 0);
+  const { groups } = (await sendRawRequest(address, [15, 5, { groups: ['g'] }])) as Decoded<
+    typeof describeGroupsResponse
+  >;
+  const { topics } = (await sendRawRequest(address, [9, 7, { groupId: 'g', topics: null }])) as OffsetFetchResponse;
+  return {
+    state: groups[0]?.groupState,
+    members: groups[0]?.members.map(({ groupInstanceId }) => groupInstanceId),
+    offset: topics[0]?.partitions[0]?.committedOffset,
+  };
+}
+
 const THREE = ['3/3', '3/3 min 2', '3/3 min 2', '3/3'];
 
 test.each([
@@ -79,9 +108,14 @@ test.each([
     expect(await described(nodes[0])).toEqual(['3@5', '2@5']);
     const portOf = async (node: BrokerServer) => (await coordinatorOf(node.bootstrapServers, 'g', 0)).split(':').at(-1);
     const port = await portOf(nodes[0]);
+    const coordinator = nodes.find((node) => String(node.port()) === port) ?? expect.unreachable();
+    await createGroup(coordinator);
     const other = nodes.find((node) => String(node.port()) !== port) ?? expect.unreachable();
-    await nodes.find((node) => String(node.port()) === port)?.close();
+    await coordinator.close();
     await until('another broker is the coordinator', async () => (await portOf(other)) !== port);
+    await expect
+      .poll(() => groupAt(other), { timeout: 60_000, interval: 5 })
+      .toEqual({ state: 'Stable', members: ['worker'], offset: 42 });
   },
 );
 
