@@ -384,3 +384,16 @@ describe('settings', () => {
     await expect(create(settings)).rejects.toThrow(message);
   });
 });
+
+test('batches that wait for the producer id share one InitProducerId request', async () => {
+  const { cluster, taken } = await produceCluster();
+  const { producer } = await producerOf(cluster);
+  await producer.connectTopic('t');
+  const flushes = ['a', 'b', 'c'].map((value) => {
+    producer.send('t', record(value));
+    return producer.flush();
+  });
+  await Promise.all(flushes);
+  expect(cluster.broker(1).bodies(initProducerIdRequest)).toHaveLength(1);
+  expect(taken.flatMap(({ values }) => values)).toEqual(['a', 'b', 'c']);
+});

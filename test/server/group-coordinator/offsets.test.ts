@@ -329,3 +329,14 @@ test('the highest offset of a rewound group is known after a load', () => {
   commit(after, 4);
   expect(committed.mock.calls.map(([, , , slot]) => slot?.peakOffset)).toEqual([9]);
 });
+
+test('a failed OffsetFetch has its error in each partition in version 1, and no partitions from version 2 on', () => {
+  const harness = new GroupHarness();
+  const request = { groupId: 'group', topics: [{ name: 'orders', partitionIndexes: [0] }] };
+  const errorCode = ErrorCode.NOT_COORDINATOR;
+  expect([1, 2, 7].map((version) => harness.fetchOffsets(version, request).now())).toMatchObject([
+    { topics: [{ partitions: [{ errorCode }] }] },
+    { errorCode, topics: [] },
+    { errorCode, topics: [] },
+  ]);
+});

@@ -50,6 +50,7 @@ class FakeGroup {
   heartbeatError = 0;
   heartbeatCount = 0;
   committed: Record<number, number> = {};
+  onCommit: (() => void) | undefined;
   readonly values = ['a', 'b', 'c'];
 
   static async start(): Promise<FakeGroup> {
@@ -109,6 +110,7 @@ class FakeGroup {
         partitions: partitions.map(({ partitionIndex, committedOffset }) => {
           this.events.push(`commit ${partitionIndex}@${committedOffset} in ${body.generationIdOrMemberEpoch}`);
           this.committed[partitionIndex] = committedOffset;
+          this.onCommit?.();
           return { partitionIndex };
         }),
       })),
@@ -189,6 +191,17 @@ describe('a member of a classic group', () => {
       'revoked 0,1',
       'leave test-1',
     ]);
+  });
+
+  test('is not assigned while it commits for a revocation', async () => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer();
+    await read(consumer, 2);
+    const states = [consumer.isAssigned];
+    group.onCommit = () => states.push(consumer.isAssigned);
+    group.heartbeatError = ErrorCode.REBALANCE_IN_PROGRESS;
+    await untilTrue(() => group.generationId === 2 && consumer.isAssigned);
+    expect(states.slice(0, 2)).toEqual([true, false]);
   });
 
   test('commits before it joins again, and continues with its new partitions', async () => {
