@@ -129,6 +129,10 @@ class TrackedGroup {
     return member;
   }
 
+  hasSession(memberId: string): boolean {
+    return this.activeMembers.has(memberId) || this.endedSessions.some((it) => it.memberId === memberId);
+  }
+
   end(memberId: string, end: SessionEnd): void {
     const member = this.activeMembers.get(memberId);
     if (member === undefined) return;
@@ -179,6 +183,9 @@ export class GroupHistories {
       group.rebalanceSequences = [...group.rebalanceSequences.slice(1 - MAX_HISTORY_ENTRIES), sequence];
     }
     if (memberId === null) return;
+    // A member that joined under an earlier coordinator may fetch and leave before its next heartbeat.
+    if (kind === 'left' && !group.hasSession(memberId))
+      group.startSession(memberId, event.clientId ?? '', null, timeMs);
     if (kind === 'left' || kind === 'expired') group.end(memberId, { timeMs, sequence, kind, text });
     else if (kind === 'joined') {
       group.end(replacedId ?? memberId, { timeMs, sequence, kind: 'replaced', text: 'is replaced by a new process' });

@@ -5,7 +5,12 @@
  * consumer.
  */
 import { isOffsetTool, TEST_API_CLIENT_ID } from '../../../common/base/client-ids.ts';
-import type { BrokerDiagnostics, CommitSeries, OffsetSample } from '../../../server/broker/operations.ts';
+import type {
+  BrokerDiagnostics,
+  CommitSeries,
+  MemberSession,
+  OffsetSample,
+} from '../../../server/broker/operations.ts';
 import type { LogOffsets } from '../topics.ts';
 import {
   areConcurrent,
@@ -28,6 +33,8 @@ export interface PartitionHistory {
   readonly series: readonly CommitSeries[];
   /** The group's current consumer. Without one and without a commit, its last member. */
   readonly consumer: Pick<ConsumerSession, 'memberId' | 'clientId' | 'connectedMs' | 'lastMs'> | undefined;
+  /** The members that joined under an earlier coordinator. No chain names them, because their assignments are not recorded. */
+  readonly restoredMembers: readonly Pick<MemberSession, 'clientId' | 'end'>[];
   /** The time at which a member first got partitions of the topic. */
   readonly firstAssignedMs: number | undefined;
   /** The fetch history of every replica is complete after this time, and from this offset on. */
@@ -87,13 +94,17 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
 }
 
 /** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
-function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
+function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
+  const { groupId, chains, series, restoredMembers } = history;
   const committers = series.filter(({ memberId, firstMs }) => memberId === '' && firstMs <= lastMs);
   const clientIds = new Set(committers.flatMap(({ clientId }) => (isOffsetTool(clientId) ? [] : clientId)));
-  const standalone = chains.filter(
-    ({ first, members }) => members.length === 0 && clientIds.has(first.clientId) && first.firstMs <= lastMs,
+  const mayBeOwn = ({ clientId, firstMs }: FetchChain['first']): boolean =>
+    clientIds.has(clientId) ||
+    restoredMembers.some((it) => it.clientId === clientId && firstMs <= (it.end?.timeMs ?? firstMs));
+  const unjoined = chains.filter(
+    ({ first, members }) => members.length === 0 && first.firstMs <= lastMs && mayBeOwn(first),
   );
-  return union(sentToMembers(groupId, lastMs, chains), fetchedOffsetsOf(standalone));
+  return union(sentToMembers(groupId, lastMs, chains), fetchedOffsetsOf(unjoined));
 }
 
 /** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */

@@ -87,6 +87,7 @@ export class PartitionHistories {
     const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
     const sessions = new Map(group.sessions.map((session) => [session.memberId, session]));
     const standalone = members.length === 0 ? standaloneConsumer(group, this.#diagnostics) : undefined;
+    const restoredMembers = group.sessions.filter(({ joinedMs }) => joinedMs === null);
     return (entry) => {
       const replicas = this.#replicas.get(nameOfPartition(entry)) ?? [];
       const topic = this.#topics.get(entry.topic);
@@ -109,6 +110,7 @@ export class PartitionHistories {
         groupId,
         series,
         consumer,
+        restoredMembers,
         chains: getOrInsert(this.#chains, nameOfPartition(entry), () =>
           fetchChainsOf(
             replicas.flatMap(({ all }) => all),
