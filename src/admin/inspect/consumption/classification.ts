@@ -100,7 +100,7 @@ function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }):
   const clientIds = new Set(committers.flatMap(({ clientId }) => (isOffsetTool(clientId) ? [] : clientId)));
   const mayBeOwn = ({ clientId, firstMs }: FetchChain['first']): boolean =>
     clientIds.has(clientId) ||
-    restoredMembers.some((it) => it.clientId === clientId && firstMs <= (it.end?.timeMs ?? firstMs));
+    restoredMembers.some((it) => it.clientId === clientId && it.end !== null && firstMs <= it.end.timeMs);
   const unjoined = chains.filter(
     ({ first, members }) => members.length === 0 && first.firstMs <= lastMs && mayBeOwn(first),
   );

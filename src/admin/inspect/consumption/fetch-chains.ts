@@ -157,8 +157,11 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
   const starts = candidates.filter(begins);
   const continued = withReconnects(starts, candidates);
+  // A member that joined under an earlier coordinator is in the middle of its session, so its commits may cover fetches from any offset.
+  const isRestoredCommitter = memberId !== '' && !wasSeenJoining && Number.isFinite(lastMs);
   const matching = candidates.filter(
     (chain) =>
+      (isRestoredCommitter && !chain.first.isFromEnd) ||
       continued.includes(chain) ||
       reconnected.has(chain.first) ||
       (joined.includes(chain) && matchesOnlyGroup(chain, groupId)) ||

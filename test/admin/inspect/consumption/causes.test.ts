@@ -55,7 +55,13 @@ function ledgerFor(
     members.map(({ delivery }) => delivery),
     members.map(({ owner }) => owner),
   );
-  const complete = { completeSinceMs: 0, completeFromOffset: 0, deletions: [], firstAssignedMs: 1000, restoredMembers: [] };
+  const complete = {
+    completeSinceMs: 0,
+    completeFromOffset: 0,
+    deletions: [],
+    firstAssignedMs: 1000,
+    restoredMembers: [],
+  };
   const history = { groupId, chains, consumer: undefined, ...complete, ...changes, series };
   return classifyOffsets(series.at(-1)?.highestOffset ?? null, { startOffset, endOffset }, 0, history);
 }
@@ -162,7 +168,13 @@ function ledgerOfLiveMember(
     ),
     connectedMs === 0 ? [] : [{ ...consumer, groupId: 'g', assignedMs: connectedMs }],
   );
-  const complete = { completeSinceMs: 0, completeFromOffset: 0, deletions: [], firstAssignedMs: 1000, restoredMembers: [] };
+  const complete = {
+    completeSinceMs: 0,
+    completeFromOffset: 0,
+    deletions: [],
+    firstAssignedMs: 1000,
+    restoredMembers: [],
+  };
   const history = { groupId: 'g', chains, consumer, series: [], ...complete, ...changes };
   return classifyOffsets(committed, { startOffset: 0, endOffset: 9 }, 0, history);
 }
