@@ -44,7 +44,10 @@ test.each(chooseSeeds())('history %i', (seed) => play(seed));
 
 test('a healthy consumer with assign() that reconnects twice gets no wrong answer', () => play(614200053));
 
-test.each([614200002, 614200062, 614200074])('history %i also passes with 11 s before each check', (seed) =>
+/** In these healthy histories, a member reconnects after the last rebalance. */
+const LATE_RECONNECT_SEEDS = [614200002, 614200062, 614200074];
+
+test.each(LATE_RECONNECT_SEEDS)('history %i also passes with 11 s before each check', (seed) =>
   play(seed, { beforeCheck: () => skipTime(11_000) }),
 );
 
