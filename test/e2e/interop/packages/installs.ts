@@ -1,18 +1,7 @@
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, cpSync, existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { cached } from '../../../support/cached.ts';
-import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import {
   createTempDir,
   isInstalled,
@@ -91,42 +80,21 @@ async function throwawayKey(passphrase: string, publicFile: string): Promise<str
 /** The folder that `npm run release` has written, with `key.gpg` beside it. All test files share one run. */
 export async function release(): Promise<string> {
   const folder = await cached('ottla-release', await sourceFiles(), async (destination) => {
-    const hasJava = ['mvn', 'gpg'].every(isInstalled);
+    const hasJava = ['javac', 'mvn'].every(isInstalled);
     const RELEASE_GPG_PASSPHRASE = 'twö words';
-    const RELEASE_GPG_KEY = hasJava ? await throwawayKey(RELEASE_GPG_PASSPHRASE, join(destination, 'key.gpg')) : '';
+    const RELEASE_GPG_KEY =
+      hasJava && isInstalled('gpg') ? await throwawayKey(RELEASE_GPG_PASSPHRASE, join(destination, 'key.gpg')) : '';
     const words = ['npm', 'run', '--prefix', repository, 'release', '--', 'files', ...(hasJava ? [] : ['--no-java'])];
     await succeed(words, { cwd: destination, env: { ...OWNER, RELEASE_GPG_KEY, RELEASE_GPG_PASSPHRASE } });
   });
   return join(folder, 'files');
 }
 
-const MANIFEST: { version: string; bundleDependencies: string[] } = JSON.parse(
-  readFileSync(join(repository, 'package.json'), 'utf8'),
-);
-export const VERSION = MANIFEST.version;
+export const VERSION: string = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')).version;
 
-/** Runs `npm pack` in a copy of the sources, because it rewrites dist/ and package.json. */
-async function pack(destination: string): Promise<void> {
-  const copy = createTempDir();
-  try {
-    await copySources(copy);
-    mkdirSync(join(copy, 'node_modules'));
-    for (const name of readdirSync(join(repository, 'node_modules')).filter((entry) => !entry.startsWith('.'))) {
-      const [from, to] = [join(repository, 'node_modules', name), join(copy, 'node_modules', name)];
-      // npm does not pack what is behind a link.
-      if (MANIFEST.bundleDependencies.includes(name)) cpSync(from, to, { recursive: true, dereference: true });
-      else symlinkSync(from, to, 'junction');
-    }
-    await succeed(['npm', 'pack', '--ignore-scripts=false', '--pack-destination', destination], { cwd: copy });
-  } finally {
-    removeTempDir(copy);
-  }
-}
-
-/** The path of the tarball. Only the full run takes that of the release, which also builds nine wheels and the jars. */
+/** The path of the release's tarball. */
 export async function tarball(): Promise<string> {
-  const folder = IS_FULL_RUN ? await release() : await cached('ottla-tarball', await sourceFiles(), pack);
-  return join(folder, `ottla-${VERSION}.tgz`);
+  return join(await release(), `ottla-${VERSION}.tgz`);
 }
 
 const PROGRAMS = {

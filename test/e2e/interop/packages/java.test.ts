@@ -1,5 +1,5 @@
 /**
- * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
+ * Goal: a Java project adds the release's jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
  * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. One sample has
  * Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
  * The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
@@ -32,6 +32,7 @@ import {
 } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { until } from '../../../support/wait.ts';
+import { release, VERSION } from './installs.ts';
 
 const WAIT_MS = 600_000;
 const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
@@ -102,13 +103,20 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   }
 
   beforeAll(async () => {
-    const built = await succeed(
-      process.execPath,
-      ['scripts/build-java.mjs', '--install', ...(IS_FULL_RUN ? ['--node', PLATFORM] : [])],
-      packageRegistryEnv(),
-    );
-    jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
-    nodeJar = /\/.*ottla-node-.*\.jar/.exec(built)?.[0] ?? '';
+    if (IS_FULL_RUN) {
+      // A release has no artifact with Node. This also installs a jar, which that of the release then replaces.
+      const built = await succeed(
+        process.execPath,
+        ['scripts/build-java.mjs', '--install', '--node', PLATFORM],
+        packageRegistryEnv(),
+      );
+      nodeJar = /\/.*ottla-node-.*\.jar/.exec(built)?.[0] ?? '';
+    }
+    const released = join(await release(), `ottla-${VERSION}`);
+    jar = `${released}.jar`;
+    // The pom of the working directory pins the plugin.
+    const install = ['-q', '-B', 'install:install-file', `-Dfile=${jar}`, `-DpomFile=${released}.pom`];
+    await succeed('mvn', install, {}, join(repository, 'bindings/java'));
     const sources = ['Main', 'SmallHeap'].map((name) => join(samples, `junit/src/test/java/example/${name}.java`));
     await succeed('javac', [...FAST_JVM.map((flag) => `-J${flag}`), '-cp', jar, '-d', classes, ...sources]);
     mkdirSync(withoutNode);

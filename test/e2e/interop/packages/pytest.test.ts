@@ -1,10 +1,11 @@
-/** Goal: the wheel works in a new environment without Node: the examples of its page pass, and in the full run its own tests. */
+/** Goal: the release's wheel works in a new environment without Node: the examples of its page pass, and in the full run its own tests. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { createTempDir, isMissing, removeTempDir, repository } from '../../../support/processes.ts';
-import { installWheel, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
+import { release } from './installs.ts';
+import { installByName, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
 
 const LIMIT_MS = 600_000;
 const SCENARIOS = join(repository, 'test/services/test-api/scenarios.json');
@@ -15,7 +16,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
 
   beforeAll(async () => {
     folder = createTempDir();
-    inEnvironment = await installWheel(folder);
+    inEnvironment = await installByName(folder, await release());
     // In the repository, Python would find the sources beside the tests.
     cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
     cpSync(SCENARIOS, join(folder, 'tests/scenarios.json'));

@@ -19,7 +19,7 @@ async function outputOf(program: string, ...args: string[]): Promise<string> {
   return stdout.trim();
 }
 
-/** Builds and installs the wheel with the native packages of this machine. */
+/** Builds and installs the wheel with the native packages of this machine. The benchmark needs no whole release. */
 export async function installWheel(folder: string): Promise<RunInEnvironment> {
   const platform = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
   await outputOf(process.execPath, join(repository, 'scripts/build-python.mjs'), folder, '--platform', platform);
