@@ -1,5 +1,5 @@
 /** Runs the programs of releases against a build. */
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { transform } from 'esbuild';
 import { freePort, repository, run } from '../../support/processes.ts';
@@ -24,19 +24,32 @@ export function runCommands(version: string, build: Build): Promise<Surface> {
   });
 }
 
-/**
- * Checks the types of a release's `library*.ts` against the declarations of a build, then runs `library.ts` with that build.
- * Returns its output. Throws Error when either fails.
- */
-export function runLibraryProgram(version: string, build: Build): Promise<string> {
-  return onMachine(build, async (machine) => {
-    const { cwd, env } = machine;
-    mkdirSync(join(cwd, 'node_modules'));
-    symlinkSync(build.root, join(cwd, 'node_modules/ottla'), 'junction');
-    for (const name of ['@types', 'kafkajs', 'vitest'])
-      symlinkSync(join(repository, 'node_modules', name), join(cwd, 'node_modules', name), 'junction');
-    const sources = readdirSync(releaseFolder(version)).filter((name) => name.startsWith('library'));
-    for (const name of sources) copyFileSync(join(releaseFolder(version), name), join(cwd, name));
+/** Makes the machine's working directory a project that has its build and the packages of the library programs. */
+function createProject(machine: Machine): void {
+  const modules = join(machine.cwd, 'node_modules');
+  mkdirSync(modules);
+  symlinkSync(machine.build.root, join(modules, 'ottla'), 'junction');
+  for (const name of ['@types', 'kafkajs', 'vitest'])
+    symlinkSync(join(repository, 'node_modules', name), join(modules, name), 'junction');
+  machine.write('package.json', '{ "type": "module" }');
+}
+
+function copyLibrarySources(version: string, directory: string): void {
+  for (const name of readdirSync(releaseFolder(version)))
+    if (name.startsWith('library')) cpSync(join(releaseFolder(version), name), join(directory, name));
+}
+
+async function runNode({ build, cwd, env }: Machine, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(process.execPath, args, { cwd, env, timeoutMs: 240_000 });
+  if (code !== 0) throw new Error(`${args[0]} fails with ${build.name}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+/** Checks the `library*.ts` of releases against the declarations of a build. Returns the output of tsc; throws Error when it fails. */
+export function checkLibraryTypes(versions: readonly string[], build: Build): Promise<string> {
+  return onMachine(build, (machine) => {
+    createProject(machine);
+    for (const version of versions) copyLibrarySources(version, join(machine.cwd, version));
     const compilerOptions = {
       strict: true,
       noEmit: true,
@@ -46,16 +59,18 @@ export function runLibraryProgram(version: string, build: Build): Promise<string
       lib: ['ES2023', 'ESNext.Disposable'],
       types: ['node'],
     };
-    machine.write('package.json', '{ "type": "module" }');
-    machine.write('tsconfig.json', JSON.stringify({ compilerOptions, files: sources }));
-    const node = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await run(process.execPath, args, { cwd, env, timeoutMs: 240_000 });
-      if (code !== 0) throw new Error(`the program of ${version} fails with ${build.name}: ${stdout}${stderr}`);
-      return stdout;
-    };
-    await node(join(repository, 'node_modules/typescript/bin/tsc'), '-p', '.');
-    const source = readFileSync(join(cwd, 'library.ts'), 'utf8');
+    machine.write('tsconfig.json', JSON.stringify({ compilerOptions, include: ['*/library*.ts'] }));
+    return runNode(machine, join(repository, 'node_modules/typescript/bin/tsc'), '-p', '.');
+  });
+}
+
+/** Runs a release's `library.ts` with a build. Returns its output; throws Error when it fails. */
+export function runLibraryProgram(version: string, build: Build): Promise<string> {
+  return onMachine(build, async (machine) => {
+    createProject(machine);
+    copyLibrarySources(version, machine.cwd);
+    const source = readFileSync(join(machine.cwd, 'library.ts'), 'utf8');
     machine.write('library.js', (await transform(source, { loader: 'ts', target: 'node20' })).code);
-    return node('library.js', String(await freePort()));
+    return runNode(machine, 'library.js', String(await freePort()));
   });
 }

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../../support/processes.ts';
 import { type Build, buildRelease, RELEASES, releaseFolder } from '../../releases/builds.ts';
-import { runCommands, runLibraryProgram, surfaceOf } from '../../releases/programs.ts';
+import { checkLibraryTypes, runCommands, runLibraryProgram, surfaceOf } from '../../releases/programs.ts';
 import { Surface } from '../../releases/surface.ts';
 import { installToday } from '../../releases/today.ts';
 
@@ -28,6 +28,10 @@ beforeAll(async () => {
   today = await installToday(folder);
 }, 1_200_000);
 afterAll(() => removeFolder(folder));
+
+test("the library programs of all releases type-check with today's package", SLOW, async () => {
+  expect(await checkLibraryTypes(RELEASES, today)).toBe('');
+});
 
 describe.each(RELEASES)('%s', (version) => {
   const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(version), 'surface.txt'), 'utf8'));
@@ -54,6 +58,8 @@ describe.each(RELEASES)('%s', (version) => {
   });
 
   test.concurrent('runs its library program', SLOW, async () => {
-    expect(await runLibraryProgram(version, await buildRelease(version))).toBe('done\n');
+    const build = await buildRelease(version);
+    expect(await checkLibraryTypes([version], build)).toBe('');
+    expect(await runLibraryProgram(version, build)).toBe('done\n');
   });
 });
