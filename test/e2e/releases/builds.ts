@@ -2,6 +2,7 @@
 import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../../support/cached.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   packageRegistryEnv as forRegistry,
   removeTempDir as removeFolder,
@@ -22,6 +23,11 @@ const COMMITS = new Map(
  */
 export const RELEASES: readonly string[] = [...COMMITS.keys()];
 
+export const PREVIOUS_RELEASE = RELEASES.at(-1) ?? '';
+
+/** The releases that this run builds and runs. The archives and recordings stand in for the others. */
+export const LIVE_RELEASES = IS_FULL_RUN ? RELEASES : [PREVIOUS_RELEASE];
+
 /** An installed package of ottla. */
 export interface Build {
   /** The version of a release, or `today`. */
@@ -30,13 +36,25 @@ export interface Build {
   readonly root: string;
 }
 
+/** Today's version as the test run has built it, without an installation. */
+export const CHECKOUT: Build = { name: 'today', root: repository };
+
 /** The releases whose programs a build must run: itself and the earlier ones. */
 export function releasesUpTo({ name }: Pick<Build, 'name'>): readonly string[] {
   return RELEASES.includes(name) ? RELEASES.slice(0, RELEASES.indexOf(name) + 1) : RELEASES;
 }
 
+export function liveReleasesSince(first: string): string[] {
+  return LIVE_RELEASES.filter((name) => releasesUpTo({ name }).includes(first));
+}
+
 export function releaseFolder(version: string): string {
   return join(repository, 'test/e2e/releases', version);
+}
+
+/** All runs of a build share its compiled code. A release has its own cache, because one holds the commands of only two versions. */
+export function cacheHomeOf({ name }: Build): string {
+  return join(repository, 'node_modules/.cache', name === 'today' ? '' : `ottla-code-${name}`);
 }
 
 const INSTALL_TIMEOUT_MS = 600_000;

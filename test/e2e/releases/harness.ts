@@ -1,15 +1,16 @@
 /** A user's machine for the programs of releases: a home folder of its own, and one build of ottla at a time. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   BackgroundProcess,
   type ProcessResult as Finished,
   removeTempDir as removeFolder,
-  repository,
   run,
   createTempDir as temporaryFolder,
 } from '../../support/processes.ts';
-import { type Build, releasesUpTo } from './builds.ts';
+import { type Build, cacheHomeOf, releasesUpTo } from './builds.ts';
+import { needsProcess, runInProcess, type Server, serveInProcess } from './in-process.ts';
 import { fieldsOf, Surface } from './surface.ts';
 
 export interface LineOptions {
@@ -23,9 +24,6 @@ export interface LineOptions {
 
 const DETACHES = /^ottla (?:start|restart|serve.* (?:-d|--detach))\b| -daemon /;
 
-/** All machines share a build's compiled code. Builds do not share a cache, because it holds the commands of only two versions. */
-const cacheHomeOf = ({ name }: Build): string => join(repository, `node_modules/.cache/ottla-code-${name}`);
-
 export class Machine {
   #build: Build;
   readonly folder = temporaryFolder();
@@ -36,7 +34,9 @@ export class Machine {
   readonly values: Record<string, string | number> = {};
   /** The JSON fields and routes that were seen so far. */
   readonly seen = new Surface();
-  readonly #background: BackgroundProcess[] = [];
+  /** Lets `serve` run today's broker in this process. No other machine may be in use meanwhile. */
+  servesInProcess = false;
+  readonly #background: Server[] = [];
   /** The builds that have started a broker in the background. */
   readonly #detachedBy = new Set<Build>();
 
@@ -84,16 +84,27 @@ export class Machine {
   }
 
   /** Splits a command line at blanks; single quotes keep a word together. */
-  #argumentsOf(line: string): string[] {
+  #wordsOf(line: string): string[] {
     const words = line.replace('$AT', '--bootstrap-server $BROKER').match(/'[^']*'|\S+/g) ?? [];
-    const [command = '', ...rest] = words.map((word) => this.expand(word.replace(/^'(.*)'$/s, '$1')));
+    return words.map((word) => this.expand(word.replace(/^'(.*)'$/s, '$1')));
+  }
+
+  #argumentsOf(line: string): string[] {
+    const [command = '', ...rest] = this.#wordsOf(line);
     return [join(this.build.root, 'bin', command), ...rest];
+  }
+
+  /** In the full run, every command is a process of the installed build. */
+  get #mayRunInProcess(): boolean {
+    return this.build.name === 'today' && !IS_FULL_RUN;
   }
 
   /** Runs a command line of the installed build, whatever its exit code is. */
   attempt(line: string, { input = '', cwd = this.cwd, env }: LineOptions = {}): Promise<Finished> {
     if (DETACHES.test(line)) this.#detachedBy.add(this.build);
-    return run(process.execPath, this.#argumentsOf(line), { cwd, env: { ...this.env, ...env }, input });
+    const [words, options] = [this.#wordsOf(line), { cwd, env: { ...this.env, ...env }, input }];
+    if (this.#mayRunInProcess && !needsProcess(words, options.env)) return runInProcess(words, options);
+    return run(process.execPath, this.#argumentsOf(line), options);
   }
 
   /** Runs a command line and returns its stdout. Throws Error for an unexpected exit code. */
@@ -130,10 +141,17 @@ export class Machine {
     return started;
   }
 
+  #startBroker(line: string): Server {
+    if (!this.servesInProcess || !this.#mayRunInProcess) return this.start(line);
+    const broker = serveInProcess(this.#wordsOf(line), { cwd: this.cwd, env: this.env });
+    this.#background.push(broker);
+    return broker;
+  }
+
   /** Starts a broker on a free port and makes it `$BROKER`. Its data folder becomes `$DATA`. */
-  async serve(options = ''): Promise<BackgroundProcess> {
+  async serve(options = ''): Promise<Server> {
     const line = `ottla serve --output json ${/listeners=|--port /.test(options) ? '' : '--port 0'} ${options}`;
-    const broker = this.start(line);
+    const broker = this.#startBroker(line);
     const ready = JSON.parse((await broker.untilPrinted(/^\{.*\}$/m))[0]);
     if ('error' in ready) throw new Error(`${this.build.name}: ${line} failed: ${ready.error}`);
     this.seen.add('json ottla serve --output json', fieldsOf(ready));

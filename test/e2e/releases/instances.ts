@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Check } from './data.ts';
 import type { Machine } from './harness.ts';
 
 /** Every instance gets this broker config, each kind in its own way. Only its stored options can bring it back. */
@@ -11,6 +10,9 @@ const PROPERTY = `${CONFIG.name}=${CONFIG.value}`;
 /** A busy machine must not cost a broker its session. */
 const LONG_SESSION = 'broker.session.timeout.ms=20000';
 const CLUSTER_UP = `ottla cluster up -d --override ${PROPERTY} --override ${LONG_SESSION}`;
+
+/** Runs after the upgrade. */
+export type Check = () => Promise<void>;
 
 export interface InstanceKind {
   readonly title: string;
@@ -38,7 +40,7 @@ async function addReader(machine: Machine, name: string): Promise<Check> {
   machine.write(`${name}.pem`, readFileSync(join(commandConfig, '../ottla-ca.pem'), 'utf8'));
   writeLines(machine, `${name}.conf`, [
     'security.protocol=SASL_SSL',
-    `ssl.ca.location=${name}.pem`,
+    `ssl.ca.location=${join(machine.cwd, name)}.pem`,
     'sasl.mechanism=SCRAM-SHA-512',
     'sasl.username=bob',
     'sasl.password=secret2',

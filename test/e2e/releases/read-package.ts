@@ -47,7 +47,6 @@ export async function readPackage(build: Build): Promise<Surface> {
     const work = async (): Promise<void> => {
       for (let next = queue.pop(); next !== undefined; next = queue.pop()) await addFlags(surface, machine, next);
     };
-    machine.env['NODE_OPTIONS'] = `--require ${JSON.stringify(join(repository, 'test/e2e/releases/list-options.cjs'))}`;
     await Promise.all([work(), work()]);
     // With an action, `ottla topics` is kafka-topics.
     surface.add('flags ottla topics', flagsInHelp((await machine.attempt('ottla topics --list --help')).stderr));
@@ -135,9 +134,14 @@ function addTypes(surface: Surface, entry: string, path: string): void {
 /** kafka-e2e-latency takes `--help` alone for a positional argument. */
 const HELP_OPTIONS: Readonly<Record<string, string>> = { 'kafka-e2e-latency': '--bootstrap-server --help' };
 
+const LIST_OPTIONS = {
+  NODE_OPTIONS: `--require ${JSON.stringify(join(repository, 'test/e2e/releases/list-options.cjs'))}`,
+};
+
 /** Adds the flags of a command and of its subcommands. Kafka's tools show all of theirs in their help. */
 async function addFlags(surface: Surface, machine: Machine, command: string, isSubcommand = false): Promise<void> {
-  const { stdout, stderr } = await machine.attempt(`${command} ${HELP_OPTIONS[command] ?? '--help'}`);
+  const env = command.startsWith('ottla ') ? LIST_OPTIONS : {};
+  const { stdout, stderr } = await machine.attempt(`${command} ${HELP_OPTIONS[command] ?? '--help'}`, { env });
   const [help = '', listed = '[]'] = `${stdout}${stderr}`.split('\nOPTIONS ');
   const ofCommander: [string, string[]][] = JSON.parse(listed);
   for (const [verb, flags] of ofCommander) surface.add(`flags ${command}${verb}`, flags);

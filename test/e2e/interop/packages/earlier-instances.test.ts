@@ -11,10 +11,9 @@ import {
   removeTempDir as removeFolder,
   createTempDir as temporaryFolder,
 } from '../../../support/processes.ts';
-import { type Build, buildRelease, RELEASES, releasesUpTo } from '../../releases/builds.ts';
-import type { Check } from '../../releases/data.ts';
+import { type Build, buildRelease, liveReleasesSince, releasesUpTo } from '../../releases/builds.ts';
 import { Machine, onMachine } from '../../releases/harness.ts';
-import { CONFIG, INSTANCE_KINDS, type InstanceKind } from '../../releases/instances.ts';
+import { type Check, CONFIG, INSTANCE_KINDS, type InstanceKind } from '../../releases/instances.ts';
 import { installToday } from '../../releases/today.ts';
 
 const SLOW_MS = 1_200_000;
@@ -69,9 +68,7 @@ async function create(machine: Machine, kind: InstanceKind) {
   return { names, target, statuses, checkOrders, checkOptions };
 }
 
-const VERSIONS = RELEASES.slice(IS_FULL_RUN ? RELEASES.indexOf('0.6.0') : -1);
-
-describe.each(VERSIONS)('instances of %s', { timeout: SLOW_MS }, (version) => {
+describe.each(liveReleasesSince('0.6.0'))('instances of %s', { timeout: SLOW_MS }, (version) => {
   const isAtLeast = (other: string): boolean => releasesUpTo({ name: version }).includes(other);
   const kinds = INSTANCE_KINDS.filter(({ since = '0.6.0' }) => isAtLeast(since));
   let release: Build;

@@ -108,6 +108,7 @@ async function clients(machine: Machine): Promise<void> {
     clientId: 'shop',
     brokers: [machine.expand('$BROKER')],
     logLevel: logLevel.NOTHING,
+    connectionTimeout: 60_000,
   }).admin();
   await admin.connect();
   try {
