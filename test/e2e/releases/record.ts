@@ -1,10 +1,12 @@
 /**
- * Records the surface and the outputs of releases from their own builds:
- * `node scripts/run-ts.mjs test/e2e/releases/record.ts [--scenario NAME]... VERSION...`
+ * Records the surface, the outputs and the data archive of releases from their own builds, or with an option only that part:
+ * `node scripts/run-ts.mjs test/e2e/releases/record.ts [--archive | --scenario NAME...] VERSION...`
  */
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { repository } from '../../support/processes.ts';
 import { buildRelease, RELEASES, releaseFolder } from './builds.ts';
 import { nameOf, playScenario, scenariosOf } from './outputs/recorder.ts';
 import {
@@ -21,13 +23,21 @@ function write(path: string, text: string): void {
   console.log(`recorded ${path}`);
 }
 
+/** The kinds of data use `expect`, which works only inside vitest. */
+function recordArchive(version: string): void {
+  const args = ['run', '--config', 'test/e2e/releases/archives/vitest.config.ts', '-t', `archive of ${version} `];
+  execFileSync(process.execPath, ['node_modules/vitest/vitest.mjs', ...args], { cwd: repository, stdio: 'inherit' });
+}
+
 const { positionals: versions, values } = parseArgs({
   allowPositionals: true,
-  options: { scenario: { type: 'string', multiple: true } },
+  options: { archive: { type: 'boolean' }, scenario: { type: 'string', multiple: true } },
 });
 if (versions.length === 0 || !versions.every((version) => RELEASES.includes(version)))
   throw new Error(`name some of the releases in CHANGELOG.md: ${RELEASES.join(', ')}`);
 for (const version of versions) {
+  if (values.scenario === undefined) recordArchive(version);
+  if (values.archive) continue;
   const build = await buildRelease(version);
   if (values.scenario === undefined) write(join(releaseFolder(version), 'surface.txt'), String(await surfaceOf(build)));
   if (!RECORDED_RELEASES.includes(version)) continue;
