@@ -30,7 +30,10 @@ export async function createBystander({ model, machine }: Run): Promise<void> {
   writeFiles(bystander);
   const [serve = []] = BYSTANDER.complete(bystander)['serve OPTIONS'] ?? [];
   const command = [...serve, ...TOPICS.flatMap((topic) => ['--topic', topic])];
-  expectSuccess(await machine.run([command], { cwd: bystander.project, env: variablesOf(bystander) }));
+  // The broker inherits only the variables of its command.
+  const { PATH, XDG_CACHE_HOME, NODE_OPTIONS } = process.env;
+  const env = { PATH, XDG_CACHE_HOME, NODE_OPTIONS, ...variablesOf(bystander) };
+  expectSuccess(await machine.call(command.slice(1), { cwd: bystander.project, env }));
   model.instances.set(BYSTANDER, bystander);
   model.start(bystander);
 }

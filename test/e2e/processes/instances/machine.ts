@@ -6,7 +6,7 @@ import type { Random } from '../../../../src/common/base/random.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { createTempDir, type ProcessResult, removeTempDir, repository, run } from '../../../support/processes.ts';
 import { tempDirEnv } from '../../../support/system.ts';
-import { buildRelease } from '../../releases/builds.ts';
+import { buildRelease, CHECKOUT, cacheHomeOf } from '../../releases/builds.ts';
 import type { Command } from './setups.ts';
 
 interface PsRow {
@@ -77,17 +77,24 @@ export class Machine {
 
   /** Runs commands as processes, as if joined by `&&`. */
   async run(commands: readonly Command[], { cwd = this.root, env, release }: Shell = {}): Promise<ProcessResult> {
-    const root = release === undefined ? repository : (await buildRelease(release, { hasTypes: false })).root;
+    const build = release === undefined ? CHECKOUT : await buildRelease(release, { hasTypes: false });
     let result: ProcessResult = { code: 0, stdout: '', stderr: '' };
     for (const [tool = '', ...args] of commands) {
-      const options = { cwd, env: { ...this.#variables(), ...env }, timeoutMs: 120_000 };
-      result = this.#record([tool, ...args], await run(process.execPath, [join(root, 'bin', tool), ...args], options));
+      const options = {
+        cwd,
+        env: { ...this.#variables(), XDG_CACHE_HOME: cacheHomeOf(build), ...env },
+        timeoutMs: 120_000,
+      };
+      result = this.#record(
+        [tool, ...args],
+        await run(process.execPath, [join(build.root, 'bin', tool), ...args], options),
+      );
       if (result.code !== 0) break;
     }
     return result;
   }
 
-  /** Runs a command of ottla in this process, which is cheaper. It must neither start nor stop a node. */
+  /** Runs a command of ottla in this process, which is cheaper. A step starts and stops nodes only with `run`. */
   async call(words: Command, { cwd = this.root, env }: Shell = {}): Promise<ProcessResult> {
     const result = await ottla(words, { cwd, env: { ...this.#variables(), ...env } });
     return words.includes('--json') ? result : this.#record(['ottla', ...words], result);
@@ -114,7 +121,7 @@ export class Machine {
   /** @param pids the known nodes, which `ottla stop` may not find after a failure */
   async close(pids: readonly number[]): Promise<void> {
     for (const pid of pids) attempt(() => process.kill(pid, 'SIGKILL'));
-    await this.run([['ottla', 'stop', '--all']]);
+    await this.call(['stop', '--all']);
     removeTempDir(this.root);
   }
 }

@@ -1,10 +1,12 @@
 /**
  * Goal: no lifecycle command loses settings or data in these fixed sequences of the model's steps. A line is
  * `SETUP: STEP, CHOICE, ...`, with the choices in the order in which the step makes them. An omitted choice is the first option.
+ * A script that names an older release than the previous one needs the full run.
  */
 import { describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
+import { liveReleasesSince } from '../../releases/builds.ts';
 import { Run } from './run.ts';
 import { SETUPS } from './setups.ts';
 import { STEPS } from './steps/table.ts';
@@ -87,19 +89,27 @@ describe('a start repeats the options', () => {
     'stop',
     'start with options',
   ]);
-  script('of a running instance of 0.5.0', 'default | alpha cluster shop kraft', [
-    'create, sasl, 0.5.0',
-    'restart',
-    'restart',
-  ]);
-  script('of a killed instance of 0.5.0', '| beta cluster', ['create, 0.5.0', 'kill', 'start', 'restart']);
-  script('of 0.6.0', '| beta lab', ['create, tls, --allow-control, 0.6.0', 'change bob, delete', 'restart']);
-  script('of 0.6.0 without the directory, or fails', '| lab classic', [
-    'create, sasl, 0.6.0',
-    'kill',
-    'delete the directory',
-    'start',
-  ]);
+  for (const release of liveReleasesSince('0.5.0')) {
+    script(`of a running instance of ${release} with SASL`, 'default | alpha cluster shop kraft', [
+      `create, sasl, ${release}`,
+      'restart',
+      'restart',
+    ]);
+    script(`of a killed instance of ${release}`, '| beta cluster', [`create, ${release}`, 'kill', 'start', 'restart']);
+  }
+  for (const release of liveReleasesSince('0.6.0')) {
+    script(`of ${release} with TLS`, 'beta lab', [
+      `create, tls, --allow-control, ${release}`,
+      'change bob, delete',
+      'restart',
+    ]);
+    script(`of ${release} with SASL and without the directory, or fails`, 'lab classic', [
+      `create, sasl, ${release}`,
+      'kill',
+      'delete the directory',
+      'start',
+    ]);
+  }
   script('with a truncated record, or fails', 'beta | alpha cluster lab shop kraft', [
     'create, sasl',
     'stop',

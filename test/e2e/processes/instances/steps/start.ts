@@ -3,7 +3,8 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ProcessResult } from '../../../../support/processes.ts';
-import { RELEASES } from '../../../releases/builds.ts';
+import { hasFreshSeeds } from '../../../../support/seeds.ts';
+import { LIVE_RELEASES, PREVIOUS_RELEASE, RELEASES } from '../../../releases/builds.ts';
 import { BOB_PASSWORDS, emptyData, isLive, isMissing, type ModelInstance, type Plan } from '../model.ts';
 import type { Run, Step } from '../run.ts';
 import { CLASSIC, DEFAULT_CLUSTER, type Setup, variablesOf } from '../setups.ts';
@@ -34,6 +35,11 @@ function choosePlan(run: Run, setup: Setup): Plan {
   };
 }
 
+/** Only the full run and the soak build all releases. Elsewhere the previous one stands in, and is chosen as often as they all are. */
+function runnable(version: string): string {
+  return hasFreshSeeds() || LIVE_RELEASES.includes(version) ? version : PREVIOUS_RELEASE;
+}
+
 export const create: Step<Setup> = async (run, setup) => {
   const { model, machine } = run;
   if (model.instances.has(setup)) return false;
@@ -44,7 +50,7 @@ export const create: Step<Setup> = async (run, setup) => {
   // Earlier releases have other rules for ports and the selection, and 0.5.0 forgets all missing instances.
   const earlier =
     (holder ?? model.selected ?? model.all.find(isMissing)) ? [] : RELEASES.slice(RELEASES.indexOf(setup.since));
-  const build = run.choose(['today', ...earlier.flatMap((version) => ['today', version])]);
+  const build = run.choose(['today', ...earlier.flatMap((version) => ['today', runnable(version)])]);
   const release = build === 'today' ? undefined : build;
   mkdirSync(machine.diskOf(setup.label), { recursive: true });
   writeFiles(plan);
