@@ -3,6 +3,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import type { ProjectConfig } from 'vitest/node';
 import { compiledSources } from './test/runner/compiled-sources.ts';
 import ProgressReporter from './test/runner/reporter.ts';
+import { LongestFirst } from './test/runner/sequencer.ts';
 import { OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
 import { filesOfTier } from './test/runner/tiers.ts';
 
@@ -35,6 +36,7 @@ export default defineConfig(() => {
     test: {
       ...OF_RUN,
       reporters: [new ProgressReporter()],
+      sequence: { sequencer: LongestFirst },
       projects: [
         ...projectsOf('quick', allBelow('test'), {
           ...IN_PROCESS,

@@ -1,6 +1,6 @@
 /** Goal: Apache Kafka's tools, and so its Java clients, work with ottla unchanged. A JVM takes over a second to start. */
 
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { INVALID_ADDRESSES, VALID_ADDRESSES } from '../../../cli/connection/command-lines.ts';
 import { ottla } from '../../../support/built-ottla.ts';
 import { ottla as inProcess } from '../../../support/ottla.ts';
@@ -17,6 +17,8 @@ import { RELEASES, type Release, startTools } from './shared-cluster/releases.ts
 
 describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
   let broker: ServedBroker;
+  let runTool: ReturnType<typeof startTools>;
+  const stops: (() => unknown)[] = [];
   beforeAll(async () => {
     broker = await serve([
       '--override',
@@ -25,16 +27,20 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
       'group.consumer.min.heartbeat.interval.ms=500',
     ]);
     await run(apacheKafka, ['install'], { timeoutMs: 110_000 });
+    runTool = startTools(RELEASES[0] as Release, (stop) => void stops.push(stop));
   });
   afterAll(async () => {
+    for (const stop of stops) await stop();
     await broker.stop();
   });
 
-  const kafka = (tool: string, args: string[], input = '') =>
-    run(apacheKafka, [tool, '--bootstrap-server', broker.bootstrap, ...args], { input });
+  const kafka = (tool: string, args: string[], input = '') => {
+    const all = ['--bootstrap-server', broker.bootstrap, ...args];
+    const inSharedJvm = (['topics', 'consumer-groups', 'configs'] as const).find((name) => tool === `kafka-${name}`);
+    return inSharedJvm ? runTool(inSharedJvm, all) : run(apacheKafka, [tool, ...all], { input });
+  };
 
   test("kafka-topics accepts and rejects the same addresses as ottla's", async () => {
-    const runTool = startTools(RELEASES[0] as Release, (step) => onTestFinished(async () => void (await step())));
     for (const form of [...VALID_ADDRESSES, ...INVALID_ADDRESSES]) {
       const args = ['--bootstrap-server', form.replaceAll('#', broker.bootstrap.replace(/.*:/, '')), '--list'];
       const [theirs, ours] = [await runTool('topics', args), await inProcess(['kafka-topics', ...args])];
@@ -132,7 +138,6 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
       (await kafka('kafka-consumer-groups', ['--describe', '--group', 'next', '--members', '--verbose'])).stdout;
     expect(await members()).toMatch(/console-consumer 2 +3 +next:0,1 +3 +next:0,1/);
     await killed.stop('SIGKILL');
-    // A JVM for each question would take a whole core.
     const list = ['--bootstrap-server', broker.bootstrap, '--describe', '--group', 'next', '--members', '--verbose'];
     const hasAll = /console-consumer 4 +4 +next:0,1,2,3/;
     await until('the first has all', async () => hasAll.test((await ottla('kafka-consumer-groups', list)).stdout));
