@@ -1,4 +1,5 @@
 /** Runs today's commands for a machine in this process, which saves the start of Node. */
+import type { ShutdownSignal } from '../../../src/cli/framework/context.ts';
 import { systemRandom } from '../../../src/common/base/random.ts';
 import { ottla, type RunningCommand } from '../../support/ottla.ts';
 import type { BackgroundProcess, ProcessResult } from '../../support/processes.ts';
@@ -27,8 +28,19 @@ export function needsProcess(words: readonly string[], env: NodeJS.ProcessEnv): 
 
 function start(words: readonly string[], { cwd, env, input }: Shell): RunningCommand {
   const variables = Object.entries({ ...process.env, ...env }).filter(([, value]) => value !== undefined);
-  // With the fixed seed of a TestIo, all console consumers would share a group.
-  const io = Object.assign(new TestIo(input), { random: systemRandom });
+  // A TestIo has one signal handler, but a broker adds a second while it writes a seed.
+  const handlers = new Set<(signal: ShutdownSignal) => void>();
+  const io = Object.assign(new TestIo(input), {
+    // With a fixed seed, all console consumers would share a group.
+    random: systemRandom,
+    onInterrupt(handler: (signal: ShutdownSignal) => void): () => void {
+      handlers.add(handler);
+      return () => void handlers.delete(handler);
+    },
+    interrupt(signal: ShutdownSignal): void {
+      for (const handler of handlers) handler(signal);
+    },
+  });
   return ottla(words, { io, cwd, env: Object.fromEntries(variables), calledAs: words[0] ?? 'ottla' });
 }
 
