@@ -113,12 +113,15 @@ async function clients(machine: Machine): Promise<void> {
   await admin.connect();
   try {
     await admin.listTopics();
-    const { clients: connected } = await machine.http<{ clients: { clientId: string; connectionId: string }[] }>(
-      'GET /_/clients/live',
-      { event: 'clients' },
-    );
-    const own = connected.find(({ clientId }) => clientId === 'shop');
-    machine.values['CONNECTION'] = encodeURIComponent(own?.connectionId ?? '');
+    // The list leaves out a broker that answers late.
+    const own = await until('the client is listed', async () => {
+      const list = await machine.http<{ clients: { clientId: string; connectionId: string }[] }>(
+        'GET /_/clients/live',
+        { event: 'clients' },
+      );
+      return list.clients.find(({ clientId }) => clientId === 'shop');
+    });
+    machine.values['CONNECTION'] = encodeURIComponent(own.connectionId);
     await machine.http('GET /_/clients/$CONNECTION/live', { event: 'client' });
     await machine.http('GET /_/clients/$CONNECTION/export');
   } finally {
