@@ -5,10 +5,12 @@
  */
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { createTempDir, packageRegistryEnv, removeTempDir, run } from '../../../support/processes.ts';
-import { NPM_OPTIONS, program, tarball } from './installs.ts';
+import { INSTALL_MS, NPM_OPTIONS, program, tarball } from './installs.ts';
+
+vi.setConfig({ testTimeout: INSTALL_MS });
 
 let project: string;
 function write(name: string, text: string): void {
@@ -21,7 +23,8 @@ beforeAll(async () => {
   project = createTempDir();
   // These files pin the runners.
   cpSync(join(import.meta.dirname, 'test-runners'), project, { recursive: true });
-  const install = ['install', ...NPM_OPTIONS, await tarball()];
+  // Only the full run needs the workspace `newest`.
+  const install = ['install', ...NPM_OPTIONS, ...(IS_FULL_RUN ? [] : ['--workspaces=false']), await tarball()];
   const installed = await run('npm', install, { cwd: project, env: packageRegistryEnv(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
   // The folder `newest` has the newest vitest, and ottla must find that one.
@@ -97,9 +100,9 @@ test('with the option restore, each test and each file of jest and vitest starts
     `import { ottla } from 'ottla/vitest';
     export default { plugins: [ottla(${options})], test: { dir: 'restore', testTimeout: 60000, hookTimeout: 60000 } };`,
   );
-  const jest = await inProject('npx', 'jest', '--config', 'restore.jest.cjs');
+  const jest = await inProject('node_modules/.bin/jest', '--config', 'restore.jest.cjs');
   expect(jest.stderr).toContain('Tests:       4 passed, 4 total');
-  const vitest = await inProject('npx', 'vitest', 'run', '--config', 'restore.vitest.mjs');
+  const vitest = await inProject('node_modules/.bin/vitest', 'run', '--config', 'restore.vitest.mjs');
   expect(vitest.stdout, vitest.stderr).toMatch(/Tests .*4 passed/);
   expect([jest.code, vitest.code]).toEqual([0, 0]);
 });
