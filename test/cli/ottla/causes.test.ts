@@ -11,6 +11,7 @@ import { startBroker } from '../../../src/testing/start-broker.ts';
 import { ottla } from '../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
+import { wordsOf } from '../../support/words.ts';
 
 const KAFKA_TEXTS = /Call\(callName=|node assignment|Expiring \d+ record|not present in metadata|Timeout expired after/;
 const folder = createTempDir();
@@ -48,7 +49,7 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
 };
 
 function start(address: string, line: string, { isWatched = false, file = 'client.properties' } = {}) {
-  const argv = [...line.trim().split(' '), '--bootstrap-server', address, '--command-config', file];
+  const argv = [...wordsOf(line.trim()), '--bootstrap-server', address, '--command-config', file];
   const terminal = { stdin: false, stdout: isWatched, stderr: isWatched };
   const env = { TMPDIR: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
   const command = ottla(['ottla', ...argv], { stdin: 'a\n', env, terminal, cwd: folder, calledAs: `ottla ${argv[0]}` });
