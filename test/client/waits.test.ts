@@ -12,6 +12,13 @@ import { FakeCluster, quickSettings } from './fake-cluster.ts';
 
 const STEP_MS = 3000;
 const TIMEOUT_MS = 60_000;
+const LIST_OFFSETS = {
+  name: 'listOffsets',
+  api: 'LIST_OFFSETS',
+  lookupApi: 'METADATA',
+  timeoutMs: TIMEOUT_MS,
+  keys: new Map([['orders-0', { topic: 'orders', partition: 0 }]]),
+};
 
 /** A client whose wall clock moves only in `slowly`. */
 async function connect() {
@@ -52,11 +59,7 @@ test('the wait for a leader begins after the first lookup, and goes on through r
   const { client, slowly, waitedMs } = await connect();
   const waits: number[] = [];
   await keyedCall(client, {
-    name: 'listOffsets',
-    api: 'LIST_OFFSETS',
-    lookupApi: 'METADATA',
-    timeoutMs: TIMEOUT_MS,
-    keys: new Map([['orders-0', { topic: 'orders', partition: 0 }]]),
+    ...LIST_OFFSETS,
     subjectOf: (key) => key,
     lookup: async () => slowly(new Map([['orders-0', 1]])),
     attempt: async () => new Map([['orders-0', waits.push(waitedMs()) < 3 ? namedError('NOT_LEADER_OR_FOLLOWER') : 0]]),
@@ -83,4 +86,28 @@ test('the wait for a Produce response begins after a slow InitProducerId', async
   producer.send('orders', { key: null, value: Buffer.from('a') });
   await untilTrue(() => broker.seen.some(({ apiKey }) => apiKey === ApiKey.Produce));
   expect([slowly(waitedMs()), waitedMs()]).toEqual([0, STEP_MS]);
+});
+
+test('the wait for a key goes on while responses omit it', async () => {
+  const { client, slowly, waitedMs } = await connect();
+  const waits: number[] = [];
+  await keyedCall(client, {
+    ...LIST_OFFSETS,
+    subjectOf: (key) => key,
+    lookup: async () => new Map([['orders-0', 1]]),
+    attempt: async () => slowly(new Map<string, number>(waits.push(waitedMs()) < 2 ? [] : [['orders-0', 0]])),
+  });
+  expect(waits).toEqual([0, STEP_MS]);
+});
+
+test('the wait for a Produce response includes an InitProducerId that has failed', async () => {
+  const { broker, producer, slowly, waitedMs } = await connect();
+  const codes = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS];
+  broker.script(ApiKey.InitProducerId, () => slowly({ errorCode: codes.pop() ?? 0, producerId: 1, producerEpoch: 0 }));
+  broker.script(ApiKey.Produce, () => 'silence');
+  await producer.connectTopic('orders');
+  producer.send('orders', { key: null, value: Buffer.from('a') });
+  void producer.flush().catch(() => {});
+  await untilTrue(() => broker.seen.some(({ apiKey }) => apiKey === ApiKey.Produce));
+  expect(waitedMs()).toBe(2 * STEP_MS);
 });

@@ -67,3 +67,16 @@ test('later appends do not extend the deadline', async () => {
   expect(await register()).toMatchObject({ status: 500, body: expect.stringContaining('50002') });
   expect(append).toHaveBeenCalledTimes(2);
 });
+
+test('an append that times out at the broker is not retried', async () => {
+  const { broker, register } = await startRegistry();
+  broker.fail('Produce', 'REQUEST_TIMED_OUT');
+  expect(await register()).toMatchObject({ status: 500, body: expect.stringContaining('50002') });
+});
+
+test('a leader lookup that cannot authenticate fails the write', async () => {
+  const { broker, register } = await startRegistry();
+  broker.fail('Produce', 'NOT_LEADER_OR_FOLLOWER');
+  vi.spyOn(SchemasTopic.prototype, 'refreshLeader').mockRejectedValueOnce(namedError('SASL_AUTHENTICATION_FAILED'));
+  expect(await register()).toMatchObject({ status: 500, body: expect.stringContaining('50001') });
+});

@@ -18,3 +18,16 @@ test('a fetch keeps its time when the machine has slept since', async () => {
   const { fetchHistories } = await operations.diagnostics({ groupIds: [], topics: ['t'], endOffsetTopics: [] });
   expect(fetchHistories).toMatchObject([{ firstMs: fetchMs, lastMs: fetchMs }]);
 });
+
+test('a wait for records ends at the wall-clock time of their response', async () => {
+  const { broker, connection } = await withTopic();
+  const fetchMs = Date.now();
+  const wallClock = vi.spyOn(systemClock, 'nowMs').mockReturnValue(fetchMs);
+  await readAll(connection, 't', 0);
+  await produceBatch(connection, 't', 0, ['a']);
+  wallClock.mockReturnValue(fetchMs + 5000);
+  await readAll(connection, 't', 0);
+  const { operations } = Reflect.get(broker, BROKER_HANDLE);
+  const { fetchHistories } = await operations.diagnostics({ groupIds: [], topics: ['t'], endOffsetTopics: [] });
+  expect(fetchHistories).toMatchObject([{ awaitedOffset: 0, awaitedUntilMs: fetchMs + 5000 }]);
+});

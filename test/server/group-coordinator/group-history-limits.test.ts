@@ -63,3 +63,10 @@ test('a connection keeps its first partitions, and the last 100 closed connectio
     closed.add({ clientId: 'worker', remoteAddress: '127.0.0.1', clientSoftwareName: '', closedMs, fetchHistories });
   expect([closed.all.length, closed.all[0]?.closedMs]).toEqual([100, 201]);
 });
+
+test('a restored member that leaves twice has one session', () => {
+  const accounts = new GroupHistories(systemClock);
+  enter(accounts, 'billing', 'left', 10);
+  enter(accounts, 'billing', 'left', 10);
+  expect(accounts.historyOf('billing').sessions).toMatchObject([{ joinedMs: null, end: { kind: 'left' } }]);
+});

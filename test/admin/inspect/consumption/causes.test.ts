@@ -217,3 +217,18 @@ test('a fetch from the end does not make a skip of the records that a member may
   const ledger = ledgerOfLiveMember(0, 4, [AT_END], { ...RESTARTED, series });
   expect(ledger).toMatchObject({ unknown: [[0, 4]], waiting: [[4, 9]] });
 });
+
+test.each([
+  ['leaves unknown what a restored member may have fetched', 'app', 5000, 6],
+  ['skips what was fetched after a restored member had left', 'app', 500, 4],
+  ["skips what was fetched with another client id than a restored member's", 'other', 5000, 4],
+])('a reset %s', (_, clientId, timeMs, firstSkipped) => {
+  const { delivery } = member({ startMs: 1000, fetched: [4, 6], commit: [4, 4] });
+  const tool = { memberId: '', clientId: 'adminclient-1', connectedMs: 10_000, assignedMs: 0 };
+  const { skipped } = ledgerFor('g', 10, [], {
+    chains: fetchChainsOf([delivery], []),
+    series: [seriesOf(tool, 10_000, 4, 10)],
+    restoredMembers: [{ clientId, end: { kind: 'left', timeMs, sequence: 1, text: 'leaves' } }],
+  });
+  expect(skipped.get('reset')).toEqual([[firstSkipped, 10]]);
+});

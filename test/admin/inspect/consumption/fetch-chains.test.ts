@@ -8,12 +8,14 @@ const NEIGHBOR: Connection = [5, null, 0, 5];
 const FIRST: Connection = [10, 100, 0, 10];
 const SESSION = { groupId: 'g', memberId: '', clientId: 'app', connectedMs: 1, beforeOffset: null, beforeMs: 0 };
 
+const deliveryOf = ([firstMs, closedMs, firstOffset, endOffset]: Connection, connection: number) => ({
+  ...{ nodeId: 1, clientId: 'app', connection, connectedMs: firstMs, closedMs, firstMs, sentMs: firstMs },
+  ...{ firstOffset, responseOffset: firstOffset, endOffset, logStartOffset: 0, isFromEnd: false },
+});
+
 /** The first offsets of those later connections that match the session. */
 function followed(later: readonly Connection[]): number[] {
-  const deliveries = [NEIGHBOR, FIRST, ...later].map(([firstMs, closedMs, firstOffset, endOffset], connection) => ({
-    ...{ nodeId: 1, clientId: 'app', connection, connectedMs: firstMs, closedMs, firstMs, sentMs: firstMs },
-    ...{ firstOffset, responseOffset: firstOffset, endOffset, logStartOffset: 0, isFromEnd: false },
-  }));
+  const deliveries = [NEIGHBOR, FIRST, ...later].map(deliveryOf);
   const { matching } = matchChains({ ...SESSION, firstMs: 50, lastMs: 1000 }, fetchChainsOf(deliveries, []));
   return matching.map(({ first }) => first.firstOffset).filter((offset) => offset > 0);
 }
@@ -29,4 +31,15 @@ test('a connection that begins at another offset is no reconnect', () => {
 
 test('a connection that begins while the first is open is no reconnect', () => {
   expect(followed([[90, null, 10, 20]])).toEqual([]);
+});
+
+test.each([
+  ['matches a restored member that has committed', false, 1000, [0, 10]],
+  ['does not match a restored member that is yet to commit', false, Number.POSITIVE_INFINITY, [0]],
+  ['does not match a restored member if that is the log end', true, 1000, [0]],
+])('a concurrent connection from a later offset %s', (_, isFromEnd, lastMs, firstOffsets) => {
+  const deliveries = [deliveryOf(NEIGHBOR, 0), { ...deliveryOf([20, null, 10, 20], 1), isFromEnd }];
+  const session = { ...SESSION, memberId: 'm', connectedMs: 0, beforeOffset: 0, firstMs: lastMs, lastMs };
+  const { matching } = matchChains(session, fetchChainsOf(deliveries, []));
+  expect(matching.map(({ first }) => first.firstOffset)).toEqual(firstOffsets);
 });
