@@ -123,6 +123,8 @@ const MS_PER_UNIT: ReadonlyMap<string, number> = new Map([
 
 /** Converts the value of a broker config to the unit of the topic config that it is the default for. */
 export function inTopicUnits(brokerConfigName: string, value: string): string {
+  // Any negative retention is unlimited, but retention.ms accepts only -1 (KafkaConfig.logRetentionTimeMillis).
+  if (inMillisecondsName(brokerConfigName) === 'log.retention.ms' && Number(value) < 0) return '-1';
   const factor = MS_PER_UNIT.get(brokerConfigName);
   if (factor === undefined) return value;
   const count = /^[+-]?\d+$/.test(value.trim()) ? Number(value) : 0;
