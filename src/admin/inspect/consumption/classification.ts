@@ -228,7 +228,7 @@ function classifySeries(
 ): void {
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
-  const { matching, exclusive, possible, startMs } = matchChains(session, history.chains);
+  const { matching, exclusive, possible, rivals, startMs } = matchChains(session, history.chains);
   const from =
     series.beforeOffset ??
     logStartAt(Math.min(history.firstAssignedMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
@@ -236,7 +236,7 @@ function classifySeries(
   const ambiguous = intersect(
     committed,
     fetchedOffsetsOf(matching),
-    ambiguousOffsets(classification, session, matching, from),
+    ambiguousOffsets(classification, session, [...matching, ...rivals], from),
   );
   const fetched = union(
     intersect(passed, fetchedOffsetsOf(matching)),

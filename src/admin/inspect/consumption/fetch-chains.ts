@@ -136,7 +136,8 @@ function withReconnects(chains: readonly FetchChain[], all: readonly FetchChain[
 
 /**
  * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
- * one. For lack of a better match, it may also have received the records of `possible`.
+ * one. For lack of a better match, it may also have received the records of `possible`. `rivals` may be its chains in
+ * place of the matching ones, so they prove nothing, and make unknown what they have jumped over.
  */
 export function matchChains(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
@@ -157,23 +158,23 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
   const starts = candidates.filter(begins);
   const continued = withReconnects(starts, candidates);
-  // A member that joined under an earlier coordinator is in the middle of its session, so its commits may cover fetches from any offset.
-  const isRestoredCommitter = memberId !== '' && !wasSeenJoining && Number.isFinite(lastMs);
   const matching = candidates.filter(
     (chain) =>
-      (isRestoredCommitter && !chain.first.isFromEnd) ||
       continued.includes(chain) ||
       reconnected.has(chain.first) ||
       (joined.includes(chain) && matchesOnlyGroup(chain, groupId)) ||
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
   );
+  // A member that joined under an earlier coordinator is in the middle of its session, so its commits may cover fetches from any offset.
+  const isRestoredCommitter = memberId !== '' && !wasSeenJoining && Number.isFinite(lastMs);
+  const rivals = isRestoredCommitter ? candidates.filter((it) => !it.first.isFromEnd && !matching.includes(it)) : [];
   // Some applications consume with one client, and commit with another.
   const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
-  const possible = [...matching, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
+  const possible = [...matching, ...rivals, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
   const exclusive = matching.filter((chain) =>
-    matching.every((other) => other === chain || !areConcurrent(chain, other)),
+    [...matching, ...rivals].every((other) => other === chain || !areConcurrent(chain, other)),
   );
-  return { matching, exclusive, possible, startMs: starts.at(-1)?.first.firstMs };
+  return { matching, exclusive, possible, rivals, startMs: starts.at(-1)?.first.firstMs };
 }
 
 /** True when a chain begins at the committed offset, or where another chain of the session has stopped. */

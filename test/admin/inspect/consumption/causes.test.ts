@@ -232,3 +232,13 @@ test.each([
   });
   expect(skipped.get('reset')).toEqual([[firstSkipped, 10]]);
 });
+
+test("records that only a concurrent application with a restored member's client id has fetched are unknown", () => {
+  const own = member({ startMs: 1000, fetched: [4, 6], commit: [4, 10] });
+  const other = member({ startMs: 1100, fetched: [0, 10], commit: [0, 10] });
+  const ledger = ledgerFor('g', 10, [], {
+    chains: fetchChainsOf([own.delivery, other.delivery], []),
+    series: [{ ...own.series, connectedMs: 0 }],
+  });
+  expect(ledger).toMatchObject({ read: [[4, 6]], unknown: expect.arrayContaining([[6, 10]]) });
+});

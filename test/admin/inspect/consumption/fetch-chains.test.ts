@@ -34,12 +34,12 @@ test('a connection that begins while the first is open is no reconnect', () => {
 });
 
 test.each([
-  ['matches a restored member that has committed', false, 1000, [0, 10]],
+  ['may belong to a restored member that has committed', false, 1000, [0, 10]],
   ['does not match a restored member that is yet to commit', false, Number.POSITIVE_INFINITY, [0]],
   ['does not match a restored member if that is the log end', true, 1000, [0]],
 ])('a concurrent connection from a later offset %s', (_, isFromEnd, lastMs, firstOffsets) => {
   const deliveries = [deliveryOf(NEIGHBOR, 0), { ...deliveryOf([20, null, 10, 20], 1), isFromEnd }];
   const session = { ...SESSION, memberId: 'm', connectedMs: 0, beforeOffset: 0, firstMs: lastMs, lastMs };
-  const { matching } = matchChains(session, fetchChainsOf(deliveries, []));
-  expect(matching.map(({ first }) => first.firstOffset)).toEqual(firstOffsets);
+  const { possible } = matchChains(session, fetchChainsOf(deliveries, []));
+  expect(possible.map(({ first }) => first.firstOffset)).toEqual(firstOffsets);
 });

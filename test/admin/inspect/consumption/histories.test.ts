@@ -44,6 +44,9 @@ test.each(chooseSeeds())('history %i', (seed) => play(seed));
 
 test('a healthy consumer with assign() that reconnects twice gets no wrong answer', () => play(614200053));
 
+test('a restored member that seeks beside an application with its client id gets no wrong answer', () =>
+  play(820100024));
+
 /** In these healthy histories, a member reconnects after the last rebalance. */
 const LATE_RECONNECT_SEEDS = [614200002, 614200062, 614200074];
 
