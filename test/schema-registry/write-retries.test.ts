@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { defaultEnvironment } from '../../src/client/environment.ts';
 import { KafkaClient } from '../../src/client/index.ts';
+import { ClusterMetadata } from '../../src/client/metadata.ts';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { namedError, timeoutError } from '../../src/common/network/errors.ts';
 import { startBroker } from '../../src/index.ts';
@@ -79,4 +80,15 @@ test('a leader lookup that cannot authenticate fails the write', async () => {
   broker.fail('Produce', 'NOT_LEADER_OR_FOLLOWER');
   vi.spyOn(SchemasTopic.prototype, 'refreshLeader').mockRejectedValueOnce(namedError('SASL_AUTHENTICATION_FAILED'));
   expect(await register()).toMatchObject({ status: 500, body: expect.stringContaining('50001') });
+});
+
+test('a write survives a lost connection during a leader election', async () => {
+  const { broker, register } = await startRegistry();
+  broker.fail('ListOffsets', 'NOT_LEADER_OR_FOLLOWER');
+  const refresh = vi.spyOn(SchemasTopic.prototype, 'refreshLeader').mockImplementationOnce(async () => {
+    vi.spyOn(ClusterMetadata.prototype, 'leader').mockReturnValueOnce(undefined);
+    refresh.mockRejectedValueOnce(namedError('NETWORK_EXCEPTION'));
+  });
+  expect(await register()).toMatchObject(REGISTERED);
+  expect(refresh).toHaveBeenCalled();
 });

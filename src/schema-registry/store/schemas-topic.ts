@@ -261,6 +261,10 @@ export class SchemasTopic {
 
   async #exists(client: KafkaClient): Promise<boolean> {
     if (client.metadata.leader(TOPIC, 0) === undefined) await this.refreshLeader();
+    return this.#isInMetadata(client);
+  }
+
+  #isInMetadata(client: KafkaClient): boolean {
     const error = errorOf(client.metadata.topics.get(TOPIC)?.errorCode ?? 0);
     if (isMissingTopic(error)) return false;
     if (error !== undefined && !isRetriable(error)) throw error;
@@ -333,7 +337,7 @@ export class SchemasTopic {
     const polling = client.pollOptions(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
     const done = await pollUntil(polling, async (_, tries) => {
       if (tries > 0) await this.refreshLeaderForRetry();
-      if (tries > 0 && !(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
+      if (tries > 0 && !this.#isInMetadata(client)) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
       try {
         if (this.leaderId === undefined) throw namedError('LEADER_NOT_AVAILABLE');
         return { result: await attempt(await this.#connectTo(this.leaderId, client)) };
