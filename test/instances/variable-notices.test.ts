@@ -10,7 +10,7 @@ const configs = resolveNodeConfigs({
   overrides: ['num.partitions', 'log.roll.hours'].map((name) => ({ name, value: '3', origin: '--override' })),
 });
 const OVERRULED_IN_SHELL =
-  'KAFKA_LOG_ROLL_MS=5 is overruled, because log.roll.hours comes from --override. To drop it: unset KAFKA_LOG_ROLL_MS';
+  'KAFKA_LOG_ROLL_MS=5 is overruled, because log.roll.hours comes from --override. To drop the variable: unset KAFKA_LOG_ROLL_MS';
 
 test('a start names the remembered, the new and the overruled variables', () => {
   expect(variableNotices(configs, 'shop')).toEqual([

@@ -21,7 +21,7 @@ function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): st
   const reason = safeLine(`is overruled, because ${property} comes from ${origin}`);
   return isRemembered
     ? `${variableText(variable)} of the last start ${reason}${isWholeStart ? '. It is dropped' : ''}`
-    : hintText`${variableText(variable)} ${reason}. To drop it: [[unset ${safeLine(shellWord(name))}]]`;
+    : hintText`${variableText(variable)} ${reason}. To drop the variable: [[unset ${safeLine(shellWord(name))}]]`;
 }
 
 function outlastedNotice({ name, origin }: FixedProperty): string {
