@@ -50,8 +50,8 @@ const DAMAGE: Record<string, (directory: string) => void> = {
 
 /** Does what an error says, short of restoring a backup. */
 function follow(message: string, directory: string): void {
-  const [, moved] = /[Mm]ove (the directory|\S+) away/.exec(message) ?? [];
-  const [, file] = /^(\S+) is damaged.*Then remove the file/.exec(message) ?? [];
+  const [, moved] = /.*\b[Mm]ove (.+?) away/.exec(message) ?? [];
+  const [, file] = /^(.+?) is damaged.*Then remove the file/.exec(message) ?? [];
   const [, directoryId] = /has (\S+)\. Write this id/.exec(message) ?? [];
   const paths = [
     moved === 'the directory' ? directory : (moved ?? []),

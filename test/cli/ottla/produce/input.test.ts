@@ -5,13 +5,14 @@ import { command as consumeTool } from '../../../../src/cli/ottla/consume/comman
 import { command as tool } from '../../../../src/cli/ottla/produce/command.ts';
 import { RecordInput } from '../../../../src/common/base/text/lines/input.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { NO_RETENTION_CHECK } from '../../../support/batches.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 let broker: Broker;
 let topics = 0;
 sharedSetup(async () => {
-  broker = await startBroker();
+  broker = await startBroker({ config: NO_RETENTION_CHECK });
   return () => broker.close();
 });
 

@@ -70,11 +70,13 @@ function projectWithRunner() {
     'test/runner',
     'test/support/load-tolerant-clock.ts',
     'test/support/system.ts',
+    'test/support/processes.ts',
+    'test/support/wait.ts',
     'src/common/base/clock.ts',
   ])
     cpSync(join(repository, path), join(root, path), { recursive: true });
   mkdirSync(join(root, 'node_modules'));
-  for (const name of ['vitest', 'esbuild'])
+  for (const name of ['vitest', 'esbuild', 'kafkajs'])
     symlinkSync(join(repository, 'node_modules', name), join(root, 'node_modules', name), 'junction');
   return { root, write };
 }

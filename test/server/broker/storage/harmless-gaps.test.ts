@@ -20,7 +20,9 @@ async function expectIntact(it: CorruptibleBroker, values: string): Promise<void
 }
 
 /** Refreshes a backup as `cp -a` does, without deleting files. */
-const backUp = (it: CorruptibleBroker) => cpSync(it.path(), it.path('..', 'backup'), { recursive: true });
+/** Without a filter, newer versions of Node do not replace a read-only file, such as a metadata snapshot. */
+const backUp = (it: CorruptibleBroker) =>
+  cpSync(it.path(), it.path('..', 'backup'), { recursive: true, filter: () => true });
 
 function openBackup(it: CorruptibleBroker): void {
   backUp(it);
