@@ -77,7 +77,8 @@ export interface StartedNode {
 const WITHOUT_HTTP: HttpOptions = { allowsRemote: false, allowedHosts: [], command: () => 'ottla' };
 
 const backgroundClock: Clock = {
-  ...systemClock,
+  nowMs: () => systemClock.nowMs(),
+  monotonicMs: () => systemClock.monotonicMs(),
   schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
 };
 
