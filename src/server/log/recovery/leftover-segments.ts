@@ -29,10 +29,20 @@ export function findMergedSegments(segments: readonly LogSegment[], cleanedOffse
   return [...merged];
 }
 
-/** The segments before the last gap that ends at or below `formerStartOffset`. Retention or DeleteRecords left that gap. */
-export function findSegmentsBeforeDeletedGap(segments: readonly LogSegment[], formerStartOffset: number): LogSegment[] {
+/**
+ * The segments before the last gap that ends at or below `formerStartOffset`. Retention or DeleteRecords left that gap. One after a
+ * compacted segment proves nothing: earlier releases rebuilt lost leader epochs only from the recovery point on.
+ */
+export function findSegmentsBeforeDeletedGap(
+  segments: readonly LogSegment[],
+  formerStartOffset: number,
+  cleanedOffset: number,
+): LogSegment[] {
   const last = segments.findLastIndex(
-    (segment) => (segment.nextSegment?.baseOffset ?? Infinity) <= formerStartOffset && endsInGap(segment),
+    (segment) =>
+      segment.baseOffset >= cleanedOffset &&
+      (segment.nextSegment?.baseOffset ?? Infinity) <= formerStartOffset &&
+      endsInGap(segment),
   );
   return segments.slice(0, last + 1);
 }

@@ -117,12 +117,15 @@ export class LogLoader {
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
     const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
+    const hadEpochs = this.#epochs.earliest !== undefined;
     const logEndOffset = this.#recover(producers, checkpointedStart);
     const logStartOffset = Math.max(checkpointedStart, this.#segments[0]?.baseOffset ?? 0);
     this.#epochs.truncateFromEnd(logEndOffset);
     const epochStartOffset = Math.max(logStartOffset, this.#deletedGapEnd);
     const source = { segments: this.#segments, logStartOffset: epochStartOffset, logEndOffset };
-    if (this.#hasRestoredHead) this.#epochs.replace(epochsInRecords(source));
+    // Recovery finds only the epochs of unflushed segments. The next start would take the first of them for the log start.
+    const lacksEarlyEpochs = !hadEpochs && (this.#epochs.earliest?.startOffset ?? 0) > epochStartOffset;
+    if (this.#hasRestoredHead || lacksEarlyEpochs) this.#epochs.replace(epochsInRecords(source));
     else this.#correctEpochs(source);
     this.#epochs.truncateFromStart(epochStartOffset);
     producers.removeStraySnapshots(this.#segments.map((segment) => segment.baseOffset));
@@ -254,7 +257,11 @@ export class LogLoader {
   // The records before such a gap stay readable, as in Kafka, unless the gap may hide that a transaction has aborted.
   #findDeletedGap(logStartOffset: number): void {
     if (this.#hasRestoredHead) return;
-    const leftovers = findSegmentsBeforeDeletedGap(this.#segments, this.#formerStartOffset);
+    const leftovers = findSegmentsBeforeDeletedGap(
+      this.#segments,
+      this.#formerStartOffset,
+      this.#options.cleanedOffset ?? 0,
+    );
     this.#deletedGapEnd = leftovers.at(-1)?.nextSegment?.baseOffset ?? 0;
     if (this.#deletedGapEnd > logStartOffset && hasOpenTransactionAtGap(leftovers))
       this.#setAside(leftovers, 'retention or DeleteRecords has deleted');

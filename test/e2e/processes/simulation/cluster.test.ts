@@ -32,6 +32,7 @@ const HARD_SEEDS: [seed: number, fault: string][] = [
   [2669, 'a new log start on a full disk'],
   [113709076, 'a coordinator that meets damage while it loads'],
   [153169757, 'an I/O error on the file of rejected writes'],
+  [836707944, 'a compaction after a power failure has emptied the leader epochs'],
 ];
 
 /** Runs the simulation in a process of its own. There the tests' own code is bundled, too, which makes it faster. */

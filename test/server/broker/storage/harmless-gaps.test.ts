@@ -2,6 +2,7 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CorruptibleBroker } from '../../../support/corruptible-broker.ts';
+import { createKafka } from '../../../support/kafkajs.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -19,8 +20,10 @@ async function expectIntact(it: CorruptibleBroker, values: string): Promise<void
   expect(await it.findings()).toEqual([]);
 }
 
-/** Refreshes a backup as `cp -a` does, without deleting files. */
-/** Without a filter, newer versions of Node do not replace a read-only file, such as a metadata snapshot. */
+/**
+ * Refreshes a backup as `cp -a` does, without deleting files. Without a filter, newer versions of Node do not replace a read-only
+ * file, such as a metadata snapshot.
+ */
 const backUp = (it: CorruptibleBroker) =>
   cpSync(it.path(), it.path('..', 'backup'), { recursive: true, filter: () => true });
 
@@ -195,4 +198,29 @@ test('retention leaves a log alone whose topic is unknown', async () => {
     await ottla(`kafka-configs --alter --topic ${topic} --add-config retention.ms=1`, it);
   await until('the other topic has expired', () => it.files('other-0', /00\.log$/).length === 0);
   expect(it.files('t-0')).toEqual(segments);
+});
+
+test('leader epochs that a power failure has emptied are rebuilt from the log start, not from the recovery point', async () => {
+  const it = await withBackup();
+  const path = () => it.path('t-0', 'leader-epoch-checkpoint');
+  await it.restart();
+  await it.restart('kill', () => writeFileSync(path(), ''));
+  await it.restart('stop', () => expect(readFileSync(path(), 'utf8').split('\n')[2]).toBe('0 0'));
+});
+
+test('a compacted gap inside a transaction moves no segment aside, even if the leader epochs start after it', async () => {
+  const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
+  const it = await CorruptibleBroker.start([{ name: 't', configs }]);
+  const producer = createKafka(it.address).producer({ transactionalId: 'p' });
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: 't', messages: [{ key: 'x', value: 'x' }] });
+  await produce(it, 'aa');
+  await transaction.commit();
+  await producer.disconnect();
+  await produce(it, 'bcd');
+  await it.broker.compact('t');
+  await it.restart('stop', () => writeFileSync(it.path('t-0', 'leader-epoch-checkpoint'), '0\n1\n0 6\n'));
+  expect(it.files('', /-stray$/)).toEqual([]);
+  await expectIntact(it, 'xabcd');
 });
