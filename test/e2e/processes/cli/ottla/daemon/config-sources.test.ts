@@ -36,14 +36,22 @@ const KINDS: { kind: string; sources: Source[]; create(values: Values): Promise<
     kind: 'broker',
     sources: ['file', 'earlier shell', 'shell', 'override'],
     create: async (values) => [
-      ...['serve', '-d', '--name', 'shop', '--port', '0', '--config', writeProperties(values)],
+      ...['serve', '-d', '--name', 'shop', '--port', String(await freePort()), '--config', writeProperties(values)],
       ...overridesOf(values),
     ],
   },
   {
     kind: 'cluster',
     sources: ['earlier shell', 'shell', 'override'],
-    create: async (values) => ['start', 'shop', '--brokers', '1', '--port', '0', ...overridesOf(values)],
+    create: async (values) => [
+      'start',
+      'shop',
+      '--brokers',
+      '1',
+      '--port',
+      String(await freePort()),
+      ...overridesOf(values),
+    ],
   },
   {
     kind: 'compose project',
@@ -160,7 +168,7 @@ test.for(KINDS.slice(1))('the failed first start of a $kind names its variable, 
 });
 
 test('the failed start of a node names its log only if that is kept', async () => {
-  await succeeds('start shop --brokers 1 --port 0'.split(' '));
+  await succeeds(`start shop --brokers 1 --port ${await freePort()}`.split(' '));
   user.env = { ...user.env, KAFKA_NUM_PARTITIONS: 'x' };
   const added = await user.spawn('cluster add-broker --name shop --port 0'.split(' '));
   expect(added).toMatchObject({ code: 1, stderr: expect.stringMatching(/node 2 ended(?!.*node\.log)/s) });
