@@ -40,6 +40,11 @@ export class ManualClock implements Clock {
     for (const timer of due) if (this.#timers.delete(timer)) timer.run();
   }
 
+  /** Moves the time without running timers, as during sleep. They run late. */
+  freeze(byMs: number): void {
+    this.#nowMs += byMs;
+  }
+
   /** Moves the time, and runs all timers that become due. */
   advance(byMs: number): void {
     const untilMs = this.#nowMs + byMs;

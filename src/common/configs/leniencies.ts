@@ -46,6 +46,16 @@ const TABLE = {
     affectedClients: 'tests that write right after a consumer has started at `latest`; short timeouts',
     properties: ['group.initial.rebalance.delay.ms'],
   },
+  'disconnected-members': {
+    here: 'a joining member [removes dynamic members that have closed their connections](broker.md#dead-consumers-and-nodes)',
+    kafka: 'waits for their session timeout, usually 30 or 45 s',
+    affectedClients: 'applications that exit without closing their consumer',
+  },
+  'consumer-assignment': {
+    here: 'a KIP-848 group of up to 20 members has a heartbeat of at most 500 ms, and is assigned at once, unless you set these intervals',
+    kafka: 'has a heartbeat of 5 s, and assigns once a second',
+    affectedClients: 'programs that expect partitions right after a second member has started',
+  },
   'share-assignment': {
     here: 'a member of a share group that waits for partitions is told to send its next heartbeat early, and new partitions are assigned at once',
     kafka: 'lets it wait for the heartbeat interval of 5 s, and for `share.assignment.interval.ms`',
@@ -82,7 +92,7 @@ const TABLE = {
     ],
   },
   'quick-failover': {
-    here: 'a cluster fences a dead broker and elects a controller [sooner](broker.md#defaults)',
+    here: 'a cluster fences a dead broker and elects a controller [sooner](broker.md#defaults), and [at once when its port refuses connections](broker.md#dead-consumers-and-nodes)',
     kafka: 'fences it after 9 s',
     affectedClients: 'clients that give up in less than 9 s',
     properties: [

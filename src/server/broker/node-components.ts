@@ -207,7 +207,9 @@ function buildFeatures(
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
   const persister = persisterOf(shareState);
   const endOffsets = createEndOffsetsFetcher(brokers.open('share-lag'));
-  const groups = new Groups(context, { coordinators, persister, endOffsets });
+  const leniencyTracker = new LeniencyTracker({ image, replicaManager, problems: listeners.problems });
+  const onMemberRemoved = leniencyTracker.onMemberRemoved.bind(leniencyTracker);
+  const groups = new Groups(context, { coordinators, persister, endOffsets, listeners, onMemberRemoved });
   const deliveryOptions = {
     recentTraffic: replicaManager.recentTraffic,
     buffers: listeners.memory.buffers,
@@ -231,7 +233,6 @@ function buildFeatures(
     internalReplicas.close();
     brokers.close();
   };
-  const leniencyTracker = new LeniencyTracker({ image, replicaManager, problems: listeners.problems });
   const trackers = { leniencyTracker, rejections, missedSubscriptions: new MissedSubscriptions() };
   const topics = { autoTopics, internalReplicas, coordinatorPartitions };
   return { transactions, producerIds, ...topics, ...trackers, shareState, groups, shareDelivery, stopCoordinators };

@@ -1,3 +1,4 @@
+import { scheduleWhileAwake } from '../../common/base/async/awake-timer.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Logger } from '../../common/base/logger.ts';
@@ -20,6 +21,8 @@ const MAX_BATCH_BYTES = 512 * 1024;
 export interface ShardServices {
   readonly partition: number;
   readonly timers: CoordinatorTimer;
+  /** For the timeouts of clients: time in which the broker was asleep does not count. */
+  readonly sessionTimers: CoordinatorTimer;
   /**
    * Writes and applies an operation's records. Calls `done` when they are committed or have failed. Without records, it
    * waits for all earlier writes, because the response may reflect their state.
@@ -55,6 +58,7 @@ type ShardStatus = 'loading' | 'active' | 'closed';
 export class CoordinatorShard<S extends CoordinatorState> implements ShardServices {
   readonly partition: number;
   readonly timers: CoordinatorTimer;
+  readonly sessionTimers: CoordinatorTimer;
   readonly state: S;
   readonly #options: ShardOptions<S>;
   readonly #writer: RecordWriter;
@@ -70,6 +74,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     this.#replies = replies;
     const run = (operation: () => void): void => replies.run(operation);
     this.timers = new CoordinatorTimer(clock, logger, run);
+    this.sessionTimers = new CoordinatorTimer({ schedule: scheduleWhileAwake.bind(null, clock) }, logger, run);
     this.#writer = new RecordWriter({ ...options, partition, run, apply: (...record) => this.#apply(...record) });
     this.state = options.createState(this);
   }

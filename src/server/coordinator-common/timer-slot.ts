@@ -3,12 +3,12 @@ import type { Logger } from '../../common/base/logger.ts';
 
 /** Starts the timers of a shard. An error inside a timer is only logged. */
 export class CoordinatorTimer {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'schedule'>;
   readonly #logger: Logger;
   readonly #run: (operation: () => void) => void;
 
   /** @param run runs the timer's operation; responses are sent after it ends */
-  constructor(clock: Clock, logger: Logger, run: (operation: () => void) => void) {
+  constructor(clock: Pick<Clock, 'schedule'>, logger: Logger, run: (operation: () => void) => void) {
     this.#clock = clock;
     this.#logger = logger;
     this.#run = run;

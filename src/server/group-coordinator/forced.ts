@@ -1,4 +1,4 @@
-/** Forces a rebalance or a session expiry for the test API. Both use the regular code paths. */
+/** Forces a rebalance or a session expiry in a group of any type. Both use the regular code paths. */
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { CommitCallback, CoordinatorRecord, CoordinatorWrite } from '../coordinator-common/types.ts';
@@ -33,11 +33,13 @@ export function findGroup({ groups }: ShardContext, groupId: string): AnyGroup {
 }
 
 export function membersOf(group: AnyGroup): GroupMemberIdentity[] {
-  return [...group.members.values()].map((member) => {
-    const { memberId, clientId } = member;
-    if ('groupInstanceId' in member) return { memberId, clientId, groupInstanceId: member.groupInstanceId };
-    return { memberId, clientId, groupInstanceId: 'instanceId' in member ? member.instanceId : null };
-  });
+  return [...group.members.values()].map(identityOf);
+}
+
+export function identityOf(member: NonNullable<ReturnType<AnyGroup['members']['get']>>): GroupMemberIdentity {
+  const { memberId, clientId } = member;
+  if ('groupInstanceId' in member) return { memberId, clientId, groupInstanceId: member.groupInstanceId };
+  return { memberId, clientId, groupInstanceId: 'instanceId' in member ? member.instanceId : null };
 }
 
 /** Starts a rebalance of a group that has members. A classic group in PreparingRebalance continues that rebalance. */
@@ -72,10 +74,20 @@ function bumpGroupEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGroup
 }
 
 export function forceExpiry(ctx: ShardContext, group: AnyGroup, memberId: string, done: CommitCallback): void {
+  expireSession(ctx, group, memberId, REASON, done);
+}
+
+export function expireSession(
+  ctx: ShardContext,
+  group: AnyGroup,
+  memberId: string,
+  reason: string,
+  done?: CommitCallback,
+): void {
   if (!(group instanceof ClassicGroup)) {
-    group.expire(ctx, memberId, REASON, done);
+    group.expire(ctx, memberId, reason, done);
     return;
   }
   const member = group.members.get(memberId);
-  ctx.write(member === undefined ? null : expireMember(ctx, group, member, REASON), done);
+  ctx.write(member === undefined ? null : expireMember(ctx, group, member, reason), done);
 }

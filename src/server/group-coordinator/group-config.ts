@@ -60,6 +60,9 @@ export interface GroupCoordinatorConfig {
   readonly splitsLargeCommits: boolean;
   /** True to give members of share groups their partitions sooner than Kafka does (the leniency `share-assignment`). */
   readonly expeditesShareAssignments: boolean;
+  /** True to shorten these intervals in small consumer groups (the leniency `consumer-assignment`). */
+  readonly expeditesConsumerHeartbeats: boolean;
+  readonly expeditesConsumerAssignments: boolean;
   /** True when patterns are resolved again as soon as there is a new topic. Kafka waits for 10 s after the last search. */
   readonly resolvesRegexesEagerly: boolean;
   /** group.share.initialize.retry.interval.ms: the time after which a pending state initialisation is retried. */

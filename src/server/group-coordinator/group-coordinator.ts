@@ -159,9 +159,10 @@ export class GroupCoordinator {
       send({ memberId: request.memberId, errorCode: validationError });
       return;
     }
-    this.runtime.runForKey(request.groupId, send, errorResponse, (shard, respond) =>
-      joinGroup(shard, request, context, respond),
-    );
+    this.runtime.runForKey(request.groupId, send, errorResponse, (shard, respond) => {
+      shard.disconnectedMembers?.onJoin(request, context.connection);
+      joinGroup(shard, request, context, respond);
+    });
   }
 
   syncGroup(
@@ -178,14 +179,15 @@ export class GroupCoordinator {
     const validationError = mayRead ? this.#validateGroupId(request.groupId) : ErrorCode.GROUP_AUTHORIZATION_FAILED;
     if (validationError !== undefined) reply({ errorCode: validationError });
     else
-      this.runtime.runForKey(request.groupId, reply, errorResponse, (shard, respond) =>
-        syncGroup(shard, request, respond),
-      );
+      this.runtime.runForKey(request.groupId, reply, errorResponse, (shard, respond) => {
+        shard.disconnectedMembers?.onRequest(request, context.connection);
+        syncGroup(shard, request, respond);
+      });
   }
 
   heartbeat(
     request: HeartbeatRequest,
-    _context: GroupRequestContext,
+    context: GroupRequestContext,
     reply: CoordinatorReply<HeartbeatResponseInput>,
   ): void {
     const validationError = this.#validateGroupId(request.groupId);
@@ -196,9 +198,10 @@ export class GroupCoordinator {
     // No session ends while groups load, so a heartbeat succeeds then.
     const errorUnlessLoading = (errorCode: number) =>
       errorResponse(errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode);
-    this.runtime.runForKey(request.groupId, reply, errorUnlessLoading, (shard, respond) =>
-      respond({ errorCode: heartbeat(shard, request) }),
-    );
+    this.runtime.runForKey(request.groupId, reply, errorUnlessLoading, (shard, respond) => {
+      shard.disconnectedMembers?.onRequest(request, context.connection);
+      respond({ errorCode: heartbeat(shard, request) });
+    });
   }
 
   leaveGroup(
@@ -227,6 +230,7 @@ export class GroupCoordinator {
   ): void {
     this.runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       validateHeartbeat(request, context.apiVersion, shard.config.consumerAssignors);
+      shard.disconnectedMembers?.onHeartbeat(request, context.connection);
       consumerGroupHeartbeat(shard, request, context, respond);
     });
   }
@@ -271,6 +275,7 @@ export class GroupCoordinator {
       connection,
     };
     this.runtime.runForKey(groupId, reply, fail, (shard, respond) => {
+      shard.disconnectedMembers?.onRequest(request, connection);
       const { records, topics: results } = commitOffsets(shard, commit, apiVersion);
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {

@@ -3,6 +3,7 @@ import type { Logger } from '../../common/base/logger.ts';
 import type { Random } from '../../common/base/random.ts';
 import type { ShardServices } from '../coordinator-common/shard.ts';
 import type { Persister } from '../share/persister.ts';
+import type { DisconnectedMembers } from './disconnected-members.ts';
 import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
@@ -20,6 +21,7 @@ export interface ShardContext extends Omit<ShardServices, 'runAfterReplies'> {
   readonly metadata: GroupMetadataView;
   readonly persister: Persister;
   readonly groups: Map<string, Group>;
+  readonly disconnectedMembers: DisconnectedMembers | undefined;
   readonly offsets: OffsetStore;
   readonly topicHashes: TopicHashes;
 }

@@ -12,6 +12,7 @@ import type {
 } from '../coordinator-common/types.ts';
 import type { Persister } from '../share/persister.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
+import { DisconnectedMembers } from './disconnected-members.ts';
 import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
@@ -46,9 +47,11 @@ export class GroupShard implements ShardContext, CoordinatorState {
   readonly metadata: GroupMetadataView;
   readonly persister: Persister;
   readonly timers: CoordinatorTimer;
+  readonly sessionTimers: CoordinatorTimer;
   readonly topicHashes: TopicHashes;
   readonly groups = new Map<string, Group>();
   readonly offsets: OffsetStore;
+  readonly disconnectedMembers: DisconnectedMembers | undefined;
   readonly #services: ShardServices;
   readonly #expiryTimer = new TimerSlot();
 
@@ -56,6 +59,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.#services = services;
     this.partition = services.partition;
     this.timers = services.timers;
+    this.sessionTimers = services.sessionTimers;
     this.clock = options.clock;
     this.random = options.random;
     this.logger = options.logger;
@@ -65,6 +69,8 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
     this.offsets = new OffsetStore(options.recentCommits);
+    this.disconnectedMembers =
+      options.disconnectedMembers && new DisconnectedMembers(this, options.disconnectedMembers);
   }
 
   write(result: CoordinatorResult, done?: CommitCallback): void {
@@ -135,12 +141,14 @@ export class GroupShard implements ShardContext, CoordinatorState {
   #scheduleExpiry(): void {
     this.#expiryTimer.set(this.timers, this.config.offsetsRetentionCheckIntervalMs, () => {
       this.writeNonAtomic(expirationTombstones(this));
+      this.disconnectedMembers?.prune();
       this.#scheduleExpiry();
     });
   }
 
   onUnloaded(): void {
     this.#expiryTimer.cancel();
+    this.disconnectedMembers?.close();
     for (const group of this.groups.values()) {
       group.stop(this);
       this.events.histories.remove(group.groupId);

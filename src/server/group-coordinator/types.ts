@@ -5,6 +5,7 @@ import type { Random } from '../../common/base/random.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { AppendRecords } from '../coordinator-common/types.ts';
 import type { Persister } from '../share/persister.ts';
+import type { DisconnectedMembersOptions } from './disconnected-members.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { MemberConnection } from './group-history.ts';
 
@@ -63,4 +64,6 @@ export interface GroupCoordinatorOptions {
   readonly partitionCount: () => number;
   readonly persister: Persister;
   readonly endOffsets: EndOffsetsFetcher;
+  /** Without it, a disconnected member keeps its session, as in Kafka. */
+  readonly disconnectedMembers?: DisconnectedMembersOptions | undefined;
 }

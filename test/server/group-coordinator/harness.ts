@@ -60,8 +60,10 @@ import { Writer } from '../../../src/common/protocol/writer.ts';
 import { groupCoordinatorConfig } from '../../../src/server/broker/groups/coordinator-config.ts';
 import { buildCoordinatorBatch } from '../../../src/server/coordinator-common/batch.ts';
 import type { CoordinatorRecord, TransactionProducer } from '../../../src/server/coordinator-common/types.ts';
+import type { RemovedMember } from '../../../src/server/group-coordinator/disconnected-members.ts';
 import type { GroupCoordinatorConfig } from '../../../src/server/group-coordinator/group-config.ts';
 import { GroupCoordinator } from '../../../src/server/group-coordinator/group-coordinator.ts';
+import type { MemberConnection } from '../../../src/server/group-coordinator/group-history.ts';
 import type { GroupMetadataView, GroupRequestContext } from '../../../src/server/group-coordinator/types.ts';
 import { BrokerConfig } from '../../../src/server/metadata/configs/broker-config.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -142,6 +144,10 @@ export class GroupHarness {
   commitsAtOnce = true;
   /** The error that the log throws instead of appending. */
   appendError: KafkaError | undefined;
+  /** The connection of the next requests. */
+  connection: MemberConnection | undefined;
+  isClientFetching = false;
+  readonly removedMembers: RemovedMember[] = [];
   readonly #uncommitted: Uncommitted[] = [];
   readonly #nextOffsets = new Map<number, number>();
 
@@ -175,6 +181,10 @@ export class GroupHarness {
       metadata,
       persister: this.shareState.coordinator,
       endOffsets: (_topic, partitions, done) => done(new Map(partitions.map((index) => [index, this.endOffset]))),
+      disconnectedMembers: {
+        isFetching: () => this.isClientFetching,
+        onRemoved: (member) => this.removedMembers.push(member),
+      },
       append: (partition, records, onCommitted, transaction) => {
         if (this.appendError !== undefined) throw this.appendError;
         const sizeBytes = buildCoordinatorBatch(records, this.clock.nowMs(), transaction).length;
@@ -276,7 +286,13 @@ export class GroupHarness {
     return (apiVersion: number, body: InputFields<Q>, { clientId = 'client' }: ClientOptions = {}) => {
       const decoded = throughBytes(request, apiVersion, body);
       let answer: DecodedFields<P> | undefined;
-      const context = { apiVersion, clientId, clientHost: '/127.0.0.1', access: FULL_ACCESS };
+      const context = {
+        apiVersion,
+        clientId,
+        clientHost: '/127.0.0.1',
+        access: FULL_ACCESS,
+        ...(this.connection && { connection: this.connection }),
+      };
       method(this.coordinator)(decoded, context, (input) => {
         if (answer !== undefined) throw new Error('answered twice');
         answer = throughBytes(response, apiVersion, input);

@@ -12,6 +12,8 @@ test('above 10,000 unused member ids the oldest are dropped', () => {
   const first = harness.join(9, joinRequest()).now().memberId;
   let last = '';
   for (let i = 0; i < 10_000; i++) last = harness.join(9, joinRequest()).now().memberId;
+  // The check for disconnected members ends.
+  harness.clock.advance(100);
   expect(harness.clock.timerCount - timers).toBe(10_000);
   expect(harness.join(9, joinRequest({ memberId: first })).now().errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID);
   expect(harness.join(9, joinRequest({ memberId: last })).response).toBeUndefined();

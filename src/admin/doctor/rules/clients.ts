@@ -66,8 +66,9 @@ function isReported({ kind, clientId, lastMs, subject }: ClientProblem, nowMs: n
   if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'missing-login', 'other-broker-expected'].includes(kind))
     return false;
   if (clientId === 'ottla-ui' && subject.denied?.operation.startsWith('DESCRIBE')) return false;
-  // A leniency does not expire, because a client creates its topic only once.
-  return kind === 'relies-on-kindness' || nowMs - lastMs <= REJECTION_RETENTION_MS;
+  // A client creates its topic only once, so that note stays. One that does not leave its group repeats that until it is fixed.
+  const isPermanent = kind === 'relies-on-kindness' && subject.leniency !== 'disconnected-members';
+  return isPermanent || nowMs - lastMs <= REJECTION_RETENTION_MS;
 }
 
 function* clientFindings(kind: ClientProblemKind, context: RuleContext): Generator<FindingDraft> {

@@ -104,7 +104,8 @@ export class FaultedRequest {
 
   run(): void {
     const { context } = this.#options;
-    const { channel } = context;
+    const { channel, connection } = context;
+    connection.lastFaultedRequest = connection.requestCount;
     const failing = [
       ...this.#partialRules,
       ...(this.#wholeRequestRule?.action === 'error' ? [this.#wholeRequestRule] : []),

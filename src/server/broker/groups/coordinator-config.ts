@@ -22,6 +22,10 @@ const MINUTE_MS = 60_000;
  */
 export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Leniencies): GroupCoordinatorConfig {
   validateShareAssignors(config.list('group.share.assignors'));
+  const mayShorten = (interval: string): boolean =>
+    leniencies.has('consumer-assignment') &&
+    !config.isSet(`group.consumer.${interval}`) &&
+    !config.isSet(`group.consumer.min.${interval}`);
   return {
     groupMinSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
     groupMaxSessionTimeoutMs: config.number('group.max.session.timeout.ms'),
@@ -36,6 +40,10 @@ export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Lenienc
     },
     splitsLargeCommits: leniencies.has('large-commit'),
     expeditesShareAssignments: leniencies.has('share-assignment'),
+    expeditesConsumerHeartbeats: mayShorten('heartbeat.interval.ms'),
+    get expeditesConsumerAssignments() {
+      return mayShorten('assignment.interval.ms');
+    },
     // Kafka has no property for the delay between regex resolutions. It is skipped when the other timings are those of
     // a test broker.
     resolvesRegexesEagerly:
@@ -101,6 +109,6 @@ function streamsTaskConfig(config: BrokerConfig, leniencies: Leniencies): Stream
 // A broker that starts classic groups at once does the same for streams groups, unless their own delay is set.
 function streamsInitialDelayMs(config: BrokerConfig, leniencies: Leniencies): number {
   const name = 'group.streams.initial.rebalance.delay.ms';
-  const startsAtOnce = config.number('group.initial.rebalance.delay.ms') === 0 && !config.allProperties().has(name);
+  const startsAtOnce = config.number('group.initial.rebalance.delay.ms') === 0 && !config.isSet(name);
   return startsAtOnce && leniencies.has('first-rebalance') ? 0 : config.number(name);
 }

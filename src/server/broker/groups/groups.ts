@@ -1,11 +1,14 @@
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
+import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
+import type { MemberConnection } from '../../group-coordinator/group-history.ts';
 import type { EndOffsetsFetcher, GroupMetadataView } from '../../group-coordinator/types.ts';
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../../metadata/metadata-image.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { Persister } from '../../share/persister.ts';
 import type { NodeContext } from '../config/node-context.ts';
+import type { Listeners } from '../listeners/listeners.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import { groupCoordinatorConfig } from './coordinator-config.ts';
 
@@ -13,6 +16,8 @@ export interface GroupsDependencies {
   readonly coordinators: CoordinatorHost;
   readonly persister: Persister;
   readonly endOffsets: EndOffsetsFetcher;
+  readonly listeners: Listeners;
+  readonly onMemberRemoved: (member: RemovedMember) => void;
 }
 
 /** The group coordinator of this broker. It gets its configuration and the changes of the metadata from here. */
@@ -22,7 +27,7 @@ export class Groups {
 
   constructor(
     { clock, random, loggers, config, loader, leniencies }: NodeContext,
-    { coordinators, persister, endOffsets }: GroupsDependencies,
+    { coordinators, persister, endOffsets, listeners, onMemberRemoved }: GroupsDependencies,
   ) {
     this.#metadata = new ImageView(loader);
     this.coordinator = new GroupCoordinator({
@@ -31,6 +36,9 @@ export class Groups {
       logger: loggers.of('groups'),
       persister,
       endOffsets,
+      disconnectedMembers: leniencies.has('disconnected-members')
+        ? { isFetching: (client) => isFetching(listeners, client), onRemoved: onMemberRemoved }
+        : undefined,
       config: groupCoordinatorConfig(config, leniencies),
       metadata: this.#metadata,
       partitionCount: () =>
@@ -49,6 +57,12 @@ export class Groups {
     if (changes.deletedTopics.size === 0) return;
     this.coordinator.onTopicsDeleted([...changes.deletedTopics.values()].map(({ id, name }) => ({ id, name })));
   }
+}
+
+function isFetching(listeners: Listeners, { clientId, remoteAddress }: MemberConnection): boolean {
+  for (const { info } of listeners.connections())
+    if (info.lastFetchMs >= 0 && info.clientId === clientId && info.remoteAddress === remoteAddress) return true;
+  return false;
 }
 
 /** The cluster's metadata in the form that the coordinator needs. */

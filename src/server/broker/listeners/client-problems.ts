@@ -193,8 +193,8 @@ export class ClientProblems {
 }
 
 function keyOf(kind: ClientProblemKind, address: string, clientId: string, subject: ProblemSubject): string {
-  const { topic, group, reason, denied = {} } = subject;
-  const names = [clientId, topic, group, reason, ...Object.values<string>(denied)];
+  const { topic, group, reason, leniency, denied = {} } = subject;
+  const names = [clientId, topic, group, reason, leniency, ...Object.values<string>(denied)];
   return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(truncateName)]);
 }
 

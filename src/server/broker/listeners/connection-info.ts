@@ -60,6 +60,10 @@ export interface ConnectionInfo {
   readonly connectedMs: number;
   /** The time at which the connection closed. */
   closedMs?: number | undefined;
+  /** The monotonic time at which it closed, unless the broker closed it or a fault rule hit its last request. */
+  closedByPeerMs?: number | undefined;
+  /** The {@link requestCount} at the last request that a fault rule hit. */
+  lastFaultedRequest?: number;
   /** ANONYMOUS until the client authenticates with a certificate or SASL. */
   principal: KafkaPrincipal;
   /** Set when the listener requires SASL. */

@@ -101,6 +101,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
   readonly #smallRequestEstimate = new DurationEstimate(0);
   readonly #largeRequestEstimate = new DurationEstimate(LONG_TASK_MS);
   #isClosed = false;
+  #isClosedByBroker = false;
   readonly #memoryAccount: MemoryAccount;
   /** The bytes of an incomplete request that are charged to the account. */
   #partialBytes = 0;
@@ -190,6 +191,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
   close(reason?: string): void {
     if (this.#isClosed) return;
     if (reason !== undefined) this.#options.logger.warn(`closing the connection ${this.info.id}: ${reason}`);
+    this.#isClosedByBroker = true;
     this.#socket.uncork();
     this.#socket.destroy();
     this.#onClose();
@@ -197,6 +199,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
 
   /** Closes after all written data has been sent. */
   closeWhenSent(): void {
+    this.#isClosedByBroker = true;
     if (!this.#isClosed) this.#socket.destroySoon();
   }
 
@@ -470,6 +473,9 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
   #onClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    // Clients also disconnect after an injected error or timeout.
+    if (!this.#isClosedByBroker && this.info.lastFaultedRequest !== this.info.requestCount)
+      this.info.closedByPeerMs = this.#options.clock.monotonicMs();
     this.#muteTimer?.cancel();
     for (const frame of this.#frames) this.#options.memory.buffers.release(frame);
     this.#frames = [];

@@ -1,3 +1,4 @@
+import { scheduleWhileAwake } from '../../../common/base/async/awake-timer.ts';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../common/base/logger.ts';
@@ -360,6 +361,7 @@ export class Listener {
       fetchedPartitions: [],
       fetchHistories: undefined,
       closedMs: undefined,
+      closedByPeerMs: undefined,
       groupId: undefined,
       transactionalId: undefined,
       connectedMs: clock.nowMs(),
@@ -373,7 +375,8 @@ export class Listener {
     const { maxIdleMs } = this.#options.quotas.limits;
     if (maxIdleMs < 0 || this.#isClosed) return;
     const pauseMs = Math.min(MIN_IDLE_SWEEP_INTERVAL_MS, Math.max(10, maxIdleMs / 4));
-    this.#sweepTimer = this.#options.clock.schedule(Math.max(pauseMs, Math.ceil(maxIdleMs - longestIdleMs) + 1), () =>
+    const delayMs = Math.max(pauseMs, Math.ceil(maxIdleMs - longestIdleMs) + 1);
+    this.#sweepTimer = scheduleWhileAwake(this.#options.clock, delayMs, () =>
       this.#scheduleSweep(this.#closeIdle(maxIdleMs)),
     );
   }

@@ -1,3 +1,4 @@
+import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
 import { type ClientProblems, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
@@ -62,6 +63,16 @@ export class LeniencyTracker {
     this.#options.problems.record('relies-on-kindness', connection, clientId, describe, {
       group,
       leniency: 'large-commit',
+    });
+  }
+
+  onMemberRemoved({ groupId: group, connection, sessionTimeoutMs }: RemovedMember): void {
+    const describe = (): string =>
+      `did not leave group ${quoteName(group)} before it disconnected, and was removed when another member joined. Apache Kafka would have waited for its session timeout of ${sessionTimeoutMs / 1000} s. Close the consumer when the application exits, also on SIGINT and SIGTERM`;
+    const client = { clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown', ...connection };
+    this.#options.problems.record('relies-on-kindness', client, connection.clientId, describe, {
+      group,
+      leniency: 'disconnected-members',
     });
   }
 

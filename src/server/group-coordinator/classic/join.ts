@@ -146,6 +146,7 @@ function joinNewMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt
       ? addMember(ctx, group, join, newMemberId)
       : replaceStaticMember(ctx, group, join, groupInstanceId, currentMemberId, newMemberId);
   }
+  ctx.disconnectedMembers?.track({ groupId: group.groupId, memberId: newMemberId }, join.context.connection);
   if (join.context.apiVersion < FIRST_VERSION_WITH_REQUIRED_MEMBER_ID) return addMember(ctx, group, join, newMemberId);
   addPendingMember(ctx, group, newMemberId, sessionTimeoutMs);
   join.reply({ memberId: newMemberId, errorCode: ErrorCode.MEMBER_ID_REQUIRED });
@@ -157,7 +158,7 @@ function addPendingMember(ctx: ShardContext, group: ClassicGroup, memberId: stri
   if (group.pendingMembers.size >= MAX_PENDING_MEMBERS && oldest !== undefined) group.removePending(oldest);
   const timer = new TimerSlot();
   group.pendingMembers.set(memberId, timer);
-  timer.set(ctx.timers, sessionTimeoutMs, () => {
+  timer.set(ctx.sessionTimers, sessionTimeoutMs, () => {
     group.removePending(memberId);
     ctx.write(completeJoinIfAllJoined(ctx, group));
   });

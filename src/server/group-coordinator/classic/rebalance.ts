@@ -65,7 +65,7 @@ function scheduleInitialJoin(ctx: ShardContext, group: ClassicGroup, delayMs: nu
 }
 
 function scheduleJoinCompletion(ctx: ShardContext, group: ClassicGroup): void {
-  group.joinTimer.set(ctx.timers, group.rebalanceTimeoutMs, () => ctx.write(completeJoin(ctx, group)));
+  group.joinTimer.set(ctx.sessionTimers, group.rebalanceTimeoutMs, () => ctx.write(completeJoin(ctx, group)));
 }
 
 /** Ends the join phase. Members that have not joined are removed, except static members. The others get a new generation. */
@@ -112,7 +112,7 @@ export function joinResponseFor(group: ClassicGroup, memberId: string) {
 
 function schedulePendingSync(ctx: ShardContext, group: ClassicGroup): void {
   const { generationId } = group;
-  group.syncTimer.set(ctx.timers, group.rebalanceTimeoutMs, () => {
+  group.syncTimer.set(ctx.sessionTimers, group.rebalanceTimeoutMs, () => {
     const isSyncExpected = group.state === 'CompletingRebalance' || group.state === 'Stable';
     if (group.generationId !== generationId || !isSyncExpected || group.pendingSyncMembers.size === 0) return;
     const lateMemberIds = [...group.pendingSyncMembers];
@@ -145,7 +145,7 @@ export function rescheduleHeartbeat(
   member: ClassicGroupMember,
   timeoutMs = member.sessionTimeoutMs,
 ): void {
-  member.heartbeatTimer.set(ctx.timers, timeoutMs, () => {
+  member.heartbeatTimer.set(ctx.sessionTimers, timeoutMs, () => {
     if (group.members.get(member.memberId) !== member || member.hasSatisfiedHeartbeat) return;
     ctx.write(expireMember(ctx, group, member, `it sent no heartbeat for ${member.sessionTimeoutMs} ms`));
   });

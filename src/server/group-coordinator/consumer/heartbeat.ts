@@ -11,12 +11,12 @@ import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../.
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
-import { groupSettingsOf } from '../modern/settings.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH } from './consumer-member.ts';
+import { heartbeatIntervalMs } from './intervals.ts';
 import { type MemberUpdate, maybeReconcile, updateSubscription } from './member-update.ts';
 import { leave } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
@@ -123,7 +123,7 @@ function handleHeartbeat(
     response: {
       memberId,
       memberEpoch: next.memberEpoch,
-      heartbeatIntervalMs: groupSettingsOf(ctx, group).heartbeatIntervalMs,
+      heartbeatIntervalMs: heartbeatIntervalMs(ctx, group, next),
       ...(includesAssignment ? { assignment: { topicPartitions: listPartitions(next.assignedPartitions) } } : {}),
     },
   };

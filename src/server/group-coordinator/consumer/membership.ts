@@ -65,12 +65,12 @@ export function scheduleJoinTimeout(ctx: ShardContext, group: ConsumerGroup, mem
   const { memberId, rebalanceTimeoutMs } = member;
   const timer = group.timersOf(memberId).join;
   if (timer.isSet) return;
-  timer.set(ctx.timers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, 'it did not rejoin in time'));
+  timer.set(ctx.sessionTimers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, 'it did not rejoin in time'));
 }
 
 /** Starts the sync timer of a classic-protocol member that has joined. */
 export function scheduleSyncTimeout(ctx: ShardContext, group: ConsumerGroup, member: ConsumerGroupMember): void {
   const { memberId, rebalanceTimeoutMs } = member;
   const reason = 'it sent no SyncGroup in time';
-  group.timersOf(memberId).sync.set(ctx.timers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, reason));
+  group.timersOf(memberId).sync.set(ctx.sessionTimers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, reason));
 }

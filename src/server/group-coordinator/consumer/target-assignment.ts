@@ -11,12 +11,12 @@ import {
   NO_PARTITIONS,
   type PartitionsByTopicId,
 } from '../modern/partitions.ts';
-import { assignmentDelayMs } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ASSIGNORS, type GroupSpec, type MemberSpec } from './assignors/assignor.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameSubscription } from './consumer-member.ts';
 import { newTargetAssignmentEpochRecord, newTargetAssignmentRecord } from './consumer-records.ts';
+import { isAssignmentDelayed } from './intervals.ts';
 
 /** The group in the state that it will have after the records of the running operation. */
 export interface PendingGroupState {
@@ -62,7 +62,7 @@ export function updateTargetAssignment(
 ): TargetAssignment {
   const { group, groupEpoch, sender, replaced, replacement } = pending;
   const nowMs = ctx.clock.nowMs();
-  if (group.assignmentEpoch >= groupEpoch || assignmentDelayMs(ctx, group) > 0)
+  if (group.assignmentEpoch >= groupEpoch || isAssignmentDelayed(ctx, group))
     return currentTargetAssignment(pending, memberId);
   const assignor = assignorOf(ctx, group.assignorCounts.countsAfter(replaced, sender));
   const members = new Map(group.members);

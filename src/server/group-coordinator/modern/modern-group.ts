@@ -114,7 +114,7 @@ export abstract class ModernGroup<M extends Member> {
     timeoutMs = groupSettingsOf(ctx, this).sessionTimeoutMs,
   ): void {
     const expire = () => this.expire(ctx, memberId, 'it sent no heartbeat in time');
-    this.timersOf(memberId).session.set(ctx.timers, timeoutMs, expire);
+    this.timersOf(memberId).session.set(ctx.sessionTimers, timeoutMs, expire);
   }
 
   /** Starts the rebalance timer of a member that must revoke partitions or tasks; cancels it for any other member. */
@@ -124,7 +124,7 @@ export abstract class ModernGroup<M extends Member> {
     const timeoutMs = this.revocationTimeoutMs(member);
     timer.cancel();
     if (timeoutMs === undefined) return;
-    timer.set(ctx.timers, timeoutMs, () => {
+    timer.set(ctx.sessionTimers, timeoutMs, () => {
       if (this.members.get(memberId)?.memberEpoch !== memberEpoch) return;
       this.expire(ctx, memberId, `it did not revoke ${this.type === 'streams' ? 'tasks' : 'partitions'} in time`);
     });

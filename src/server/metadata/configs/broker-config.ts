@@ -144,6 +144,11 @@ export class BrokerConfig {
     return new Map([...this.#static, ...this.#dynamicDefault, ...this.#dynamicBroker]);
   }
 
+  /** True when a static or dynamic property replaces Kafka's default. */
+  isSet(name: string): boolean {
+    return this.#static.has(name) || this.#dynamicDefault.has(name) || this.#dynamicBroker.has(name);
+  }
+
   /** The effective value of a config; null when it has none. Also accepts `listener.name.<listener>.<config>`. */
   value(name: string): ParsedConfigValue | null {
     const cached = this.#values.get(name);

@@ -1,0 +1,92 @@
+/** Goal: only a connection that the client closed of its own accord ends a session early, and the doctor notes it. */
+import { expect, test } from 'vitest';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../../src/common/protocol/messages/10-find-coordinator.ts';
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
+import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
+import { skipTime } from '../../support/skip-time.ts';
+import { until } from '../../support/wait.ts';
+import { brokers } from './harness.ts';
+
+const { withTopic, connect } = brokers();
+
+function join(connection: KafkaConnection, memberId: string) {
+  const fields = { groupId: 'g', rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['t'], topicPartitions: [] };
+  return connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, { ...fields, memberId });
+}
+
+async function withMember(likeKafka = false) {
+  const { broker, connection } = await withTopic({ likeKafka });
+  await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+  await until('the member has joined', async () => (await join(connection, 'first')).errorCode === 0);
+  /** Ends the first member's connection, and tells whether a second member gets the partition with its join. */
+  const isReplaced = async () => {
+    connection.socket.end();
+    await connection.closed;
+    const second = await connect(broker);
+    await second.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+    skipTime(500);
+    return (await join(second, 'second')).assignment?.topicPartitions.length === 1;
+  };
+  return { broker, connection, isReplaced };
+}
+
+test('the doctor notes for a while that the application did not leave, and how long Kafka waits', async () => {
+  const { broker, isReplaced } = await withMember();
+  expect(await isReplaced()).toBe(true);
+  const notes = async () => (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
+  expect(await notes()).toMatchObject([
+    {
+      severity: 'note',
+      about: { group: 'g' },
+      sentence: expect.stringMatching(/"raw" .*did not leave group "g".* 45 s/),
+    },
+  ]);
+  skipTime(3_600_000);
+  expect(await notes()).toEqual([]);
+});
+
+test('with likeKafka, the member keeps its session', async () => {
+  expect(await (await withMember(true)).isReplaced()).toBe(false);
+});
+
+test.each([
+  ['raw', false],
+  ['another', true],
+])(
+  'while the client "%s" fetches, the member is replaced after the short grace period: %s',
+  async (clientId, expected) => {
+    const { broker, isReplaced } = await withMember();
+    await readAll(Object.assign(await connect(broker), { clientId }), 't', 0);
+    expect(await isReplaced()).toBe(expected);
+  },
+);
+
+test('the member keeps its session when the broker closes the connection', async () => {
+  const { connection, isReplaced } = await withMember();
+  connection.socket.write(Buffer.from('ffffffff00000000', 'hex'));
+  await connection.closed;
+  expect(await isReplaced()).toBe(false);
+});
+
+test.each([{ disconnect: true }, { silence: true }, { error: 'NOT_COORDINATOR' }] as const)(
+  'the member keeps its session after the fault %j',
+  async (action) => {
+    const { broker, connection, isReplaced } = await withMember();
+    await broker.fault({ api: 'ConsumerGroupHeartbeat', times: 1, ...action });
+    join(connection, 'first').catch(() => {});
+    expect(await isReplaced()).toBe(false);
+  },
+);
+
+test('a fault from which the member has recovered does not protect it', async () => {
+  const { broker, connection, isReplaced } = await withMember();
+  await broker.fault({ api: 'ConsumerGroupHeartbeat', times: 1, error: 'NOT_COORDINATOR' });
+  for (const _ of ['fails', 'succeeds']) await join(connection, 'first');
+  expect(await isReplaced()).toBe(true);
+});

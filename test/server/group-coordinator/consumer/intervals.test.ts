@@ -1,0 +1,31 @@
+/** Goal: a second KIP-848 member gets its partitions soon, unless the user or `--like-kafka` decides the intervals. */
+import { expect, test } from 'vitest';
+import { lenienciesOf } from '../../../../src/common/configs/leniencies.ts';
+import { groupCoordinatorConfig } from '../../../../src/server/broker/groups/coordinator-config.ts';
+import { BrokerConfig } from '../../../../src/server/metadata/configs/broker-config.ts';
+import { GroupHarness } from '../harness.ts';
+
+function joinAll({ count = 2, broker = {}, group = {}, likeKafka = false }) {
+  const config = new BrokerConfig(new Map(Object.entries(broker)));
+  const harness = new GroupHarness(groupCoordinatorConfig(config, lenienciesOf(likeKafka))).load();
+  harness.groupConfigs.set('g', new Map(Object.entries(group)));
+  const join = { groupId: 'g', rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] };
+  const responses = Array.from({ length: count }, (_, i) =>
+    harness.consumerHeartbeat(1, { ...join, memberId: `m${i}` }).now(),
+  );
+  const state = harness.describeConsumer(0, { groupIds: ['g'] }).now().groups[0]?.groupState;
+  return [...responses.slice(-2).map(({ heartbeatIntervalMs }) => heartbeatIntervalMs), state];
+}
+
+test.each([
+  [{}, [500, 100, 'Reconciling']],
+  [{ count: 22 }, [500, 5000, 'Assigning']],
+  [{ likeKafka: true }, [5000, 5000, 'Assigning']],
+  [{ broker: { 'group.consumer.heartbeat.interval.ms': '5000' } }, [5000, 5000, 'Reconciling']],
+  [{ broker: { 'group.consumer.min.heartbeat.interval.ms': '1000' } }, [5000, 5000, 'Reconciling']],
+  [{ group: { 'consumer.heartbeat.interval.ms': '6000' } }, [6000, 6000, 'Reconciling']],
+  [{ broker: { 'group.consumer.assignment.interval.ms': '1000' } }, [500, 500, 'Assigning']],
+  [{ group: { 'consumer.assignment.interval.ms': '1000' } }, [500, 500, 'Assigning']],
+])('with %j, the last two heartbeat intervals and the state are %j', (setup, expected) => {
+  expect(joinAll(setup)).toEqual(expected);
+});
