@@ -79,6 +79,8 @@ export class GroupConsumer {
   readonly #stateChange: InterruptibleSleep;
   readonly #commitSleeper: InterruptibleSleep;
   #owned: readonly TopicPartition[] = [];
+  /** The positions in the partitions that were lost with the last session, by topic id and partition. */
+  readonly #lostPositions = new Map<string, ConsumerOffset>();
   #isAssigned = false;
   /** The numbers of records that were delivered, confirmed, and covered by a commit. */
   #deliveredCount = 0;
@@ -286,7 +288,12 @@ export class GroupConsumer {
         this.#fetcher.resume(this.#owned);
         this.#release(revoked);
       },
-      onLost: (partitions) => this.#release(partitions),
+      onLost: (partitions) => {
+        // A console consumer without --group commits nothing. `auto.offset.reset` would make it repeat or skip records.
+        if (!this.#autoCommit)
+          for (const position of this.#positions(partitions)) this.#lostPositions.set(this.#keyOf(position), position);
+        this.#release(partitions);
+      },
       hasBufferedRecords: (topic) => this.#fetcher.hasBufferedRecords(topic),
       onFailure: (error) => {
         // Another process with this group.instance.id reads the partitions now.
@@ -321,10 +328,18 @@ export class GroupConsumer {
     this.#owned = partitions;
     this.#isAssigned = true;
     this.#fetcher.assign(
-      partitions.map(({ topic, partition }) => committed.get(partitionName(topic, partition)) ?? { topic, partition }),
+      partitions.map(
+        (each) => committed.get(nameOfPartition(each)) ?? this.#lostPositions.get(this.#keyOf(each)) ?? each,
+      ),
     );
+    for (const partition of partitions) this.#lostPositions.delete(this.#keyOf(partition));
     this.#listener.partitionsAssigned?.(added);
     this.#stateChange.wake();
+  }
+
+  /** Differs for a topic that was deleted and created again. */
+  #keyOf({ topic, partition }: TopicPartition): string {
+    return `${partitionName(topic, partition)} ${this.#client.metadata.topics.get(topic)?.topicId}`;
   }
 
   #setOwned(partitions: readonly TopicPartition[]): void {

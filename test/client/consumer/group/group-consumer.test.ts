@@ -221,6 +221,25 @@ describe('a member of a classic group', () => {
     expect(await read(consumer, 1)).toEqual(['c']);
   });
 
+  test.each([
+    ['where it was', () => {}, 'c'],
+    ['at the commit of another member', (group: FakeGroup) => Object.assign(group.committed, { 0: 1 }), 'b'],
+    [
+      'at the start of a recreated topic',
+      (group: FakeGroup) =>
+        group.cluster.topics.fill({ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAw', leaders: [1, 1] }),
+      'a',
+    ],
+  ])('without commits, continues after a lost session %s', async (_, meanwhile, next) => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer({ 'enable.auto.commit': 'false' });
+    expect(await read(consumer, 2)).toEqual(['a', 'b']);
+    meanwhile(group);
+    group.heartbeatError = ErrorCode.UNKNOWN_MEMBER_ID;
+    await untilTrue(() => group.generationId === 2 && consumer.isAssigned);
+    expect(await read(consumer, 1)).toEqual([next]);
+  });
+
   test('keeps its partitions and positions when the coordinator moves', async () => {
     const group = await FakeGroup.start();
     const consumer = await group.consumer({ 'enable.auto.commit': 'false' });
