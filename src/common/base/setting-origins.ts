@@ -4,7 +4,7 @@
  */
 import { causesOf } from './errors.ts';
 
-/** The origin of each setting of the user, such as `the variable KAFKA_NODE_ID`. It is only called for a message. */
+/** The origin of each setting of the user, such as `the variable KAFKA_NODE_ID`. */
 export type SettingOrigins = () => ReadonlyMap<string, string>;
 
 /** The names are kept beside the errors, because the fields of an error are public. */

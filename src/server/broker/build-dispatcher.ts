@@ -33,6 +33,7 @@ export function buildDispatcher(
     kraft: {
       raft: components.raft,
       controller: components.controllerHost.controller,
+      deadNodes: components.deadNodes,
       forwarder: new Forwarder(components.channel, config.number('request.timeout.ms')),
       metadataOffset: () => loader.lastAppliedOffset,
       coordinatorPartitions: components.coordinatorPartitions,

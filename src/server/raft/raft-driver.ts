@@ -41,6 +41,8 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class RaftDriver {
   readonly #core: RaftCore;
   #cleaningDeadlineMs: number;
+  /** The last epoch whose leader has responded to a fetch. */
+  #connectedEpoch = -1;
 
   constructor(core: RaftCore) {
     this.#core = core;
@@ -171,7 +173,7 @@ export class RaftDriver {
     const { nowMs } = core;
     if (core.isShuttingDown) return NEVER;
     if (nowMs >= state.fetchDeadlineMs) {
-      core.options.logger.info(`leader ${state.leaderId} did not respond within the fetch timeout`);
+      core.options.logger.info(`leader ${state.leaderId} no longer responds to fetches`);
       core.becomeProspective();
       return 0;
     }
@@ -308,11 +310,11 @@ export class RaftDriver {
     const core = this.#core;
     const { download } = state;
     if (download === undefined) {
-      return this.#sendOrBackOff(
+      return this.#send(
         leader,
         'Fetch',
         () => buildFetchRequest(core),
-        (response) => handleFetchResponse(core, leader, response),
+        (result) => this.#handleLeaderFetch(state, leader, result),
       ).waitMs;
     }
     return this.#sendOrBackOff(
@@ -321,6 +323,19 @@ export class RaftDriver {
       () => buildFetchSnapshotRequest(core, download),
       (response) => handleFetchSnapshotResponse(core, response),
     ).waitMs;
+  }
+
+  #handleLeaderFetch(state: FollowerState, leader: RaftDestination, result: RaftResult<'Fetch'>): boolean {
+    const core = this.#core;
+    if (result.response !== undefined) {
+      this.#connectedEpoch = state.epoch;
+      return handleFetchResponse(core, leader, result.response);
+    }
+    if (this.#connectedEpoch !== state.epoch || !core.options.isLeaderDead?.(leader, result.error)) return false;
+    // After a pre-vote that it has not won, this node leaves time for the election of another one.
+    const deadlineMs = state.hasFetchedFromLeader ? core.nowMs : core.electionDeadlineMs();
+    state.fetchDeadlineMs = Math.min(state.fetchDeadlineMs, deadlineMs);
+    return false;
   }
 
   #pollLeader(state: LeaderState): number {

@@ -5,7 +5,7 @@ import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { CorruptionReport } from '../log/recovery/corruption-registry.ts';
 import type { RaftConfig } from './raft-config.ts';
-import type { RaftEndpoint, RaftTransport } from './raft-types.ts';
+import type { RaftDestination, RaftEndpoint, RaftTransport } from './raft-types.ts';
 
 /** The options of a raft node. */
 export interface RaftNodeOptions {
@@ -27,6 +27,8 @@ export interface RaftNodeOptions {
   /** The listener that this node connects to on other nodes: the first of controller.listener.names. */
   readonly listenerName: string;
   readonly transport: RaftTransport;
+  /** True when a failed fetch shows that a leader, which has responded before, has ended. Default: only the timeout does. */
+  readonly isLeaderDead?: (leader: RaftDestination, error: Error) => boolean;
   /**
    * The last checkpointed offset up to which the log was flushed; 0 by default. Missing records below it mean
    * corruption.

@@ -1,3 +1,4 @@
+import { NO_FALSE_SIGNAL_COUNTS } from './false-signals.ts';
 import { NO_REGISTRY_COUNTS } from './registry/ledger.ts';
 import { NO_SHARE_COUNTS } from './share/load.ts';
 import { NO_TRANSACTION_COUNTS } from './transactions/ledger.ts';
@@ -7,7 +8,9 @@ import { NO_TRANSACTION_COUNTS } from './transactions/ledger.ts';
  * simulation was idle.
  */
 export interface Coverage
-  extends Readonly<typeof NO_TRANSACTION_COUNTS & typeof NO_SHARE_COUNTS & typeof NO_REGISTRY_COUNTS> {
+  extends Readonly<
+    typeof NO_TRANSACTION_COUNTS & typeof NO_SHARE_COUNTS & typeof NO_REGISTRY_COUNTS & typeof NO_FALSE_SIGNAL_COUNTS
+  > {
   readonly events: number;
   readonly simulatedMs: number;
   readonly faults: number;
@@ -98,6 +101,7 @@ export const NO_COVERAGE: Coverage = {
   ...NO_TRANSACTION_COUNTS,
   ...NO_SHARE_COUNTS,
   ...NO_REGISTRY_COUNTS,
+  ...NO_FALSE_SIGNAL_COUNTS,
 };
 
 export function sumOf(one: Coverage, other: Coverage): Coverage {

@@ -11,10 +11,11 @@ import type { ActorContext } from './clients/actors.ts';
 import { Administrator } from './clients/administrator.ts';
 import { Workload } from './clients/workload.ts';
 import type { Coverage } from './coverage.ts';
+import { FalseSignals } from './false-signals.ts';
 import { Faults, newestPartitions } from './faults.ts';
 import { NO_REGISTRY_COUNTS } from './registry/ledger.ts';
 import { NO_SHARE_COUNTS, shareProperties } from './share/load.ts';
-import { SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
+import { ON_LOOPBACK, SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
 import { Timeline, turn } from './timeline.ts';
 import { checkCoordinator } from './transactions/coordinator-check.ts';
 import { transactionProperties } from './transactions/load.ts';
@@ -27,6 +28,9 @@ const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
 /** One in this many seeds begins its faults with a lost folder. */
 const SEEDS_A_LOST_FOLDER = 6;
+
+/** About half of the seeds run on loopback, where a refused connection ends a timeout, and get false signals. */
+const isOnLoopback = (seed: number): boolean => seed % 11 < 5;
 
 /** The options of one run. Everything that is left out follows from the seed. */
 export interface ScenarioOptions {
@@ -87,6 +91,7 @@ class Scenario {
   readonly #cluster: SimulatedCluster;
   readonly #options: ScenarioOptions;
   readonly #faults: Faults;
+  readonly #falseSignals: FalseSignals;
   readonly #partitions: PartitionOracle;
   readonly #metadata: MetadataOracle;
   readonly #workload: Workload;
@@ -112,8 +117,10 @@ class Scenario {
         ...(loads.includes('transactions') ? transactionProperties(nodeCount) : {}),
         ...(loads.includes('share') ? shareProperties(nodeCount) : {}),
       },
+      environment: isOnLoopback(options.seed) ? ON_LOOPBACK : {},
       trace: options.trace,
     });
+    this.#falseSignals = new FalseSignals(this.#cluster);
     this.#time = new Timeline(
       this.#cluster,
       (touched) => this.#check(touched),
@@ -188,6 +195,7 @@ class Scenario {
     return {
       events: this.#time.events,
       ...NO_REGISTRY_COUNTS,
+      ...this.#falseSignals.counts,
       simulatedMs: this.#cluster.clock.monotonicMs(),
       faults: this.#faults.count,
       losses: this.#faults.lossCount,
@@ -259,6 +267,10 @@ class Scenario {
     if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
     else if (this.#options.seed % SEEDS_A_LOST_FOLDER === 0) this.#faults.loseLeaderFolder();
     for (let i = 0; i < actionCount; i++) {
+      if (isOnLoopback(this.#options.seed)) {
+        if (random.int(4) === 0) this.#falseSignals.hideNode();
+        if (random.int(4) === 0) this.#workload.hideMember();
+      }
       if (random.int(3) === 0) this.#administrator.act();
       else this.#faults.happen();
       await turn();

@@ -3,6 +3,7 @@ import type { Logger } from '../../../src/common/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../../src/common/base/random.ts';
 import type { Uuid } from '../../../src/common/base/uuid.ts';
 import { BrokerServer } from '../../../src/server/broker/broker-server.ts';
+import type { BrokerEnvironment } from '../../../src/server/broker/config/environment.ts';
 import type { Partition } from '../../../src/server/broker/partitions/partition.ts';
 import { ProcessClock, SimulatedClock } from './simulated-clock.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
@@ -15,6 +16,9 @@ export const CONTROLLER_PORT = 9093;
 const DISK_BYTES = 1e12;
 /** The time in which a process must end after its disk has failed. */
 const MAX_END_MS = 10_000;
+
+/** The nodes believe that they share a machine, and that the user has set no timeout. */
+export const ON_LOOPBACK: Partial<BrokerEnvironment> = { isLoopback: () => true, origins: () => new Map() };
 
 /** A machine with its disk, and its broker process while one runs. */
 export interface SimulatedNode {
@@ -46,6 +50,7 @@ export interface ClusterOptions {
   readonly nodeCount: number;
   /** Further broker properties. */
   readonly properties?: Readonly<Record<string, string>>;
+  readonly environment?: Partial<BrokerEnvironment>;
   /** Gets a line for each thing that happens; set only when a person wants to read it. */
   readonly trace?: ((line: string) => void) | undefined;
 }
@@ -73,6 +78,8 @@ export class SimulatedCluster {
   observer: ClusterObserver | undefined;
   /** The number of processes that were started. */
   startCount = 0;
+  /** Gets the log messages of running nodes. */
+  onLog: ((message: string) => void) | undefined;
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -184,7 +191,9 @@ export class SimulatedCluster {
 
   #logger(node: SimulatedNode, clock: ProcessClock): Logger {
     const traceLine = (level: string, message: string): void => {
-      if (!clock.isDead) this.trace(`${node.host} ${level} ${message}`);
+      if (clock.isDead) return;
+      this.onLog?.(message);
+      this.trace(`${node.host} ${level} ${message}`);
     };
     return {
       info: (message) => traceLine('info', message),
@@ -287,6 +296,7 @@ export class SimulatedCluster {
         connector: this.internet.connectorOf(process),
         listen: this.internet.listenOf(process),
         diskSpace: () => ({ totalBytes: DISK_BYTES, usableBytes: DISK_BYTES }),
+        ...this.#options.environment,
       },
       onOpened: (server) => {
         if (clock.isDead) {

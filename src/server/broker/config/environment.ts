@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs';
 import { type Clock, systemClock } from '../../../common/base/clock.ts';
+import { isLoopback } from '../../../common/base/hosts.ts';
 import { type Logger, silentLogger } from '../../../common/base/logger.ts';
 import { type Random, systemRandom } from '../../../common/base/random.ts';
 import type { SettingOrigins } from '../../../common/base/setting-origins.ts';
@@ -19,7 +20,7 @@ export interface BrokerEnvironment {
   readonly logLevel?: string;
   /** The components whose loggers start at INFO, whatever the root level is. */
   readonly infoComponents?: readonly LogComponent[];
-  /** The origins of the properties, for errors and warnings. */
+  /** The origins of the properties, for errors and warnings. ottla's own defaults have none. */
   readonly origins?: SettingOrigins | undefined;
   readonly connector: Connector;
   readonly listen: ListenFunction;
@@ -33,6 +34,7 @@ export interface BrokerEnvironment {
   readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
   /** Resolves a host name. Prefers IPv4, as Java does. */
   addressOfHost(name: string, done: (address: string | undefined) => void): void;
+  isLoopback(host: string): boolean;
   /** The total and free bytes of the disk that holds a directory. */
   diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
 }
@@ -53,6 +55,7 @@ export const systemEnvironment: BrokerEnvironment = {
       lookup(name, { verbatim: false }, (error, address) => done(error === null ? address : undefined)),
     );
   },
+  isLoopback,
   diskSpace(directory) {
     const { bsize, blocks, bavail } = statfsSync(directory);
     return { totalBytes: bsize * blocks, usableBytes: bsize * bavail };

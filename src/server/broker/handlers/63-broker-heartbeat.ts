@@ -14,7 +14,8 @@ export const brokerHeartbeat = defineHandler({
   listeners: ['controller'],
   permissions: [onCluster('CLUSTER_ACTION')],
 
-  handle(services, request, _context, reply) {
+  handle(services, request, { connection, channel }, reply) {
+    services.kraft.deadNodes.onHeartbeat(request.brokerId, connection, channel);
     services.kraft.controller.heartbeat(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

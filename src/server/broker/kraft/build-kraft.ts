@@ -8,6 +8,7 @@ import { BrokerLifecycle } from './broker-lifecycle.ts';
 import { isOtherBrokerShuttingDown } from './controlled-shutdown.ts';
 import { ControllerHost } from './controller-host.ts';
 import { ControllerRegistrar } from './controller-registrar.ts';
+import { DeadNodeDetector } from './dead-nodes.ts';
 import { MetadataListener } from './metadata-listener.ts';
 import { type MetadataLogOptions, openMetadataLog } from './open-metadata-log.ts';
 import { brokerRegistration, controllerRegistration } from './registrations.ts';
@@ -28,7 +29,8 @@ export interface KraftOptions extends MetadataLogOptions {
 export function buildKraft(context: NodeContext, options: KraftOptions) {
   const { nodeId, clusterId, incarnationId, node, config, loader, clock, random, logger, reserves } = context;
   const { network, logManager, portOf, onFatal } = options;
-  const raft = openMetadataLog(context, options);
+  const deadNodes: DeadNodeDetector = new DeadNodeDetector(context, network.connector, () => controller);
+  const raft = openMetadataLog(context, options, deadNodes);
   const snapshotEndOffset = raft.status.latestSnapshotId?.offset ?? 0;
   const controllerHost = new ControllerHost({
     nodeId,
@@ -84,6 +86,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     onLeaderChange: (leader) => {
       controllerHost.leaderChanged(leader);
       channel.leaderChanged();
+      deadNodes.onLeaderChange();
     },
     onMetadataApplied: () => {
       if (raft.hasCaughtUp) options.onMetadataCurrent();
@@ -93,7 +96,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     },
     onFatal,
   });
-  return { raft, controllerHost, channel, registrar, lifecycle, metadataListener };
+  return { raft, controllerHost, channel, registrar, lifecycle, metadataListener, deadNodes };
 }
 
 export type KraftComponents = ReturnType<typeof buildKraft>;

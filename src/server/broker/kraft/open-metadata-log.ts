@@ -15,6 +15,7 @@ import type { HostAndPort, NodeConfig } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import { NetworkRaftTransport } from '../peers/raft-transport.ts';
 import { type DataDirs, METADATA_DIRECTORY, type QuorumFormatMode } from '../storage/data-dir.ts';
+import type { DeadNodeDetector } from './dead-nodes.ts';
 
 /** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */
 export interface InitialController {
@@ -93,7 +94,11 @@ export interface MetadataLogOptions {
 }
 
 /** Opens a node's metadata log and its replication: as a voter, or as an observer on a node without the controller role. */
-export function openMetadataLog(context: NodeContext, options: MetadataLogOptions): RaftNode {
+export function openMetadataLog(
+  context: NodeContext,
+  options: MetadataLogOptions,
+  deadNodes: DeadNodeDetector,
+): RaftNode {
   const { fileSystem, clock, random, loggers, config, node, controllerAddresses } = context;
   const logger = loggers.of('raft');
   const { dataDirs, network, logManager, portOf, onFatal } = options;
@@ -115,6 +120,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
       ...known,
       ...addressOverrides.get(keyOf(known)),
     })),
+    isLeaderDead: (leader, error) => deadNodes.onLeaderFetchFailed(leader, error),
     recoveryPoint: logManager.metadataRecoveryPoint,
     bootstrap: dataDirs.bootstrap,
     // Records from before a loss were restored, or fetched again.

@@ -8,6 +8,7 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
+import type { DeadNodeDetector } from '../kraft/dead-nodes.ts';
 import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { AutoTopicCreationManager } from '../partitions/auto-topics.ts';
@@ -49,6 +50,7 @@ export interface BrokerServices
     readonly raft: RaftNode;
     /** The controller of this node; replies NOT_CONTROLLER unless it is active. */
     readonly controller: ControllerApi;
+    readonly deadNodes: DeadNodeDetector;
     /** Forwards requests to the active controller. */
     readonly forwarder: Forwarder;
     /** The offset of the last metadata record in the image. */

@@ -101,6 +101,14 @@ export class BrokerSessions {
     return undefined;
   }
 
+  /** Ends the session of one incarnation before its timeout. Returns true when the broker must be fenced. */
+  end(id: number, epoch: number): boolean {
+    const session = this.#sessions.get(id);
+    if (session?.epoch !== epoch) return false;
+    session.lastContactMs = undefined;
+    return !session.fenced;
+  }
+
   /** Time until the next session can expire, in ms; undefined when there are no sessions. */
   msUntilNextExpiry(): number | undefined {
     let earliest: number | undefined;

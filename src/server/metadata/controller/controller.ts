@@ -162,6 +162,11 @@ export class Controller {
     this.#localIncarnationId = incarnationId;
   }
 
+  /** Treats the session of a broker whose process has ended as expired. */
+  endSession(brokerId: number, brokerEpoch: number): void {
+    if (this.#sessions.end(brokerId, brokerEpoch)) this.#tasks.fence(brokerId, 'its port refuses connections');
+  }
+
   /** Stops the active controller. Requests that wait for a commit fail with NOT_CONTROLLER. */
   deactivate(): void {
     this.#tasks.stop();

@@ -80,18 +80,21 @@ export class PeriodicTasks {
     return isIdle ? [metadataRecord('NoOpRecord', {})] : [];
   }
 
+  /** Fences a broker whose session has ended. */
+  fence(id: number, reason: string): void {
+    this.#run(`fence broker ${id}`, (state) => {
+      const broker = state.image.brokers.get(id);
+      if (broker === undefined) return [];
+      state.logger.warn(`broker ${id} is fenced: ${reason}`);
+      state.sessions.touch(id, true, -1);
+      return fenceBroker(state, id, broker.epoch);
+    });
+  }
+
   // Brokers are fenced one by one, because each decision depends on the changes before it.
   #fenceExpired(): void {
-    for (let id = this.#sessions.takeExpired(); id !== undefined; id = this.#sessions.takeExpired()) {
-      const expired = id;
-      this.#run(`fence broker ${expired}`, (state) => {
-        const broker = state.image.brokers.get(expired);
-        if (broker === undefined) return [];
-        state.logger.warn(`broker ${expired} is fenced: its session has timed out`);
-        state.sessions.touch(expired, true, -1);
-        return fenceBroker(state, expired, broker.epoch);
-      });
-    }
+    for (let id = this.#sessions.takeExpired(); id !== undefined; id = this.#sessions.takeExpired())
+      this.fence(id, 'its session has timed out');
     const sessionTimeoutMs = this.#config.number('broker.session.timeout.ms');
     const delayMs = Math.min(this.#sessions.msUntilNextExpiry() ?? sessionTimeoutMs, sessionTimeoutMs);
     // The extra millisecond prevents a run before the session has expired, which rounding could cause.

@@ -18,6 +18,7 @@ import { type Answer, RETRY_MS, SimulatedClient } from './simulated-client.ts';
 const REQUEST_TIMEOUT_MS = 3000;
 const REBALANCE_TIMEOUT_MS = 4000;
 const SESSION_TIMEOUT_MS = 6000;
+const MAX_ABSENCE_MS = 3000;
 const PROTOCOL = 'range';
 
 /** The committed offset of a group, as all its members together know it. */
@@ -51,6 +52,8 @@ export class GroupMember {
   #generationId = -1;
   #isStopped = false;
   #hasPartition = false;
+  /** Replaces the next heartbeat or commit. */
+  interruption: 'disconnect' | 'rejoin' | undefined;
 
   constructor(context: ActorContext, name: string, ledger: GroupLedger, topic: string) {
     this.#context = context;
@@ -181,7 +184,14 @@ export class GroupMember {
   #work(): void {
     if (this.#isStopped) return;
     const { random } = this.#context.cluster;
-    if (this.#hasPartition && random.int(3) > 0) this.#commit();
+    const { interruption } = this;
+    this.interruption = undefined;
+    if (interruption === 'disconnect') {
+      this.#client.disconnect(this.#coordinatorId ?? 1, 'group');
+      // It then commits in its old generation.
+      this.#later(() => this.#work(), random.int(MAX_ABSENCE_MS));
+    } else if (interruption === 'rejoin') this.#later(() => this.#join(), 600);
+    else if (this.#hasPartition && random.int(3) > 0) this.#commit();
     else this.#heartbeat();
   }
 
@@ -196,6 +206,7 @@ export class GroupMember {
   #commit(): void {
     const ledger = this.#ledger;
     const committedOffset = ledger.next();
+    const newestGeneration = ledger.generations;
     const topicId = this.#client.topicId(this.#topic);
     if (topicId === undefined) {
       this.#client.refresh(() => this.#work());
@@ -212,6 +223,10 @@ export class GroupMember {
       const errorCode = response?.topics[0]?.partitions[0]?.errorCode;
       const errorName = errorCode === undefined ? 'no answer' : errorNameOf(errorCode);
       if (errorName === 'NONE') {
+        if (body.generationIdOrMemberEpoch < newestGeneration)
+          throw new Error(
+            `a commit of generation ${body.generationIdOrMemberEpoch} was accepted after generation ${newestGeneration}`,
+          );
         ledger.acked = Math.max(ledger.acked, committedOffset);
         ledger.commitCount++;
         this.#later(() => this.#work(), 100 + this.#context.cluster.random.int(300));

@@ -55,6 +55,13 @@ export class Workload {
     this.share.start();
   }
 
+  /** A group member disconnects for a while, and the others join again. */
+  hideMember(): void {
+    const hiddenIndex = this.#context.cluster.random.int(this.#members.length);
+    for (const [i, member] of this.#members.entries())
+      member.interruption = i === hiddenIndex ? 'disconnect' : 'rejoin';
+  }
+
   startMembers(): void {
     for (let i = 0; i < MEMBER_COUNT; i++) {
       this.#members.push(new GroupMember(this.#context, `member-${i}`, this.#ledger, this.#topic));
