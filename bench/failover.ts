@@ -1,14 +1,11 @@
-/**
- * Measures how long a partition takes no writes after its leader was killed, with Kafka's own session and election
- * timeouts.
- */
+/** Measures how long a partition takes no writes after its leader was killed. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeQuorumRequest, describeQuorumResponse } from '../src/common/protocol/messages/55-describe-quorum.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { inTurns, type Row } from './support.ts';
-import { createTopic, leadersOf, startThreeBrokers, type ThreeBrokers } from './three-brokers.ts';
+import { createTopic, leadersOf, startThreeBrokers, type ThreeBrokers, type Timeouts } from './three-brokers.ts';
 
 /** Kafka's default for `broker.heartbeat.interval.ms`. */
 const HEARTBEAT_MS = 2000;
@@ -54,11 +51,11 @@ export async function failover(brokers: ThreeBrokers, topic: string, isControlle
   return performance.now() - killed;
 }
 
-export async function failoverTimes(runs: number): Promise<Row[]> {
+export async function failoverTimes(runs: number, timeouts: Timeouts = 'kafka'): Promise<Row[]> {
   const rows: Row[] = [];
   for (const isController of [false, true]) {
     const times = await inTurns(runs, 0, async (system, round) => {
-      const brokers = await startThreeBrokers(system);
+      const brokers = await startThreeBrokers(system, [], timeouts);
       try {
         const connection = await connectTo(brokers.nodes[0]?.address ?? '');
         await createTopic(connection, 'replicated', 3);
@@ -71,7 +68,12 @@ export async function failoverTimes(runs: number): Promise<Row[]> {
       }
     });
     const who = isController ? 'a leader that is the active controller' : 'a leader';
-    rows.push({ name: `kill -9 of ${who} until writes flow`, unit: 'ms', ...times((ms) => ms) });
+    rows.push({
+      name: `kill -9 of ${who} until writes flow`,
+      unit: 'ms',
+      note: timeouts === 'kafka' ? "Kafka's timeouts" : 'defaults',
+      ...times((ms) => ms),
+    });
   }
   return rows;
 }

@@ -42,6 +42,8 @@ import { hasApacheKafka, type Row, table } from './support.ts';
 import { largeReads } from './test-api/reads.ts';
 import { costOfSeeds } from './test-api/seeds.ts';
 import { testCalls } from './test-calls.ts';
+import { clusterWaits } from './waits/cluster.ts';
+import { groupWaits } from './waits/groups.ts';
 import { firstScreenAlone, flow, pageAndFriends } from './web-ui.ts';
 
 const groups: Record<string, (runs: number) => Promise<Row[]>> = {
@@ -73,6 +75,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   cluster: clusterOfThree,
   'idle-cluster': idleCluster,
   failover: failoverTimes,
+  waits: async (runs) => [...(await groupWaits(runs)), ...(await clusterWaits(runs))],
   transactions,
   share: shareGroup,
   rebalance: rebalances,

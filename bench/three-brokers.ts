@@ -1,4 +1,4 @@
-/** Starts three combined nodes (broker and controller) of ottla or of Apache Kafka, with the same timeouts. */
+/** Starts three combined nodes (broker and controller) of ottla or of Apache Kafka. */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,13 +47,14 @@ async function seesThreeBrokers(address: string): Promise<boolean> {
 const KAFKA_TIMES = [
   'broker.session.timeout.ms=9000',
   'broker.heartbeat.interval.ms=2000',
+  'controller.quorum.fetch.timeout.ms=2000',
   'controller.quorum.election.timeout.ms=1000',
   'controller.quorum.election.backoff.max.ms=1000',
 ];
 
 async function startOttla(properties: readonly string[]): Promise<ThreeBrokers> {
   const started = performance.now();
-  const overrides = [...KAFKA_TIMES, ...properties].flatMap((override) => ['--override', override]);
+  const overrides = properties.flatMap((override) => ['--override', override]);
   const cluster = await TestCluster.start(['--brokers', '3', ...overrides]);
   const startMs = performance.now() - started;
   const nodes = cluster.started.nodes.map(({ host, port, pid }) => ({ address: `${host}:${port}`, pid }));
@@ -125,8 +126,16 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
   };
 }
 
-export function startThreeBrokers(system: System, properties: readonly string[] = []): Promise<ThreeBrokers> {
-  return system === 'ottla' ? startOttla(properties) : startApacheKafka(properties);
+/** Whether ottla runs with Kafka's timeouts, or with its own defaults. */
+export type Timeouts = 'kafka' | 'own';
+
+export function startThreeBrokers(
+  system: System,
+  properties: readonly string[] = [],
+  timeouts: Timeouts = 'kafka',
+): Promise<ThreeBrokers> {
+  if (system === 'kafka') return startApacheKafka(properties);
+  return startOttla(timeouts === 'kafka' ? [...KAFKA_TIMES, ...properties] : properties);
 }
 
 export async function createTopic(connection: KafkaConnection, name: string, partitions: number): Promise<void> {
@@ -137,7 +146,10 @@ export async function createTopic(connection: KafkaConnection, name: string, par
 }
 
 export async function leadersOf(connection: KafkaConnection, topic: string): Promise<Map<number, number>> {
-  const response = await connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: topic }] });
+  const response = await connection.send(metadataRequest, metadataResponse, 9, {
+    topics: [{ name: topic }],
+    allowAutoTopicCreation: false,
+  });
   const partitions = response.topics[0]?.partitions ?? [];
   return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
 }
