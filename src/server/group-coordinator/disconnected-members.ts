@@ -11,10 +11,14 @@ import type { MemberConnection } from './group-history.ts';
 import { groupSettingsOf } from './modern/settings.ts';
 import type { ShardContext } from './shard-context.ts';
 
-const GRACE_MS = 500;
-/** With Kafka's default session of 45 s, this covers the 3 s until the next heartbeat of a client that has reconnected. */
-const FETCHING_GRACE_PER_SESSION = 1 / 14;
-const MAX_GRACE_MS = 3200;
+/**
+ * The grace periods for Kafka's default session; they shrink with a shorter one. After a reconnect, librdkafka fetches
+ * again within 1.1 s, and clients send their next heartbeat within 3 s.
+ */
+const GRACE_MS = 1200;
+const FETCHING_GRACE_MS = 3200;
+const DEFAULT_SESSION_MS = 45_000;
+const MIN_GRACE_MS = 500;
 const CHECK_INTERVAL_MS = 100;
 const REBALANCING_STATES: ReadonlySet<string> = new Set([
   'PreparingRebalance',
@@ -154,7 +158,7 @@ export class DisconnectedMembers {
       const disconnectedMs = connections.reduce((lastMs, each) => Math.max(lastMs, each.closedByPeerMs ?? Infinity), 0);
       if (connection === undefined || disconnectedMs > tracked.lastWaitMs) continue;
       const awayMs = this.#ctx.clock.monotonicMs() - disconnectedMs;
-      if (awayMs >= GRACE_MS && this.#tryRemove({ groupId, memberId }, connection, awayMs))
+      if (awayMs >= MIN_GRACE_MS && this.#tryRemove({ groupId, memberId }, connection, awayMs))
         tracked.connections.delete(memberId);
       else isAnyInGrace = true;
     }
@@ -172,8 +176,8 @@ export class DisconnectedMembers {
     }
     const sessionTimeoutMs = group && dynamicSessionTimeoutMs(ctx, group, memberId);
     if (group === undefined || sessionTimeoutMs === undefined) return true;
-    const fetchingGraceMs = Math.min(MAX_GRACE_MS, sessionTimeoutMs * FETCHING_GRACE_PER_SESSION);
-    if (awayMs < fetchingGraceMs && this.#options.isFetching(connection)) return false;
+    const graceMs = this.#options.isFetching(connection) ? FETCHING_GRACE_MS : GRACE_MS;
+    if (awayMs < graceMs * Math.min(1, sessionTimeoutMs / DEFAULT_SESSION_MS)) return false;
     expireSession(ctx, group, memberId, 'it disconnected without leaving, and another member joins');
     this.#options.onRemoved({ groupId, connection, sessionTimeoutMs });
     return true;

@@ -30,7 +30,7 @@ async function withMember(likeKafka = false) {
     await connection.closed;
     const second = await connect(broker);
     await second.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
-    skipTime(500);
+    skipTime(1200);
     return (await join(second, 'second')).assignment?.topicPartitions.length === 1;
   };
   return { broker, connection, isReplaced };

@@ -89,7 +89,7 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
   });
 
   test.each([
-    [500, false],
+    [1200, false],
     [3200, true],
   ])('has %d ms to come back (a client with its id fetches: %s)', (graceMs, isFetching) => {
     const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
@@ -132,7 +132,7 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     heartbeat();
     closeAgain();
     joinSecond();
-    expect(isMemberAfter(500)).toBe(false);
+    expect(isMemberAfter(1200)).toBe(false);
   });
 
   test('does not expire because the broker has slept', () => {
@@ -157,20 +157,38 @@ test.each(['classic', 'consumer'] as const)('a %s member that exits during a reb
   joinSecond();
   expect(isMemberAfter(2000)).toBe(true);
   close();
-  expect(isMemberAfter(500)).toBe(false);
+  expect(isMemberAfter(1200)).toBe(false);
+});
+
+test.each([
+  [6000, 500],
+  [30_000, 800],
+  [300_000, 1200],
+])('a session of %d ms has a grace period of %d ms', (sessionTimeoutMs, graceMs) => {
+  const harness = new Harness();
+  const close = harness.connect();
+  joinWithId(harness, { sessionTimeoutMs });
+  harness.clock.advance(0);
+  close();
+  harness.connect();
+  const { joined } = joinWithId(harness);
+  harness.clock.advance(graceMs - 1);
+  expect(joined.response).toBeUndefined();
+  harness.clock.advance(1);
+  expect(joined.now().members).toHaveLength(1);
 });
 
 test('a classic member replaces a disconnected KIP-848 member', () => {
   const { close, joinSecond, isMemberAfter } = withMember('consumer');
   close();
   joinSecond('classic');
-  expect(isMemberAfter(500)).toBe(false);
+  expect(isMemberAfter(1200)).toBe(false);
 });
 
 test('a restarted application may use another assignor', () => {
   const { harness, close } = withMember('classic');
   close();
-  harness.clock.advance(500);
+  harness.clock.advance(1200);
   harness.connect();
   const { joined } = joinWithId(harness, { protocols: [ROUND_ROBIN] });
   harness.clock.advance(0);
@@ -185,7 +203,7 @@ test.each([3, 9])('a process that exits during its JoinGroup v%d does not delay 
   closeSecond();
   harness.connect();
   const { memberId } = joinWithId(harness);
-  harness.clock.advance(500);
+  harness.clock.advance(1200);
   const rejoined = harness.join(9, joinRequest({ memberId })).now();
   expect(rejoined.members.map((member) => member.memberId)).toEqual([memberId]);
 });

@@ -49,6 +49,7 @@ export class ClassicMember implements Membership {
   #isRebalancing = false;
   #hasNewMetadata = false;
   #refreshedAtMs = 0;
+  #nextHeartbeatMs = 0;
   #running: Promise<void> = Promise.resolve();
 
   /** Throws KafkaError when an assignor in the settings is not known. */
@@ -81,6 +82,12 @@ export class ClassicMember implements Membership {
   }
 
   start(): void {
+    // An ottla coordinator takes a member that stays disconnected for dead.
+    this.#coordinator.onDisconnect = () => {
+      const retryMs = this.#client.environment.clock.monotonicMs() + this.#client.config.retryBackoffMs;
+      this.#nextHeartbeatMs = Math.min(this.#nextHeartbeatMs, retryMs);
+      if (!this.#isJoining) this.#sleeper.wake();
+    };
     this.#running = this.#run();
   }
 
@@ -245,10 +252,10 @@ export class ClassicMember implements Membership {
   async #sendHeartbeats(): Promise<void> {
     const { clock } = this.#client.environment;
     const { heartbeatIntervalMs, metadataMaxAgeMs } = this.#settings;
-    let nextHeartbeatMs = clock.monotonicMs() + heartbeatIntervalMs;
+    this.#nextHeartbeatMs = clock.monotonicMs() + heartbeatIntervalMs;
     while (!this.#isLeaving && !this.#mustRejoin) {
       const refreshMs = this.#subscription.hasMissingTopics ? MISSING_TOPIC_REFRESH_MS : metadataMaxAgeMs;
-      const nextMs = Math.min(nextHeartbeatMs, this.#refreshedAtMs + refreshMs);
+      const nextMs = Math.min(this.#nextHeartbeatMs, this.#refreshedAtMs + refreshMs);
       await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
       if (this.#isLeaving) return;
       const nowMs = clock.monotonicMs();
@@ -259,14 +266,14 @@ export class ClassicMember implements Membership {
         // The request may go to a hung broker, and must not delay heartbeats until the session expires.
         await withTimeout(clock, heartbeatIntervalMs, refreshing);
       }
-      if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;
-      nextHeartbeatMs = nowMs + heartbeatIntervalMs;
+      if (this.#mustRejoin || nowMs < this.#nextHeartbeatMs) continue;
+      this.#nextHeartbeatMs = nowMs + heartbeatIntervalMs;
       // The next coordinator knows this generation. Rejoining would revoke the partitions, and lose uncommitted
       // positions.
       await this.#heartbeat().catch((error: unknown) => {
         if (!isRetriable(error)) throw error;
         this.#coordinator.markUnknown();
-        nextHeartbeatMs = clock.monotonicMs() + this.#client.config.retryBackoffMs;
+        this.#nextHeartbeatMs = clock.monotonicMs() + this.#client.config.retryBackoffMs;
       });
     }
   }

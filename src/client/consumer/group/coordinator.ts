@@ -34,6 +34,8 @@ const CONCURRENT_TRANSACTIONS_BACKOFF_MS = 20;
 export class Coordinator {
   /** The group id or the transactional id. */
   readonly key: string;
+  /** Called when a connection that has carried a request closes. */
+  onDisconnect: (() => void) | undefined;
   readonly #keyType: number;
   readonly #client: KafkaClient;
   /** The pending operations, which all depend on the lookup. */
@@ -78,6 +80,8 @@ export class Coordinator {
     options: VersionBounds & { readonly timeoutMs?: number; readonly useBrokerConnection?: boolean } = {},
   ): Promise<DecodedFields<P>> {
     const connection = await this.#connect(options.useBrokerConnection === true);
+    // A signal ignores a listener that it already has.
+    if (this.onDisconnect !== undefined) connection.closeSignal.addEventListener('abort', this.onDisconnect);
     const timeoutMs = options.timeoutMs ?? this.#client.config.requestTimeoutMs;
     try {
       return await connection.send(request, response, body, { ...options, timeoutMs });

@@ -240,6 +240,15 @@ describe('a member of a classic group', () => {
     expect(await read(consumer, 1)).toEqual([next]);
   });
 
+  test('does not wait for its heartbeat interval after it has lost its connection', async () => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer({ 'heartbeat.interval.ms': '3600000', 'session.timeout.ms': '7200000' });
+    await read(consumer, 1);
+    group.cluster.broker(1).dropConnections();
+    await untilTrue(() => group.heartbeatCount > 0);
+    expect(group.generationId).toBe(1);
+  });
+
   test('keeps its partitions and positions when the coordinator moves', async () => {
     const group = await FakeGroup.start();
     const consumer = await group.consumer({ 'enable.auto.commit': 'false' });
