@@ -35,7 +35,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   'connection-closed': [P, 'A limit such as `socket.request.max.bytes`, or an unknown request, closed a connection.'],
   throttled: [W, 'A quota throttles a client.'],
   starved: [P, "A consumer's next batch is larger than its quota ever allows."],
-  'relies-on-kindness': [N, 'A client relies on a [leniency](differences.md), and would fail on Apache Kafka.'],
+  'relies-on-kindness': [N, 'A client relies on a [leniency](differences.md), and would fail or wait on Apache Kafka.'],
   'unreachable-address': [`${P}, ${N}`, 'A client fetches metadata, and never connects to the advertised address.'],
   'unknown-topic': [PW, 'A client keeps requesting a topic that does not exist.'],
   'fenced-member': [PW, 'Two processes use the same `group.instance.id`.'],
