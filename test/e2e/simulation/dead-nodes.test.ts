@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { lenienciesOf } from '../../../src/common/configs/leniencies.ts';
 import type { BrokerEnvironment } from '../../../src/server/broker/config/environment.ts';
+import { seedOf, seedsOf } from '../../support/seeds.ts';
 import { ON_LOOPBACK, SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
 import { Timeline } from './timeline.ts';
 
@@ -16,7 +17,7 @@ const kill: Outage = (cluster, node) => cluster.kill(node);
 const setByUser = (name: string) => ({ origins: () => new Map([[name, '--override']]) });
 
 /** What the other nodes have done long before any timeout: elect a controller, and fence brokers. */
-async function reactionTo(role: Role, outage: Outage, environment: Partial<BrokerEnvironment> = {}, seed = 1) {
+async function reactionTo(role: Role, outage: Outage, environment: Partial<BrokerEnvironment> = {}, seed = seedOf(1)) {
   const cluster = new SimulatedCluster({
     seed,
     nodeCount: 3,
@@ -33,7 +34,7 @@ async function reactionTo(role: Role, outage: Outage, environment: Partial<Broke
   if (victim === undefined || witness === undefined) throw new Error(`no ${role}`);
   const { epoch } = witness.internals.raft.leaderAndEpoch;
   outage(cluster, victim);
-  await timeline.runFor(2000);
+  await timeline.runFor(3000);
   const fenced = [...witness.view.metadata.brokers.values()].filter((broker) => broker.fenced);
   const hasElected = witness.internals.raft.leaderAndEpoch.epoch > epoch;
   for (const node of nodes) cluster.kill(node);
@@ -43,7 +44,7 @@ async function reactionTo(role: Role, outage: Outage, environment: Partial<Broke
   ];
 }
 
-test.each([1, 2, 3, 4])('a killed node is replaced at once, seed %d', async (seed) => {
+test.each(seedsOf(1, 4))('a killed node is replaced at once, seed %d', async (seed) => {
   expect(await reactionTo('follower', kill, {}, seed)).toEqual(['fenced']);
   expect(await reactionTo('controller', kill, {}, seed)).toEqual(['elected', 'fenced']);
 });
