@@ -234,18 +234,30 @@ export class FetchCall {
     return delayedFetch;
   }
 
-  #wait(delayedFetch: DelayedFetch): void {
+  get #maxWaitMs(): number {
     const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
+    return this.#isFollower
+      ? replicaManager.expectedFollowers.maxWaitMs(this.#replicaId, maxWaitMs)
+      : Math.min(maxWaitMs, fetch.maxFetchWaitMs);
+  }
+
+  #wait(delayedFetch: DelayedFetch): void {
+    const { purgatory, expectedFollowers } = this.#services.replicaManager;
+    const keys = [this, ...delayedFetch.keys];
+    if (this.#isFollower) keys.push(expectedFollowers);
     this.#context.quotaMeter?.pause();
-    const watch = replicaManager.purgatory.tryCompleteElseWatch(
+    const watch = purgatory.tryCompleteElseWatch(
       {
         isClientFetch: !this.#isFollower,
-        isReady: (changedKey) => changedKey === this || delayedFetch.canComplete(changedKey),
+        isReady: (changedKey) =>
+          changedKey === expectedFollowers
+            ? this.#maxWaitMs < this.#request.maxWaitMs
+            : changedKey === this || delayedFetch.canComplete(changedKey),
         complete: () => this.#respond(this.#readAll(false)),
       },
-      [this, ...delayedFetch.keys],
-      this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
+      keys,
+      this.#maxWaitMs,
       this.#context.channel,
     );
     if (watch !== undefined) this.#waiting = { delayedFetch, watch };

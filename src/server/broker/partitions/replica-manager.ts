@@ -19,6 +19,7 @@ import { Partition, type PartitionEnvironment } from './partition.ts';
 import { ProducerHistory } from './producer-history.ts';
 import { Purgatory } from './purgatory.ts';
 import { RecentTraffic } from './recent-traffic.ts';
+import { ExpectedFollowers } from './replication/expected-followers.ts';
 import type { Replication } from './replication/replication.ts';
 import { TopicTraffic } from './topic-traffic.ts';
 
@@ -54,6 +55,7 @@ export interface ReplicaManagerOptions extends PickNodeContext<'nodeId' | 'clock
  */
 export class ReplicaManager {
   readonly purgatory: Purgatory;
+  readonly expectedFollowers: ExpectedFollowers;
   readonly replication: Replication;
   readonly #options: ReplicaManagerOptions;
   readonly #environment: PartitionEnvironment;
@@ -91,6 +93,7 @@ export class ReplicaManager {
     });
     this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.onWriteError(error));
     this.purgatory = new Purgatory(clock, logger);
+    this.expectedFollowers = new ExpectedFollowers(clock, this.purgatory);
     this.replication = options.replication;
     this.replication.lostReplicas.onLeadershipUnblocked = ({ topicId, partition }) =>
       this.#applyCurrentMetadata(topicId, partition);
@@ -349,6 +352,7 @@ export class ReplicaManager {
     } catch (error) {
       logger.error(`${partition} could not change its leader`, error);
     }
+    this.expectedFollowers.update(partition);
     this.replication.directoryMoves.reportDirectory(partition);
     this.replication.repair.maybeRepair(partition);
     this.replication.lostReplicas.advanceRecovery(partition);
@@ -418,6 +422,7 @@ export class ReplicaManager {
     this.replication.lostReplicas.remove(partition);
     this.replication.directoryMoves.remove(partition);
     this.#resign(partition);
+    this.expectedFollowers.update(partition);
     this.#highWatermarkListeners.delete(partition);
     if (!deleteLog) return;
     try {

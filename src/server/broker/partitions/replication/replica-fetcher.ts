@@ -9,6 +9,7 @@ import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DataLossTracker } from './data-loss.ts';
+import { metadataBackoffMs } from './expected-followers.ts';
 import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from './follower-log.ts';
 import type { ReplicationQuota } from './replication-quota.ts';
 
@@ -35,6 +36,8 @@ export interface ReplicaFetcherOptions extends PickNodeContext<'nodeId' | 'clock
 
 interface PartitionFetchState {
   readonly leaderEpoch: number;
+  /** The monotonic time at which this broker began to follow in that epoch. */
+  readonly addedMs: number;
   /** The partition is not fetched before this monotonic time, after an error. */
   notBeforeMs: number;
   /** True while the partition waits for a new leader epoch or for the leader's offsets. */
@@ -69,6 +72,7 @@ export class ReplicaFetcher {
   readonly #session = new FetchSession<Partition>();
   #isInFlight = false;
   #isClosed = false;
+  #nextWarningMs = 0;
   #timer: Timer | undefined;
 
   constructor(options: ReplicaFetcherOptions) {
@@ -84,6 +88,7 @@ export class ReplicaFetcher {
     beginFollowing(partition.log);
     this.#states.set(partition, {
       leaderEpoch: partition.leaderEpoch,
+      addedMs: this.#options.clock.monotonicMs(),
       notBeforeMs: 0,
       isSuspended: false,
       isInSync: false,
@@ -191,22 +196,31 @@ export class ReplicaFetcher {
 
   // Delays all partitions, because the connection broke or the leader is unresponsive.
   #onFetchFailed(error: KafkaError): void {
-    const { logger, leaderId, settings } = this.#options;
-    logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
+    const { logger, leaderId, settings, clock } = this.#options;
+    if (clock.monotonicMs() >= this.#nextWarningMs) {
+      logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
+      this.#nextWarningMs = clock.monotonicMs() + settings.fetchBackoffMs;
+    }
     this.#session.handleError(false);
     this.#delayAll();
-    this.#scheduleFetch(settings.fetchBackoffMs);
+    this.#scheduleFetch(0);
   }
 
   #delayAll(): void {
     for (const [partition, state] of this.#states) {
-      this.#delay(state);
+      this.#delay(state, this.#leaderBackoffMs(state));
       this.#dirty.add(partition);
     }
   }
 
-  #delay(state: PartitionFetchState): void {
-    state.notBeforeMs = this.#options.clock.monotonicMs() + this.#options.settings.fetchBackoffMs;
+  #delay(state: PartitionFetchState, delayMs = this.#options.settings.fetchBackoffMs): void {
+    state.notBeforeMs = this.#options.clock.monotonicMs() + delayMs;
+  }
+
+  /** The backoff after an error of the leader. It starts short, because a new leader may not know its role yet. */
+  #leaderBackoffMs({ addedMs }: PartitionFetchState): number {
+    const { clock, settings } = this.#options;
+    return metadataBackoffMs(clock.monotonicMs() - addedMs, settings.fetchBackoffMs);
   }
 
   #handleResponse(response: FetchResponse): void {
@@ -310,8 +324,10 @@ export class ReplicaFetcher {
       state.isSuspended = true;
       return;
     }
-    logger.info(`${partition}: broker ${this.#options.leaderId} answered ${errorNameOf(errorCode)}, trying again`);
-    this.#delay(state);
+    const backoffMs = this.#leaderBackoffMs(state);
+    if (backoffMs === this.#options.settings.fetchBackoffMs)
+      logger.info(`${partition}: broker ${this.#options.leaderId} answered ${errorNameOf(errorCode)}, trying again`);
+    this.#delay(state, backoffMs);
   }
 
   #handleOutOfRange(partition: Partition, state: PartitionFetchState): void {

@@ -11,6 +11,8 @@ export class ReplicaState implements IdleFetchSet {
   logStartOffset = -1;
   /** The broker epoch in the last fetch (-1 = none was sent); undefined until the first fetch. */
   brokerEpoch: number | undefined;
+  /** False until the first fetch in the current leader epoch. */
+  hasFetchedInEpoch = false;
   #lastCaughtUpTimeMs: number;
   #lastFetchTimeMs = 0;
   #leaderEndOffsetAtLastFetch = 0;
@@ -44,6 +46,7 @@ export class ReplicaState implements IdleFetchSet {
 
   /** Called when the same leader starts a new epoch. The ISR counts as caught up now, which gives it time to fetch. */
   onNewLeaderEpoch(isInSync: boolean, nowMs: number, leaderEndOffset: number): void {
+    this.hasFetchedInEpoch = false;
     this.#lastCaughtUpTimeMs = isInSync ? nowMs : 0;
     this.#lastFetchTimeMs = this.#lastCaughtUpTimeMs;
     this.#leaderEndOffsetAtLastFetch = leaderEndOffset;
@@ -63,6 +66,7 @@ export class ReplicaState implements IdleFetchSet {
       // The follower has all records that the leader had at the previous fetch, so it was caught up then.
       this.#lastCaughtUpTimeMs = Math.max(this.#lastCaughtUpTimeMs, this.#lastFetchTimeMs);
     }
+    this.hasFetchedInEpoch = true;
     this.logEndOffset = fetchOffset;
     this.logStartOffset = logStartOffset;
     this.brokerEpoch = brokerEpoch;
