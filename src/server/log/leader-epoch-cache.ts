@@ -1,6 +1,9 @@
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
+import { DurableFile } from './directories/durable-file.ts';
+import type { SyncCallback } from './directories/sync-steps.ts';
 import { overwriteFile, parseCheckpointRows, replaceFile } from './directories/text-file.ts';
 import type { EpochAndOffset } from './partition-log-types.ts';
+import type { FilePool } from './segments/file-pool.ts';
 
 /** A leader epoch, and the offset of its first record. */
 export interface EpochEntry {
@@ -8,11 +11,16 @@ export interface EpochEntry {
   readonly startOffset: number;
 }
 
+function textOf(entries: readonly EpochEntry[]): string {
+  return `0\n${entries.length}\n${entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('')}`;
+}
+
 /**
  * The `leader-epoch-checkpoint` file: the leader epochs and the offsets at which they start (KIP-101).
  *
  * From a log's first compaction on, the epochs are synced, and each starts right after the last record of the previous one. Its own
  * first records may be compacted away, and a replica with other records at those offsets must still be truncated.
+ * A new epoch of such a log is written with the next flush; until then, recovery finds it in the unflushed records.
  */
 export class LeaderEpochCache {
   readonly #fileSystem: FileSystem;
@@ -20,13 +28,19 @@ export class LeaderEpochCache {
   #entries: EpochEntry[];
   #isWritten = true;
   #lastWriteFailed = false;
-  #usesFsync = false;
+  /** Set when the file is synced. */
+  #durableFile: DurableFile | undefined;
+  /** The entries that the next flush must write; undefined when the file needs none. */
+  #unsynced: readonly EpochEntry[] | undefined;
+  /** The newest entry that is in the file, or on its way there. */
+  #lastStored: EpochEntry | undefined;
   #validator: ((entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined) | undefined;
 
   private constructor(fileSystem: FileSystem, path: string, entries: EpochEntry[]) {
     this.#fileSystem = fileSystem;
     this.#path = path;
     this.#entries = entries;
+    this.#lastStored = entries.at(-1);
   }
 
   static empty(fileSystem: FileSystem, path: string): LeaderEpochCache {
@@ -63,6 +77,7 @@ export class LeaderEpochCache {
 
   moveTo(path: string): void {
     this.#path = path;
+    if (this.#durableFile !== undefined) this.#durableFile.path = path;
   }
 
   get latestEpoch(): number | undefined {
@@ -102,14 +117,49 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Syncs the file to the disk, now and after each change. Compacted logs need this, because their records no longer show
-   * where an epoch began.
+   * Keeps the file synced, beginning with the next {@link sync}. Compacted logs need this, because their records no longer
+   * show where an epoch began.
    * @param isAlreadySynced true when an earlier process has already synced the file
    */
-  enableFsync(isAlreadySynced = false): void {
-    if (this.#usesFsync) return;
-    this.#usesFsync = true;
-    if (!isAlreadySynced) this.replace(this.#entries);
+  enableFsync(pool: FilePool, isAlreadySynced = false): void {
+    if (this.#durableFile !== undefined || this.#fileSystem.isEphemeral) return;
+    if (!isAlreadySynced) {
+      this.write();
+      this.#unsynced = this.#entries;
+    }
+    this.#durableFile = new DurableFile(pool, this.#path);
+  }
+
+  /** Must be called before records are appended. A synced file waits for the next flush, unless it would contradict them. */
+  writeBeforeAppend(): void {
+    if (this.#isWritten) return;
+    const isOnlyExtended = this.#lastStored !== undefined && this.#entries.includes(this.#lastStored);
+    if (this.#durableFile === undefined || !isOnlyExtended || this.#lastWriteFailed) this.write();
+    else {
+      this.#unsynced = this.#entries;
+      this.#lastStored = this.#entries.at(-1);
+      this.#isWritten = true;
+    }
+  }
+
+  /** Writes the entries that wait for a flush. */
+  sync(): void {
+    if (this.#unsynced !== undefined) this.replace(this.#entries);
+  }
+
+  /** Like sync, without blocking the event loop. */
+  syncInBackground(done: SyncCallback): void {
+    const entries = this.#unsynced;
+    if (entries === undefined || this.#durableFile === undefined) done(undefined);
+    else
+      this.#durableFile.writeInBackground(textOf(entries), (error) => {
+        if (error === undefined && this.#unsynced === entries) this.#unsynced = undefined;
+        done(error);
+      });
+  }
+
+  close(): void {
+    this.#durableFile?.cancel();
   }
 
   /** Writes the file if it is out of date. */
@@ -153,13 +203,14 @@ export class LeaderEpochCache {
   replace(entries: readonly EpochEntry[]): void {
     this.#entries = [...entries];
     this.#lastWriteFailed = true;
-    const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('');
-    const text = `0\n${entries.length}\n${lines}`;
+    const text = textOf(entries);
     if (this.#fileSystem.isEphemeral) overwriteFile(this.#fileSystem, this.#path, text);
-    else if (this.#usesFsync) this.#fileSystem.writeFileAtomically(this.#path, text);
+    else if (this.#durableFile !== undefined) this.#durableFile.write(text);
     else replaceFile(this.#fileSystem, this.#path, text);
     this.#isWritten = true;
     this.#lastWriteFailed = false;
+    this.#unsynced = undefined;
+    this.#lastStored = entries.at(-1);
   }
 
   /** Writes the file if the last attempt has failed. */

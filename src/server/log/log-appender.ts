@@ -132,7 +132,6 @@ export class LogAppender {
       );
     }
     this.#core.ensureDirectory();
-    this.#core.metadata.sync();
     if (this.#core.segments.active.shouldRoll(this.#core.config, plan)) {
       // The earliest possible start: otherwise a gap from the leader's compaction would look like lost records.
       this.#core.rollAt(Math.min(baseOffset, plan.lastOffset - MAX_RELATIVE_OFFSET));
@@ -166,7 +165,7 @@ export class LogAppender {
         startOffset = batch.lastOffset(chunk, at) + 1;
       }
     }
-    this.#core.epochs.write();
+    this.#core.epochs.writeBeforeAppend();
   }
 
   #applyProducers(plan: AppendPlan, producerUpdates: PendingProducerUpdates): void {

@@ -280,7 +280,7 @@ export class LogCore {
     this.notifyChanged();
     this.producers.mapEndOffset = baseOffset;
     this.producers.takeSnapshot();
-    this.flusher.flushInBackground(baseOffset, () => this.logEndOffset, undefined);
+    this.flusher.flushInBackground(baseOffset);
   }
 
   /** Uses the files in another directory from now on. */

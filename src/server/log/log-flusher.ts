@@ -1,4 +1,6 @@
-import { asError } from '../../common/base/errors.ts';
+import type { PartitionMetadataFile } from './directories/partition-metadata.ts';
+import { runSyncSteps, type SyncCallback, type SyncStep } from './directories/sync-steps.ts';
+import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 import type { LogSegment } from './segments/log-segment.ts';
 import type { SegmentList } from './segments/segment-list.ts';
@@ -8,6 +10,9 @@ interface FlushedLog {
   readonly environment: LogEnvironment;
   readonly segments: SegmentList;
   readonly topicPartition: string;
+  readonly metadata: PartitionMetadataFile;
+  readonly epochs: LeaderEpochCache;
+  readonly logEndOffset: number;
   notifyChanged(): void;
 }
 
@@ -18,7 +23,9 @@ export class LogFlusher {
   readonly #segments: SegmentList;
   #recoveryPoint: number;
   #unflushedSinceMs: number | undefined;
-  #isDirectoryDirty = false;
+  /** The number of changes to the directory, and how many of them are synced. */
+  #directoryChanges = 0;
+  #syncedDirectoryChanges = 0;
   #isClosed = false;
   // A sync that started before a truncation does not cover what was written afterwards.
   #generation = 0;
@@ -47,7 +54,16 @@ export class LogFlusher {
 
   /** Must be called after files were created or removed, because the directory must be synced too. */
   markDirectoryDirty(): void {
-    this.#isDirectoryDirty = true;
+    this.#directoryChanges++;
+  }
+
+  get #isDirectoryDirty(): boolean {
+    return this.#syncedDirectoryChanges < this.#directoryChanges;
+  }
+
+  // Any topic of its name can use a log that has never had a record.
+  get #needsTopicIdSync(): boolean {
+    return this.#log.metadata.needsSync && this.#log.logEndOffset > 0;
   }
 
   onLogStartAdvanced(offset: number): void {
@@ -56,7 +72,7 @@ export class LogFlusher {
 
   onTruncate(logEndOffset: number): void {
     this.#generation++;
-    this.#isDirectoryDirty = true;
+    this.markDirectoryDirty();
     // The recovery point goes below the new end. So the truncated segment is synced too, even if new records go to another.
     this.#recoveryPoint = Math.max(0, Math.min(this.#recoveryPoint, logEndOffset - 1));
   }
@@ -72,46 +88,89 @@ export class LogFlusher {
 
   close(): void {
     this.#isClosed = true;
+    this.#log.epochs.close();
   }
 
   /** Syncs everything up to the log end before it returns. `isFinal` includes the indexes of the active segment. */
   flush(logEndOffset: number, isFinal = false): void {
-    if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
+    const { metadata, epochs } = this.#log;
+    if (this.#needsTopicIdSync) {
+      metadata.sync();
+      this.markDirectoryDirty();
+      this.#syncDirectory();
+      metadata.isSynced = true;
+    } else if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
     for (const segment of this.#unflushedSegments()) segment.sync(isFinal || segment !== this.#segments.active);
+    epochs.sync();
     this.#syncDirectory();
-    this.#markFlushed(logEndOffset, logEndOffset);
+    this.#markFlushed(logEndOffset);
   }
 
   /** Syncs everything before `endOffset` without blocking the event loop. `isFinal` includes the indexes of the active segment. */
-  flushInBackground(
-    endOffset: number,
-    logEndOffset: () => number,
-    done: ((error: Error | undefined) => void) | undefined,
-    isFinal = false,
-  ): void {
-    const segments = this.#unflushedSegments().filter((segment) => segment.baseOffset < endOffset);
+  flushInBackground(endOffset: number, done?: SyncCallback, isFinal = false): void {
     const generation = this.#generation;
-    const next = (error: Error | undefined): void => {
-      const segment = segments.shift();
-      if (error === undefined && segment !== undefined && !this.#isClosed) {
-        segment.syncInBackground(isFinal || segment !== this.#segments.active, next);
-        return;
+    const steps = this.#unflushedSegments()
+      .filter((segment) => segment.baseOffset < endOffset)
+      .map(
+        (segment): SyncStep =>
+          (next) =>
+            segment.syncInBackground(isFinal || segment !== this.#segments.active, next),
+      );
+    steps.push(
+      (next) => this.syncTopicIdInBackground(next),
+      (next) => this.#log.epochs.syncInBackground(next),
+      (next) => this.#syncDirectoryInBackground(next),
+    );
+    this.#run(steps, (error) => {
+      if (error === undefined && !this.#isClosed) {
+        if (generation === this.#generation) this.#markFlushed(endOffset);
       }
-      const failure = runUnlessFailed(error, () => {
-        if (!this.#isClosed) this.#syncDirectory();
-        if (generation === this.#generation) this.#markFlushed(endOffset, logEndOffset());
-      });
-      if (done !== undefined) done(failure);
-      else if (failure !== undefined)
-        this.#environment.logger.error(`${this.#log.topicPartition} cannot be flushed`, failure);
-    };
-    next(undefined);
+      if (done !== undefined) done(error);
+      else if (error !== undefined)
+        this.#environment.logger.error(`${this.#log.topicPartition} cannot be flushed`, error);
+    });
+  }
+
+  /** Syncs `partition.metadata` and its name, unless that was done before. */
+  syncTopicIdInBackground(done: SyncCallback): void {
+    if (!this.#needsTopicIdSync) {
+      done(undefined);
+      return;
+    }
+    const { metadata } = this.#log;
+    this.markDirectoryDirty();
+    const steps: SyncStep[] = [
+      (next) => this.#environment.filePool.syncInBackground(metadata.path, next),
+      (next) => this.#syncDirectoryInBackground(next),
+      (next) => {
+        metadata.isSynced = true;
+        this.#log.notifyChanged();
+        next(undefined);
+      },
+    ];
+    this.#run(steps, done);
+  }
+
+  #run(steps: SyncStep[], done: SyncCallback): void {
+    runSyncSteps(steps, () => this.#isClosed, done);
+  }
+
+  #syncDirectoryInBackground(done: SyncCallback): void {
+    if (!this.#isDirectoryDirty) {
+      done(undefined);
+      return;
+    }
+    const changes = this.#directoryChanges;
+    this.#environment.filePool.syncDirectoryInBackground(this.#segments.directory, (error) => {
+      if (error === undefined) this.#syncedDirectoryChanges = Math.max(this.#syncedDirectoryChanges, changes);
+      done(error);
+    });
   }
 
   #syncDirectory(): void {
     if (!this.#isDirectoryDirty) return;
     this.#environment.fileSystem.syncDirectory(this.#segments.directory);
-    this.#isDirectoryDirty = false;
+    this.#syncedDirectoryChanges = this.#directoryChanges;
   }
 
   // Starts with the segment of the last synced record: it may have been sealed since, and then its indexes are new.
@@ -119,20 +178,9 @@ export class LogFlusher {
     return this.#segments.all.slice(this.#segments.floorIndex(this.#recoveryPoint - 1));
   }
 
-  #markFlushed(endOffset: number, logEndOffset: number): void {
+  #markFlushed(endOffset: number): void {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, endOffset);
-    if (this.#recoveryPoint >= logEndOffset) this.#unflushedSinceMs = undefined;
+    if (this.#recoveryPoint >= this.#log.logEndOffset) this.#unflushedSinceMs = undefined;
     this.#log.notifyChanged();
-  }
-}
-
-/** Runs `run` unless there is already an `error`. Returns the error of either. */
-function runUnlessFailed(error: Error | undefined, run: () => void): Error | undefined {
-  if (error !== undefined) return error;
-  try {
-    run();
-    return undefined;
-  } catch (thrown) {
-    return asError(thrown);
   }
 }

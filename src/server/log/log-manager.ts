@@ -72,7 +72,9 @@ export class LogManager {
     const { clock, logger } = this.#environment;
     this.corruptionRegistry = new CorruptionRegistry(this.#environment);
     this.lostLogs = new LostLogs(this.#environment, options.directories[0] ?? '');
-    this.#syncQueue = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
+    this.#syncQueue = new SyncQueue(clock, logger, () =>
+      this.#forEachDirectory((dir) => dir.checkpointOffsetsInBackground()),
+    );
     this.#maintenance = new LogMaintenance(options, {
       runLoggingErrors: (action, run) => this.#runLoggingErrors(action, run),
       forEachDirectory: (run) => this.#forEachDirectory(run),
@@ -82,11 +84,13 @@ export class LogManager {
       // Compaction would replace segments that a move has copied.
       isPaused: (log) => this.futureLogs.get(log) !== undefined || options.isAssigned?.(log) === false,
       bytesPerSecond: options.cleanerBytesPerSecond,
-      onCheckpoint: (log) => {
+      onCheckpoint: (log, isInBackground) => {
         this.#onLogChanged(log);
-        this.#scheduleCheckpoint(this.#logs.get(log.topicPartition)?.dataDir);
+        const dataDir = this.#logs.get(log.topicPartition)?.dataDir;
+        if (isInBackground) dataDir?.checkpointCleanerOffsetsInBackground(this.cleaner.checkpointOf);
+        else this.#scheduleCheckpoint(dataDir);
       },
-      syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.dataDir.checkpointRecoveryPoints(),
+      syncRecoveryPoint: (log, done) => this.#logs.get(log.topicPartition)?.dataDir.checkpointRecoveryPoints(done),
       ...(options.cleanerBackoffMs === undefined ? {} : { backoffMs: options.cleanerBackoffMs }),
       ...(options.cleanerDedupeBufferBytes === undefined
         ? {}
@@ -154,6 +158,10 @@ export class LogManager {
       configs.set(topic, config);
       const isClean = directory.hadCleanShutdown && recoveredName === undefined;
       const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
+      if (log.isTopicIdLostBeforeSync) {
+        this.#setAsideUnidentified(log);
+        continue;
+      }
       log.updateHighWatermark(directory.initialHighWatermark(log));
       const other = this.#logs.get(log.topicPartition);
       if (other !== undefined) {
@@ -166,6 +174,16 @@ export class LogManager {
     }
     logger.info(`Loaded ${directory.logs.size} logs from ${directory.path}`);
     if (!directory.hadCleanShutdown) this.#syncQueue.addRecovered(directory.logs.values());
+  }
+
+  // Its records may be those of a deleted topic with the same name. The partition then counts as missing.
+  #setAsideUnidentified(log: PartitionLog): void {
+    log.close(false);
+    const path = log.closeAndRenameDirectory('stray', this.#directories.renames);
+    this.corruptionRegistry.remove(log);
+    this.#environment.logger.warn(
+      `${log.topicPartition} has unflushed records but no topic id after an unclean shutdown; its directory was renamed to ${path}`,
+    );
   }
 
   #openLog(
@@ -221,6 +239,7 @@ export class LogManager {
     this.#logs.get(log.topicPartition)?.dataDir.markDirty(log);
     this.#maintenance.onLogChanged(log);
     this.cleaner.onLogChanged(log);
+    if (!this.#environment.fileSystem.isEphemeral) this.#syncQueue.addTopicId(log);
   }
 
   // Recovery trusts everything below the recovery point, and a new log must not find the offsets of a deleted one with the
@@ -257,6 +276,7 @@ export class LogManager {
     log.onChanged = undefined;
     this.#maintenance.remove(log);
     this.cleaner.remove(log);
+    this.#syncQueue.remove(log);
     dataDir?.remove(log);
     this.futureLogs.unregister(log);
     for (const { initialOffsets } of this.#directories.online) {
@@ -352,6 +372,8 @@ export class LogManager {
     // A new log needs no recovery.
     const log = this.#openLog(dataDir, topic, partition, topicId, true);
     this.#register(dataDir, log);
+    // The recovery point of a lost directory must not vouch for the new one.
+    if (dataDir.hadRecords(log.topicPartition)) this.#scheduleCheckpoint(dataDir);
     return log;
   }
 

@@ -144,7 +144,6 @@ export class LogTrimmer {
     this.#core.ensureDirectory();
     this.#core.withStorageErrors('truncating', () => {
       this.#core.onRecordsReplaced?.(offset);
-      this.#core.metadata.sync();
       this.#core.segments.replaceAll(offset, this.#core.config, this.#core.config.fileDeleteDelayMs);
       this.#core.epochs.clear();
       this.#core.producers.truncateFullyAndStartAt(offset);

@@ -6,6 +6,7 @@ import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
 import { retentionDueMs } from './cleaning/retention.ts';
 import { removeLater, suffixedLogDirPath } from './directories/directory-removal.ts';
 import type { DirectoryRenames } from './directories/directory-renames.ts';
+import type { SyncCallback } from './directories/sync-steps.ts';
 import { LogAppender } from './log-appender.ts';
 import type { LogCore } from './log-core.ts';
 import { CorruptRecordError, collectAbortedTransactions, emptyRead } from './log-reader.ts';
@@ -64,6 +65,15 @@ export class PartitionLog {
     return this.#core.metadata.topicId;
   }
 
+  get isTopicIdSynced(): boolean {
+    return !this.#core.metadata.needsSync;
+  }
+
+  /** True when a power failure has taken the topic id before any record was synced. */
+  get isTopicIdLostBeforeSync(): boolean {
+    return this.#core.withStorageErrors('reading partition.metadata', () => this.#core.metadata.isLostBeforeSync);
+  }
+
   /** The path of the log's directory. It changes when the log is moved or deleted. */
   get directory(): string {
     return this.#core.directory;
@@ -97,6 +107,8 @@ export class PartitionLog {
 
   /** The offset up to which everything is synced. */
   get recoveryPoint(): number {
+    // A recovery point above 0 tells the next start that the topic id is on the disk.
+    if (!this.isTopicIdSynced) return 0;
     const { recoveryPoint } = this.#core.flusher;
     // Missing records must stay above the recovery point. Below it they would count as compacted at the next start.
     if (this.#core.config.cleanupPolicy.includes('compact')) return recoveryPoint;
@@ -374,15 +386,24 @@ export class PartitionLog {
     this.#core.withStorageErrors('flushing', () => this.#core.flusher.flush(this.#core.logEndOffset));
   }
 
-  /** Syncs the leader epochs to the disk, now and after each change. */
-  enableEpochFsync(): void {
+  /** Syncs the leader epochs to the disk, now and after each change. With `done` it does not block the event loop. */
+  enableEpochFsync(done?: SyncCallback): void {
+    const { epochs } = this.#core;
     this.#core.ensureDirectory();
-    this.#core.withStorageErrors('writing the leader epochs', () => this.#core.epochs.enableFsync());
+    this.#core.withStorageErrors('writing the leader epochs', () => {
+      epochs.enableFsync(this.#core.environment.filePool);
+      if (done === undefined) epochs.sync();
+      else epochs.syncInBackground(done);
+    });
+  }
+
+  syncTopicIdInBackground(done: SyncCallback): void {
+    this.#core.flusher.syncTopicIdInBackground(done);
   }
 
   /** Syncs everything before `endOffset` (default: the log end) without blocking the event loop. */
   flushInBackground(done?: (error: Error | undefined) => void, endOffset = this.#core.logEndOffset): void {
-    this.#core.flusher.flushInBackground(endOffset, () => this.#core.logEndOffset, done);
+    this.#core.flusher.flushInBackground(endOffset, done);
   }
 
   /** Returns the log for the cleaner. It becomes invalid when the log is truncated, deleted or closed. */
@@ -451,7 +472,7 @@ export class PartitionLog {
   }
 
   flushForShutdown(done: (error: Error | undefined) => void): void {
-    this.#core.flusher.flushInBackground(this.logEndOffset, () => this.logEndOffset, done, true);
+    this.#core.flusher.flushInBackground(this.logEndOffset, done, true);
   }
 
   /** Closes the files. With `isClean` it first syncs the log and writes the indexes and the producer snapshot. */

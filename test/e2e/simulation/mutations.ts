@@ -227,7 +227,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'segments are replaced before the recovery point is on the disk',
     file: 'src/server/log/cleaning/log-cleaner.ts',
-    from: '    this.#options.syncRecoveryPoint(log);\n',
+    from: '      yield* awaitCallback((done) => this.#options.syncRecoveryPoint(log, done));\n',
     to: '',
   },
   {
@@ -299,8 +299,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'partition.metadata never reaches the disk',
     file: 'src/server/log/directories/partition-metadata.ts',
-    from: 'return new PartitionMetadataFile(fileSystem, directory, topicId, false);',
-    to: 'return new PartitionMetadataFile(fileSystem, directory, topicId, true);',
+    from: 'return !this.isSynced && this.#topicId !== undefined;',
+    to: 'return false;',
   },
   {
     name: 'a new topic takes over the log of an old topic of the same name',
@@ -311,7 +311,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the file names of new segments never reach the disk',
     file: 'src/server/log/log-flusher.ts',
-    from: '    this.#environment.fileSystem.syncDirectory(this.#segments.directory);\n',
+    from: '    this.#directoryChanges++;\n',
     to: '',
   },
   {

@@ -312,4 +312,15 @@ export class SimulatedFileSystem implements FileSystem {
     if (this.#isLastWrite(path)) this.#die(path);
     this.#names.sync(nameOf(path));
   }
+
+  syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
+    const life = this.#life;
+    const endSync = this.#names.beginSync(nameOf(path));
+    this.#clock.schedule(this.#random.float() * this.#maxSyncMs, () => {
+      if (life !== this.#life) return;
+      const error = this.#failureOf(path);
+      if (error === undefined) endSync();
+      done(error);
+    });
+  }
 }

@@ -283,7 +283,7 @@ describe('the cleaner', () => {
         return recordsOf(log);
       })
       .toEqual(['4 a=4']);
-    expect(readFileSync(join(folder, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
+    await expect.poll(() => readFileSync(join(folder, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
     manager.close(1);
     const next = LogManager.open({ directories: [folder], configOf, environment });
     expect(next.cleaner.checkpointOf(next.get('t', 0) ?? log)).toBe(5);

@@ -1,6 +1,6 @@
 /**
  * Goal: the records of a topic never appear in another topic with the same name. `partition.metadata` has the topic id of
- * a log. It is on the disk before the first record, and creating partitions needs no sync for it. A log with records
+ * a log. It is on the disk after the first flush, and creating partitions needs no sync for it. A log with records
  * that has lost its id belongs to no topic.
  */
 
@@ -22,17 +22,20 @@ function simulated(seed: number) {
 }
 
 describe('a power failure', () => {
-  test.each(seedsOf(1, 5))('keeps the topic id of a log that has records (seed %i)', (seed) => {
+  test.each(seedsOf(1, 5))('keeps the topic id of a log that has flushed records (seed %i)', (seed) => {
     const { fileSystem, open } = simulated(seed);
     const log = open({}, { topicId: TOPIC_ID });
     log.appendAsLeader(keyedBatchOf(['a']), 0);
+    log.flush();
     fileSystem.crash();
     expect(open().topicId).toBe(TOPIC_ID);
   });
 
-  test.each(seedsOf(1, 5))('keeps the topic id of a replica that starts after offset 0 (seed %i)', (seed) => {
+  test.each(seedsOf(1, 5))('keeps the topic id of a flushed replica that starts after offset 0 (seed %i)', (seed) => {
     const { fileSystem, open } = simulated(seed);
-    open({}, { topicId: TOPIC_ID }).truncateFullyAndStartAt(8);
+    const log = open({}, { topicId: TOPIC_ID });
+    log.truncateFullyAndStartAt(8);
+    log.flush();
     fileSystem.crash();
     expect(open().topicId).toBe(TOPIC_ID);
   });
@@ -62,6 +65,7 @@ describe('a log with records', () => {
     ['an invalid character in the id', WHOLE.replace('_Ek', '_E+')],
     ['a changed first line', WHOLE.replace('version', 'vession')],
     ['a missing end', WHOLE.slice(0, -10)],
+    ['zeros at its end', WHOLE.slice(0, -10).padEnd(WHOLE.length, '\0')],
   ])('keeps its topic when partition.metadata has %s', (_what, content) => {
     const open = damaged(content);
     expect(open().belongsTo(TOPIC_ID)).toBe(true);
@@ -69,6 +73,10 @@ describe('a log with records', () => {
     open().assignTopicId(TOPIC_ID);
     expect(open().topicId).toBe(TOPIC_ID);
     expect(contentsOf(open())).toEqual(['0:a']);
+  });
+
+  test('belongs to no other topic when partition.metadata has most of its id', () => {
+    expect(damaged(WHOLE.slice(0, -10))().belongsTo(OTHER_ID)).toBe(false);
   });
 
   test.each([

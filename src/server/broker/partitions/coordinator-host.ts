@@ -10,6 +10,7 @@ import type {
   CoordinatorState,
   VerifiedProducer,
 } from '../../coordinator-common/types.ts';
+import { immediateStep, runSyncSteps } from '../../log/directories/sync-steps.ts';
 import type { CorruptionRegistry } from '../../log/recovery/corruption-registry.ts';
 import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
@@ -94,14 +95,17 @@ export class CoordinatorHost {
 
   /** Deletes committed records that newer ones have replaced. The newer ones are synced first, to survive a power loss. */
   deleteRecords(topic: string, index: number, offset: number): void {
-    try {
-      const partition = this.#options.replicaManager.getOrThrow(topic, index);
-      if (offset <= partition.log.logStartOffset) return;
-      partition.log.flush();
-      partition.deleteRecords(offset);
-    } catch (error) {
-      this.#options.logger.warn(`${topic}-${index} keeps its records below offset ${offset} for now: ${error}`);
-    }
+    const partition = this.#options.replicaManager.get(topic, index);
+    if (partition === undefined || offset <= partition.log.logStartOffset) return;
+    const { leaderEpoch } = partition;
+    runSyncSteps(
+      [(done) => partition.log.flushInBackground(done), immediateStep(() => partition.deleteRecords(offset))],
+      () => !partition.isLeader || partition.leaderEpoch !== leaderEpoch,
+      (error) => {
+        if (error !== undefined)
+          this.#options.logger.warn(`${partition} keeps its records below offset ${offset} for now: ${error}`);
+      },
+    );
   }
 
   #append(

@@ -1,6 +1,7 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { systemErrorOf } from '../../../common/base/system/files/disk-error.ts';
+import type { SyncCallback } from '../directories/sync-steps.ts';
 import { DueLogQueue } from '../maintenance/due-log-queue.ts';
 import { SLICE_MS } from '../maintenance/time-sliced-queue.ts';
 import type { PartitionLog } from '../partition-log.ts';
@@ -28,9 +29,9 @@ export interface LogCleanerOptions {
   /** `io.max.bytes.per.second`, default no limit. */
   readonly bytesPerSecond?: (() => number) | undefined;
   /** Called when the checkpoint of a log has moved. */
-  readonly onCheckpoint: (log: PartitionLog) => void;
-  /** Syncs the recovery point of a log to the disk before it returns. */
-  readonly syncRecoveryPoint: (log: PartitionLog) => void;
+  readonly onCheckpoint: (log: PartitionLog, isInBackground: boolean) => void;
+  /** Syncs the recovery point of a log to the disk: before it returns, or with `done` in the background. */
+  readonly syncRecoveryPoint: (log: PartitionLog, done?: SyncCallback) => void;
 }
 
 const DEFAULT_BACKOFF_MS = 15_000;
@@ -245,10 +246,11 @@ export class LogCleaner {
     elapsedMs = 0,
   ): Generator<CompactionPause, void, undefined> {
     const checkpoint = this.#checkpoints.get(log.topicPartition);
+    const before = log.cleanable();
     yield* this.#moveRecoveryPoint(log, waitsForDisk);
     const cleanable = log.cleanable();
     // A repair or a truncation during that wait has made the range wrong. The next round finds the new one.
-    if (this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
+    if (!before.isValid() || this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
     if (range.endOffset > cleanable.firstUncleanableOffset) return;
     const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
     const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, elapsedMs);
@@ -256,7 +258,7 @@ export class LogCleaner {
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;
     this.#checkpoints.set(log.topicPartition, cleanedUpTo);
-    this.#options.onCheckpoint(log);
+    this.#options.onCheckpoint(log, waitsForDisk);
   }
 
   // Recovery treats a gap above the recovery point as lost records, so that point must advance before a compaction. The
@@ -267,8 +269,13 @@ export class LogCleaner {
       if (waitsForDisk) yield* awaitCallback((done) => log.flushInBackground(done, endOffset));
       else log.flush();
     }
-    this.#options.syncRecoveryPoint(log);
-    log.enableEpochFsync();
+    if (waitsForDisk) {
+      yield* awaitCallback((done) => this.#options.syncRecoveryPoint(log, done));
+      yield* awaitCallback((done) => log.enableEpochFsync(done));
+    } else {
+      this.#options.syncRecoveryPoint(log);
+      log.enableEpochFsync();
+    }
   }
 
   #skip(topicPartition: string, forMs = this.#options.backoffMs ?? DEFAULT_BACKOFF_MS): void {

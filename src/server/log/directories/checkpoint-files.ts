@@ -1,6 +1,9 @@
 import type { Logger } from '../../../common/base/logger.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
 import type { PartitionLog } from '../partition-log.ts';
+import type { FilePool } from '../segments/file-pool.ts';
+import { DurableFile } from './durable-file.ts';
+import type { SyncCallback } from './sync-steps.ts';
 import { parseCheckpointRows, replaceFile } from './text-file.ts';
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint';
@@ -56,7 +59,7 @@ const NO_LINES: Lines = { text: '', count: 0 };
  */
 export class OffsetCheckpoint {
   readonly #fileSystem: FileSystem;
-  readonly #path: string;
+  readonly file: DurableFile;
   readonly #usesFsync: boolean;
   readonly #lines = new Map<LogBlock, Lines>();
   readonly #dirtyBlocks = new Set<LogBlock>();
@@ -65,11 +68,14 @@ export class OffsetCheckpoint {
   #isDirty: boolean;
   /** True when the file matches the cached lines. */
   #isWritten = false;
+  /** The number of writes that have begun. */
+  #writeCount = 0;
 
   /** @param usesFsync true makes each write wait for the disk; else a power failure may leave an older file */
-  constructor(fileSystem: FileSystem, path: string, usesFsync: boolean) {
+  constructor(pool: FilePool, path: string, usesFsync: boolean) {
+    const { fileSystem } = pool;
     this.#fileSystem = fileSystem;
-    this.#path = path;
+    this.file = new DurableFile(pool, path);
     this.#usesFsync = usesFsync;
     this.#isDirty = fileSystem.exists(path);
   }
@@ -91,20 +97,41 @@ export class OffsetCheckpoint {
    * @param usesFsync replaces the constructor's `usesFsync` for this write
    */
   write(offsetOf: OffsetOf, lastLine = '', usesFsync = this.#usesFsync): void {
+    const text = this.#unwrittenText(offsetOf, lastLine);
+    if (text === undefined) return;
+    this.#writeCount++;
+    if (usesFsync) this.file.write(text);
+    else replaceFile(this.#fileSystem, this.file.path, text);
+    this.#isWritten = true;
+    this.#isDirty = false;
+  }
+
+  /** Writes and syncs the file without blocking the event loop. */
+  writeInBackground(offsetOf: OffsetOf, done: SyncCallback, lastLine = ''): void {
+    const text = this.#unwrittenText(offsetOf, lastLine);
+    if (text === undefined) {
+      done(undefined);
+      return;
+    }
+    const writeCount = ++this.#writeCount;
+    this.file.writeInBackground(text, (error) => {
+      if (error === undefined && this.#writeCount === writeCount) this.#isWritten = true;
+      done(error);
+    });
+  }
+
+  /** The current content; undefined when the file has it already. */
+  #unwrittenText(offsetOf: OffsetOf, lastLine: string): string | undefined {
     if (lastLine !== this.#lastLine) this.invalidate();
-    if (!this.#isDirty) return;
+    if (!this.#isDirty) return undefined;
     this.#lastLine = lastLine;
     for (const block of this.#dirtyBlocks) this.#rebuildLines(block, offsetOf);
     this.#dirtyBlocks.clear();
-    if (!this.#isWritten) {
-      const blocks = [...this.#lines.values()];
-      const count = blocks.reduce((sum, lines) => sum + lines.count, lastLine === '' ? 0 : 1);
-      const text = `0\n${count}\n${blocks.map((lines) => lines.text).join('')}${lastLine}`;
-      if (usesFsync) this.#fileSystem.writeFileAtomically(this.#path, text);
-      else replaceFile(this.#fileSystem, this.#path, text);
-      this.#isWritten = true;
-    }
-    this.#isDirty = false;
+    this.#isDirty = !this.#isWritten;
+    if (this.#isWritten) return undefined;
+    const blocks = [...this.#lines.values()];
+    const count = blocks.reduce((sum, lines) => sum + lines.count, lastLine === '' ? 0 : 1);
+    return `0\n${count}\n${blocks.map((lines) => lines.text).join('')}${lastLine}`;
   }
 
   #rebuildLines(block: LogBlock, offsetOf: OffsetOf): void {

@@ -18,6 +18,8 @@ import {
   readOffsetCheckpoint,
 } from './checkpoint-files.ts';
 import { lockDirectory } from './directory-lock.ts';
+import { isDiskFailure } from './disk-watch.ts';
+import { runSyncSteps, type SyncCallback, type SyncStep } from './sync-steps.ts';
 import { parseCheckpointRows } from './text-file.ts';
 
 const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
@@ -58,6 +60,7 @@ export class DataDirectory {
   metadataRecoveryPoint: () => number;
   readonly #environment: LogEnvironment;
   readonly #lock: FileLock;
+  #isClosed = false;
   readonly #recoveryPoints: OffsetCheckpoint;
   readonly #logStartOffsets: OffsetCheckpoint;
   readonly #highWatermarks: OffsetCheckpoint;
@@ -67,7 +70,7 @@ export class DataDirectory {
   /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
   constructor(environment: LogEnvironment, limits: DirectoryLimits) {
     const { path } = limits;
-    const { fileSystem, logger } = environment;
+    const { fileSystem, filePool, logger } = environment;
     this.#environment = environment;
     this.path = path;
     this.limits = limits;
@@ -91,10 +94,10 @@ export class DataDirectory {
     }
     const initialRecoveryPoint = this.initialOffsets.recoveryPoints.get(`${METADATA_TOPIC}-0`) ?? 0;
     this.metadataRecoveryPoint = () => initialRecoveryPoint;
-    this.#recoveryPoints = new OffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, true);
-    this.#logStartOffsets = new OffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
-    this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
-    this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
+    this.#recoveryPoints = new OffsetCheckpoint(filePool, `${path}/${RECOVERY_POINT_CHECKPOINT}`, true);
+    this.#logStartOffsets = new OffsetCheckpoint(filePool, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
+    this.#highWatermarks = new OffsetCheckpoint(filePool, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
+    this.#cleanerOffsets = new OffsetCheckpoint(filePool, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
     this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
     // Kafka also creates this file at once. A corrupt file is emptied, so that it is not reported at each start.
     if (this.initialOffsets.cleanerOffsets.size === 0) {
@@ -192,10 +195,33 @@ export class DataDirectory {
     this.#logStartOffsets.write(advancedLogStartOf);
   }
 
-  /** Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. */
-  checkpointRecoveryPoints(): void {
+  /** Like checkpointOffsets, without blocking the event loop. */
+  checkpointOffsetsInBackground(): void {
+    const steps: SyncStep[] = [
+      (done) => this.checkpointRecoveryPoints(done),
+      (done) => this.#logStartOffsets.writeInBackground(advancedLogStartOf, done),
+    ];
+    runSyncSteps(steps, () => this.#isClosed, this.#logCheckpointError);
+  }
+
+  checkpointCleanerOffsetsInBackground(cleanedOffsetOf: OffsetOf): void {
+    if (!this.hasFailed) this.#cleanerOffsets.writeInBackground(cleanedOffsetOf, this.#logCheckpointError);
+  }
+
+  readonly #logCheckpointError: SyncCallback = (error) => {
+    if (error !== undefined && !isDiskFailure(error))
+      this.#environment.logger.error(`Error during checkpoint of ${this.path}`, error);
+  };
+
+  /**
+   * Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. With `done`
+   * it does not block the event loop.
+   */
+  checkpointRecoveryPoints(done?: SyncCallback): void {
     const metadata = this.metadataRecoveryPoint();
-    this.#recoveryPoints.write(recoveryPointOf, metadata > 0 ? `${METADATA_TOPIC} 0 ${metadata}\n` : '');
+    const lastLine = metadata > 0 ? `${METADATA_TOPIC} 0 ${metadata}\n` : '';
+    if (done === undefined) this.#recoveryPoints.write(recoveryPointOf, lastLine);
+    else this.#recoveryPoints.writeInBackground(recoveryPointOf, done, lastLine);
   }
 
   checkpointHighWatermarks(): void {
@@ -223,6 +249,7 @@ export class DataDirectory {
     for (const checkpoint of this.#checkpoints) checkpoint.invalidate();
     this.checkpointHighWatermarks();
     this.checkpointOffsets();
+    this.#cleanerOffsets.file.flush();
     const content = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
     this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, content);
     this.#unlock();
@@ -234,6 +261,8 @@ export class DataDirectory {
   }
 
   #unlock(): void {
+    this.#isClosed = true;
+    for (const { file } of this.#checkpoints) file.cancel();
     try {
       this.#lock.release();
       // The directory may be removed next, which Windows rejects while a file is open.

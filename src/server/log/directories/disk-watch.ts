@@ -153,5 +153,10 @@ export function watchedFileSystem(disk: FileSystem, listener: DiskErrorListener)
     lock: (path) => disk.lock(path),
     lockExisting: (path) => disk.lockExisting(path),
     syncDirectory: (path) => reporter.write(path, () => disk.syncDirectory(path)),
+    syncDirectoryInBackground: (path, done) =>
+      disk.syncDirectoryInBackground(path, (error) => {
+        if (error !== undefined) reporter.report(path, error, true);
+        done(error);
+      }),
   };
 }

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
-import { isUuid, type Uuid } from '../../../common/base/uuid.ts';
+import { isUuid, type Uuid, ZERO_UUID } from '../../../common/base/uuid.ts';
 import { PARTITION_METADATA } from '../segments/log-files.ts';
 import { replaceFile } from './text-file.ts';
 
@@ -19,11 +19,20 @@ function parseTopicId(content: string): Uuid | undefined {
   return topicId !== undefined && isUuid(topicId) ? topicId : undefined;
 }
 
-/** True when `actual` is a prefix of `expected` or differs from it in at most one byte. */
-function isCorruptCopy(actual: Buffer, expected: Buffer): boolean {
-  if (actual.length < expected.length) {
-    return actual.length >= contentOf('').length + MIN_ID_LENGTH && actual.equals(expected.subarray(0, actual.length));
-  }
+const ID_POSITION = contentOf('').length;
+const FILE_BYTES = contentOf(ZERO_UUID).length;
+
+/**
+ * The start of the topic id in a file that was written only in part, and may end with zeros. Undefined for a file that is
+ * complete, or has other damage.
+ */
+function tornTopicId(content: Buffer): string | undefined {
+  const text = content.toString('latin1', 0, content.findLastIndex((byte) => byte !== 0) + 1);
+  const isTorn = text.length < FILE_BYTES && contentOf('').startsWith(text.slice(0, ID_POSITION));
+  return isTorn ? text.slice(ID_POSITION) : undefined;
+}
+
+function differsInOneByteAtMost(actual: Buffer, expected: Buffer): boolean {
   return actual.length === expected.length && actual.filter((byte, i) => byte !== expected[i]).length <= 1;
 }
 
@@ -31,34 +40,55 @@ function isCorruptCopy(actual: Buffer, expected: Buffer): boolean {
  * The file `partition.metadata`, which holds a log's topic id. While this broker is down, a topic may be deleted and
  * another one created with the same name. So a log without a known topic id cannot be used.
  *
- * The file is synced before the first record, so creating thousands of partitions needs no sync. Records without this
- * file may belong to a deleted topic of the same name: a follower renames the directory as stray, and a leader rejects
- * the partition until an operator decides.
+ * The file is synced with the log's first flush at the latest, and until then the recovery point is 0. So a power failure
+ * can take it only from a log without synced records, which the next start renames as stray. After any other loss of the
+ * file, a follower does the same, and a leader rejects the partition until an operator decides.
  */
 export class PartitionMetadataFile {
   readonly #fileSystem: FileSystem;
   #directory: string;
   #topicId: Uuid | undefined;
-  /** False only while the log has never had a record. */
-  #isSynced: boolean;
+  /** True when the log had never had a record at the time it was opened. */
+  readonly #isUnused: boolean;
+  /** True when the file and its name are known to be on the disk. */
+  isSynced = false;
 
-  private constructor(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined, isSynced: boolean) {
+  private constructor(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined, isUnused: boolean) {
     this.#fileSystem = fileSystem;
     this.#directory = directory;
     this.#topicId = topicId;
-    this.#isSynced = isSynced;
+    this.#isUnused = isUnused;
   }
 
   /** Describes a log that has never had a record, without touching the disk. */
   static unwritten(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined): PartitionMetadataFile {
-    return new PartitionMetadataFile(fileSystem, directory, topicId, false);
+    return new PartitionMetadataFile(fileSystem, directory, topicId, true);
   }
 
-  /** @param isUnused true when the log has never had a record; all other logs synced the file before their first one */
+  /** @param isUnused true when the log has never had a record */
   static read(fileSystem: FileSystem, directory: string, isUnused: boolean): PartitionMetadataFile {
-    const path = `${directory}/${PARTITION_METADATA}`;
-    const topicId = fileSystem.exists(path) ? parseTopicId(fileSystem.readFile(path).toString()) : undefined;
-    return new PartitionMetadataFile(fileSystem, directory, topicId, !isUnused);
+    const file = new PartitionMetadataFile(fileSystem, directory, undefined, isUnused);
+    file.#topicId = parseTopicId(file.#content().toString());
+    return file;
+  }
+
+  get path(): string {
+    return `${this.#directory}/${PARTITION_METADATA}`;
+  }
+
+  #content(): Buffer {
+    return this.#fileSystem.exists(this.path) ? this.#fileSystem.readFile(this.path) : EMPTY_BUFFER;
+  }
+
+  /** True when a power failure before the first sync has left records, but too little of this file to tell their topic. */
+  get isLostBeforeSync(): boolean {
+    if (this.isSynced || this.#isUnused || this.#topicId !== undefined) return false;
+    const torn = tornTopicId(this.#content());
+    return torn !== undefined && torn.length < MIN_ID_LENGTH;
+  }
+
+  get needsSync(): boolean {
+    return !this.isSynced && this.#topicId !== undefined;
   }
 
   /** Throws INCONSISTENT_TOPIC_ID when the file in a directory names another topic. Changes nothing. */
@@ -70,7 +100,7 @@ export class PartitionMetadataFile {
   /** Makes the file for a log that has never had a record. The content of an old file does not matter. */
   write(): this {
     if (this.#topicId === undefined) return this;
-    const handle = this.#fileSystem.open(`${this.#directory}/${PARTITION_METADATA}`, 'write');
+    const handle = this.#fileSystem.open(this.path, 'write');
     try {
       handle.write([Buffer.from(contentOf(this.#topicId))], 0);
     } finally {
@@ -90,11 +120,12 @@ export class PartitionMetadataFile {
   /** Tells whether the log belongs to this topic; undefined when it has had records and their topic is no longer known. */
   belongsTo(topicId: Uuid): boolean | undefined {
     if (this.#topicId === topicId) return true;
-    const path = `${this.#directory}/${PARTITION_METADATA}`;
-    const found = this.#fileSystem.exists(path) ? this.#fileSystem.readFile(path) : EMPTY_BUFFER;
-    if (isCorruptCopy(found, Buffer.from(contentOf(topicId)))) return true;
+    const found = this.#content();
+    if (differsInOneByteAtMost(found, Buffer.from(contentOf(topicId)))) return true;
     if (this.#topicId !== undefined) return false;
-    return this.#isSynced ? undefined : true;
+    if (this.#isUnused) return true;
+    const torn = tornTopicId(found) ?? '';
+    return torn.length >= MIN_ID_LENGTH ? topicId.startsWith(torn) : undefined;
   }
 
   /**
@@ -104,9 +135,9 @@ export class PartitionMetadataFile {
   assign(topicId: Uuid): void {
     if (this.#topicId === topicId) return;
     if (this.belongsTo(topicId) !== true) throw this.#topicMismatchError(topicId);
-    const path = `${this.#directory}/${PARTITION_METADATA}`;
-    if (this.#isSynced) this.#fileSystem.writeFileAtomically(path, contentOf(topicId));
-    else replaceFile(this.#fileSystem, path, contentOf(topicId));
+    if (this.#isUnused) replaceFile(this.#fileSystem, this.path, contentOf(topicId));
+    else this.#fileSystem.writeFileAtomically(this.path, contentOf(topicId));
+    this.isSynced = !this.#isUnused;
     this.#topicId = topicId;
   }
 
@@ -120,21 +151,13 @@ export class PartitionMetadataFile {
     return new KafkaError('KAFKA_STORAGE_ERROR', `${problem}: ${hint}`);
   }
 
-  /**
-   * Syncs the file to the disk, once, before the first record. Otherwise a power failure could leave records without a known
-   * topic.
-   */
+  /** Syncs the content. The caller must also sync the directory. */
   sync(): void {
-    if (this.#isSynced) return;
-    if (this.#topicId !== undefined) {
-      const file = this.#fileSystem.open(`${this.#directory}/${PARTITION_METADATA}`, 'write');
-      try {
-        file.sync();
-      } finally {
-        file.close();
-      }
-      this.#fileSystem.syncDirectory(this.#directory);
+    const file = this.#fileSystem.open(this.path, 'write');
+    try {
+      file.sync();
+    } finally {
+      file.close();
     }
-    this.#isSynced = true;
   }
 }

@@ -1,31 +1,35 @@
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import type { PartitionLog } from '../partition-log.ts';
+import type { SyncStep } from './sync-steps.ts';
 
 /** The queue waits until no job was added for this time: logs are created in bursts, and syncs would slow them down. */
 const DEBOUNCE_MS = 5000;
 
-/** A job that waits for the disk. It calls `done` at once or later, or throws when the disk fails. */
-export type SyncJob = (done: () => void) => void;
-
-/** Runs background fsyncs one at a time, once no new job has arrived for a while. */
+/**
+ * Runs the syncs that nothing waits for, once no new job has arrived for a while. They run one at a time, so those of the
+ * metadata log do not queue behind them.
+ */
 export class SyncQueue {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  #jobs: SyncJob[] = [];
+  readonly #jobs = new Map<PartitionLog, SyncStep>();
   #timer: Timer | undefined;
-  readonly #onIdle: () => void;
+  readonly #onFlushed: () => void;
+  #hasFlushed = false;
   #isRunning = false;
+  #isStopped = false;
 
-  /** @param onIdle called when all jobs are done */
-  constructor(clock: Clock, logger: Logger, onIdle: () => void) {
+  /** @param onFlushed called when all jobs are done, if they have moved a recovery point */
+  constructor(clock: Clock, logger: Logger, onFlushed: () => void) {
     this.#clock = clock;
     this.#logger = logger;
-    this.#onIdle = onIdle;
+    this.#onFlushed = onFlushed;
   }
 
-  add(job: SyncJob): void {
-    this.#jobs.push(job);
+  #add(log: PartitionLog, job: SyncStep): void {
+    if (this.#isStopped) return;
+    this.#jobs.set(log, job);
     this.#timer?.cancel();
     this.#timer = this.#clock.schedule(
       DEBOUNCE_MS,
@@ -37,45 +41,51 @@ export class SyncQueue {
     );
   }
 
+  /** Syncs the topic id of a new log, so a power failure keeps the records that the system has written back by itself. */
+  addTopicId(log: PartitionLog): void {
+    if (!log.isTopicIdSynced && !this.#jobs.has(log)) this.#add(log, (done) => log.syncTopicIdInBackground(done));
+  }
+
   /** Flushes recovered logs, so they are not scanned again if the next shutdown is unclean too. */
   addRecovered(logs: Iterable<PartitionLog>): void {
     for (const log of logs) {
       if (log.recoveryPoint >= log.logEndOffset) continue;
-      this.add((done) => {
-        if (log.recoveryPoint >= log.logEndOffset) return done();
-        log.flushInBackground((error) => {
-          if (error !== undefined) this.#logger.error(`${log.topicPartition} cannot be flushed`, error);
-          done();
-        });
+      this.#add(log, (done) => {
+        this.#hasFlushed = true;
+        if (log.recoveryPoint >= log.logEndOffset) done(undefined);
+        else log.flushInBackground(done);
       });
     }
   }
 
+  remove(log: PartitionLog): void {
+    this.#jobs.delete(log);
+  }
+
   #next(): void {
-    while (!this.#isRunning && this.#timer === undefined) {
-      const job = this.#jobs.shift();
-      if (job === undefined) {
-        this.#onIdle();
+    while (!this.#isRunning && !this.#isStopped && this.#timer === undefined) {
+      const [first] = this.#jobs;
+      if (first === undefined) {
+        if (this.#hasFlushed) this.#onFlushed();
+        this.#hasFlushed = false;
         return;
       }
+      const [log, job] = first;
       this.#isRunning = true;
       let isWithinJob = true;
-      const done = (): void => {
+      job((error) => {
+        if (error !== undefined) this.#logger.error(`${log.topicPartition} cannot be flushed`, error);
+        this.#jobs.delete(log);
         this.#isRunning = false;
         if (!isWithinJob) this.#next();
-      };
-      try {
-        job(done);
-      } catch (error) {
-        this.#logger.warn(`a sync in the background failed: ${String(error)}`);
-        done();
-      }
+      });
       isWithinJob = false;
     }
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#timer?.cancel();
-    this.#jobs = [];
+    this.#jobs.clear();
   }
 }

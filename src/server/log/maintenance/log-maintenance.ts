@@ -69,7 +69,7 @@ export class LogMaintenance {
     const checkpointIntervalMs =
       options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
     this.#repeat(initialDelayMs, checkpointIntervalMs, () =>
-      forEachDirectory((directory) => directory.checkpointOffsets()),
+      forEachDirectory((directory) => directory.checkpointOffsetsInBackground()),
     );
     const highWatermarkIntervalMs =
       options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;

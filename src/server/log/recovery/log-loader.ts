@@ -104,7 +104,7 @@ export class LogLoader {
     const { clock } = this.#environment;
     const names = isNew ? [] : this.#cleanUpTempFiles();
     this.#loadEpochs(names);
-    if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(true);
+    if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(this.#environment.filePool, true);
     this.#loadSegments(names);
     this.#setAside(findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0), 'compaction has replaced');
     this.#restorations = findRestorations(

@@ -1,3 +1,4 @@
+import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import { PartitionMetadataFile } from '../directories/partition-metadata.ts';
 import { LogCore, withStorageErrors } from '../log-core.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
@@ -40,6 +41,11 @@ export function openLogCore(options: OpenLogOptions): LogCore {
       isNew || (isUnused && topicId !== undefined)
         ? PartitionMetadataFile.unwritten(fileSystem, directory, topicId).write()
         : PartitionMetadataFile.read(fileSystem, directory, isUnused);
+    // A killed process may have left the file in the page cache. The metadata log writes its own at each start.
+    metadata.isSynced =
+      !isNew &&
+      !isUnused &&
+      (options.hadCleanShutdown || (options.recoveryPoint ?? 0) > 0 || options.topic === METADATA_TOPIC);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'existing', metadata);
     recheckRecordedCorruption(core, options.cleanedOffset ?? 0);

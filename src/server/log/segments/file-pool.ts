@@ -2,6 +2,7 @@ import { scheduleMicrotask } from '../../../common/base/clock.ts';
 import { asError } from '../../../common/base/errors.ts';
 import type { Descriptors } from '../../../common/base/system/files/descriptors.ts';
 import type { FileHandle, FileSystem } from '../../../common/base/system/files/file-system.ts';
+import { immediateStep, type SyncCallback } from '../directories/sync-steps.ts';
 
 /** Keeping more files open does not improve performance. */
 const MAX_OPEN_FILES = 4000;
@@ -186,5 +187,19 @@ export class FilePool {
     const file = new PooledFile(this, path);
     file.syncInBackground(done);
     file.close();
+  }
+
+  /** Syncs the names in a directory without blocking the event loop. It counts as a pinned file meanwhile. */
+  syncDirectoryInBackground(path: string, done: SyncCallback): void {
+    if (!this.files.mayPinMore) {
+      immediateStep(() => this.fileSystem.syncDirectory(path))(done);
+      return;
+    }
+    const directory = new PooledFile(this, path);
+    this.files.pinned.add(directory);
+    this.fileSystem.syncDirectoryInBackground(path, (error) => {
+      this.files.pinned.delete(directory);
+      done(error);
+    });
   }
 }

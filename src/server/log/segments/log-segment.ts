@@ -1,5 +1,6 @@
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../common/configs/topic-configs.ts';
 import * as batch from '../../../common/records/record-batch.ts';
+import { runSyncSteps, type SyncStep } from '../directories/sync-steps.ts';
 import { hasTimestampAt, isBatchAt, isTimeIndexValid } from '../recovery/index-check.ts';
 import { type FilePool, PooledFile } from './file-pool.ts';
 import { OffsetIndex, TimeIndex } from './index-file.ts';
@@ -411,12 +412,8 @@ export class LogSegment implements ScannedSegment {
     const files = [this.file];
     if (isSealed) files.push(this.offsetIndex.entries.file, this.timeIndex.entries.file);
     if (isSealed && !this.transactionIndex.isEmpty) files.push(this.transactionIndex.file);
-    const next = (error: Error | undefined): void => {
-      const file = files.shift();
-      if (error !== undefined || file === undefined || this.#isClosed) done(error);
-      else file.syncInBackground(next);
-    };
-    next(undefined);
+    const steps = files.map((file): SyncStep => file.syncInBackground.bind(file));
+    runSyncSteps(steps, () => this.#isClosed, done);
   }
 
   /** Closes the files and frees memory. The next use opens the files again. */

@@ -6,6 +6,7 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
+  fsync,
   fsyncSync,
   ftruncateSync,
   lstatSync,
@@ -24,6 +25,7 @@ import {
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { systemClock } from '../../clock.ts';
+import { asError } from '../../errors.ts';
 import { readAtMost } from './bounded-read.ts';
 import { BusyFileRetrier } from './busy-file-retrier.ts';
 import { type Descriptors, processDescriptors as descriptors } from './descriptors.ts';
@@ -87,6 +89,8 @@ export interface FileSystem {
   lockExisting(path: string): FileLock;
   /** Syncs the names in a directory to the disk. */
   syncDirectory(path: string): void;
+  /** Like syncDirectory, without blocking the event loop. */
+  syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void;
 }
 
 const busyFiles = new BusyFileRetrier();
@@ -189,6 +193,22 @@ function syncDirectory(path: string): void {
   }
 }
 
+function skipDirectorySync(_path: string, done: (error: Error | undefined) => void): void {
+  done(undefined);
+}
+
+function syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
+  try {
+    const descriptor = openDescriptor(path, 'r');
+    fsync(descriptor, (error) => {
+      closeSync(descriptor);
+      done(error ?? undefined);
+    });
+  } catch (error) {
+    done(asError(error));
+  }
+}
+
 // One system call, and no exception for a missing file: new clusters create thousands of partitions.
 function openFile(path: string, mode: 'read' | 'write'): number {
   return openDescriptor(path, mode === 'read' ? 'r' : constants.O_RDWR | constants.O_CREAT, 0o644);
@@ -262,6 +282,7 @@ export const nodeFileSystem: FileSystem = {
   lock: (path) => descriptors.use(() => lockFile(path)),
   lockExisting: (path) => descriptors.use(() => lockExistingFile(path)),
   syncDirectory,
+  syncDirectoryInBackground: process.platform === 'win32' ? skipDirectorySync : syncDirectoryInBackground,
 };
 
 /**
@@ -273,6 +294,7 @@ export const unsyncedFileSystem: FileSystem = {
   open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
   writeFileAtomically: (path, data, fileMode = 0o644) => replaceFile(path, data, fileMode, false),
   syncDirectory: () => {},
+  syncDirectoryInBackground: skipDirectorySync,
 };
 
 /** The machine's own disk for data that is removed when its broker ends. */

@@ -23,7 +23,7 @@ export type FilePatterns = readonly (readonly [
 /** The files in a partition's directory; the metadata log has such a directory too. */
 export const PARTITION_FILES: FilePatterns = [
   [/^\d{20}(-\d{10})?\.(log|index|timeindex|txnindex|snapshot|checkpoint)(\.(cleaned|swap|deleted|part|tmp))*$/],
-  [/^(leader-epoch-checkpoint|partition\.metadata|quorum-state(\.copy)?)(\.tmp)?$/],
+  [/^(leader-epoch-checkpoint|partition\.metadata|quorum-state(\.copy)?)((\.next)?\.tmp)?$/],
 ];
 
 /** The mode of a file that holds a secret. */
@@ -89,7 +89,7 @@ const FILES_EXCEPT_LOCK: FilePatterns = [
   [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^meta\.properties(\.tmp)?$/],
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionFilter],
-  [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
+  [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint((\.next)?\.tmp)?$/],
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...commonFiles('cluster.json'),
   [/^ottla-brokers\.properties(\.tmp)?$/],
