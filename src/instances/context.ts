@@ -3,6 +3,7 @@ import type { Random } from '../common/base/random.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
 import type { ClusterEnvironment } from '../local/cluster/cluster.ts';
 import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
+import type { StopListener } from '../local/cluster/processes/termination.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { canonicalDirectory, readInstanceRecords } from './instance-records.ts';
@@ -15,6 +16,7 @@ export interface LifecycleContext {
   readonly cwd: string;
   readonly clock: Clock;
   readonly random: Random;
+  readonly stopListener?: StopListener | undefined;
   /** Shows a notice to the user. */
   report(message: string): void;
   warn(message: string): void;
@@ -33,7 +35,8 @@ export function clusterEnvironment({
   clock,
   random,
   unsetVariables,
-}: Pick<LifecycleContext, 'env' | 'clock' | 'random' | 'unsetVariables'>): ClusterEnvironment {
+  stopListener,
+}: Pick<LifecycleContext, 'env' | 'clock' | 'random' | 'unsetVariables' | 'stopListener'>): ClusterEnvironment {
   return {
     fileSystem: nodeFileSystem,
     clock,
@@ -41,6 +44,7 @@ export function clusterEnvironment({
     command: ottlaCommand(),
     shell: env,
     unsetVariables,
+    stopListener,
     formatCommand: (directory, args) => clusterCommand(directory, args, env),
     checkPorts: (ports, path) =>
       checkNotReserved(ports, { directory: canonicalDirectory(path, readInstanceRecords(env)) }, env),

@@ -2,6 +2,7 @@ import { safeText } from '../../common/base/text/escape.ts';
 import type { LifecycleContext } from '../../instances/context.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { deferHint, warn } from '../framework/warnings.ts';
+import { showStopProgress } from './stop-progress.ts';
 /** Formats a node's log message. Continuation lines are indented, so that none looks like a new entry. */
 export function messageLine(message: string, prefix = 'ottla:'): string {
   return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
@@ -16,6 +17,7 @@ export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): Li
     cwd,
     clock,
     random,
+    stopListener: showStopProgress(io),
     report,
     warn: (message) => warn(io, message),
     reportWithError(messages) {

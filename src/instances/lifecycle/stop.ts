@@ -37,18 +37,19 @@ export function hasLostData(node: InstanceNode): boolean {
 export async function terminateNode(
   node: InstanceNode,
   mode: 'stop' | 'kill',
-  { clock, report }: LifecycleContext,
+  { clock, report, stopListener }: LifecycleContext,
 ): Promise<boolean> {
   const { id = 0, cluster, entry } = node;
   const isLost = hasLostData(node);
   const process = cluster && new NodeProcess(id, cluster.layout, nodeFileSystem, clock);
-  if (!isLost && process !== undefined && process.state() !== 'stopped') return process[mode]().then(() => true);
+  if (!isLost && process !== undefined && process.state() !== 'stopped')
+    return process[mode](stopListener).then(() => true);
   if (!isAlive(node) || entry === undefined || findProcess(entry) === undefined) {
     // This removes the file of a crashed process.
     await process?.stop();
     return true;
   }
-  if (!isLost && mode === 'stop') return stopNode(verifiedNode(entry), clock);
+  if (!isLost && mode === 'stop') return stopNode(verifiedNode(entry), clock, stopListener);
   await killNode(verifiedNode(entry), clock);
   if (isLost)
     report(safeLine(`killed node ${id} (process ${entry.pid}), whose data directory is gone: ${entry.dataDir}`));

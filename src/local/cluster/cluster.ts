@@ -31,6 +31,7 @@ import type { Launch } from './processes/launch.ts';
 import { nodeArguments } from './processes/node-arguments.ts';
 import { NodeProcess } from './processes/node-process.ts';
 import type { OttlaCommand } from './processes/ottla-command.ts';
+import type { StopListener } from './processes/termination.ts';
 import { isNodeResponsive, waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { certificatesOf, withSecurity, writeFilesForClients } from './security/access.ts';
@@ -54,6 +55,7 @@ export interface ClusterEnvironment {
   readonly shell?: Environment;
   /** The remembered variables to drop. */
   readonly unsetVariables?: readonly string[] | undefined;
+  readonly stopListener?: StopListener | undefined;
   /** Throws for a port that is free, but reserved. */
   readonly checkPorts?: (ports: readonly number[], directory: string) => void;
   /**
@@ -388,7 +390,7 @@ export class Cluster {
 
   /** Stops one node cleanly. */
   async stopNode(id: number): Promise<void> {
-    await this.process(id).stop();
+    await this.process(id).stop(this.#environment.stopListener);
   }
 
   /** Stops every node cleanly. The brokers stop first: they need the controllers to hand over their partitions. */

@@ -16,7 +16,8 @@ import { SyncQueue } from './directories/sync-queue.ts';
 import { withStorageErrors } from './log-core.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
 import { LogMaintenance } from './maintenance/log-maintenance.ts';
-import { flushForShutdown } from './maintenance/shutdown-flush.ts';
+import { closeDirectories, flushForShutdown } from './maintenance/shutdown-flush.ts';
+import { ShutdownReporter } from './maintenance/shutdown-reporter.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
@@ -37,6 +38,7 @@ export class LogManager {
   readonly #environment: LogEnvironment;
   readonly #pendingCheckpoints = new Set<DataDirectory>();
   #isClosed = false;
+  #shutdownReporter: ShutdownReporter | undefined;
   /** Compacts logs in the background after {@link LogManager.start}. */
   readonly cleaner: LogCleaner;
   readonly futureLogs: FutureLogs;
@@ -178,7 +180,6 @@ export class LogManager {
 
   // Its records may be those of a deleted topic with the same name. The partition then counts as missing.
   #setAsideUnidentified(log: PartitionLog): void {
-    log.close(false);
     const path = log.closeAndRenameDirectory('stray', this.#directories.renames);
     this.corruptionRegistry.remove(log);
     this.#environment.logger.warn(
@@ -490,9 +491,12 @@ export class LogManager {
   /** Flushes the logs concurrently, so that {@link close} need not flush them one by one. */
   async prepareClose(): Promise<void> {
     this.#stopTimers();
-    const { fileSystem, logger } = this.#environment;
+    const { fileSystem, filePool, logger } = this.#environment;
+    const reporter = new ShutdownReporter(this.#options.environment, this.#directories);
+    this.#shutdownReporter = reporter;
+    filePool.onSynced = () => reporter.onStep();
     if (fileSystem.isEphemeral !== true)
-      await Promise.all(this.#directories.online.map((directory) => flushForShutdown(directory, logger)));
+      await Promise.all(this.#directories.online.map((directory) => flushForShutdown(directory, logger, reporter)));
   }
 
   /** Clean shutdown: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
@@ -500,17 +504,7 @@ export class LogManager {
     this.#stopTimers();
     this.#persistDataLoss();
     this.corruptionRegistry.close();
-    for (const directory of this.#directories.online) {
-      try {
-        for (const log of directory.logs.values()) log.close(!directory.hasFailed);
-        // A directory that waits for its rename holds a log that was not closed cleanly.
-        if (directory.hasFailed || this.#directories.renames.hasPendingIn(directory.path)) directory.closeUncleanly();
-        else directory.closeCleanly(brokerEpoch);
-      } catch (error) {
-        this.#environment.logger.error(`Error while closing ${directory.path}; it will be recovered`, error);
-        directory.closeUncleanly();
-      }
-    }
+    closeDirectories(this.#directories, brokerEpoch, this.#shutdownReporter);
     this.#logs.clear();
   }
 

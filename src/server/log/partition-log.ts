@@ -494,7 +494,8 @@ export class PartitionLog {
     const { environment, directory: oldDirectory, config } = this.#core;
     const directory = suffixedLogDirPath(environment, dirname(oldDirectory), this, kind);
     this.#core.withStorageErrors(`renaming the directory to ${directory}`, () => {
-      this.close(kind !== 'delete');
+      // A full disk must not keep a start from setting aside a log without a topic id.
+      this.close(kind !== 'delete' && this.topicId !== undefined);
       if (!this.#core.hasDirectory) return;
       renames.rename(this.topicPartition, oldDirectory, directory, () => {
         this.#core.moveTo(directory);

@@ -1,6 +1,7 @@
 /** Goal: a clean stop syncs its logs side by side, and is called clean only when every sync has succeeded. */
 
 import { expect, test } from 'vitest';
+import { readShutdownProgress } from '../../../src/common/base/system/processes/shutdown-progress.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/common/configs/topic-configs.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
@@ -10,9 +11,9 @@ import { contentsOf, setUp } from './harness.ts';
 const PARTITIONS = 100;
 
 /** A broker with a new record in each partition. The test ends the syncs in the background by hand. */
-function withNewRecords() {
+function withNewRecords(maxSyncMs = 0) {
   const { environment, clock } = setUp({ maxOpenFiles: 1000 });
-  const fileSystem = new SimulatedFileSystem({ ...environment, maxSyncMs: 0 });
+  const fileSystem = new SimulatedFileSystem({ ...environment, maxSyncMs });
   fileSystem.makeDirectory('/data');
   fileSystem.writeFileAtomically('/data/meta.properties', 'directory.id=nKK84nrPS5uyX13XK4QTZg\n');
   const syncs = { blocking: 0, running: 0, mostAtOnce: 0, failing: '' };
@@ -55,7 +56,7 @@ function withNewRecords() {
     }
     manager.close(7);
   };
-  return { fileSystem, syncs, open, stop };
+  return { fileSystem, syncs, open, stop, manager, clock };
 }
 
 test('no log is synced alone, and a power failure after the stop loses nothing', async () => {
@@ -77,4 +78,32 @@ test('one failed sync makes the stop unclean, although a second try would succee
   syncs.failing = '/data/topic-50/00000000000000000000.log';
   await stop();
   expect(fileSystem.exists('/data/.kafka_cleanshutdown')).toBe(false);
+});
+
+test('a slow stop reports each sync and the flushed logs, and leaves no report behind', async () => {
+  const { fileSystem, manager, clock } = withNewRecords(10_000);
+  const report = () => readShutdownProgress(fileSystem, '/data');
+  // A killed process has left this.
+  fileSystem.writeFileAtomically('/data/.shutdown-progress', '{}'.padStart(100));
+  let isPrepared = false;
+  void manager.prepareClose().then(() => (isPrepared = true));
+  expect(report()).toBeUndefined();
+  clock.advance(3000);
+  expect(report()).toMatchObject({ flushedLogs: 0, totalLogs: PARTITIONS });
+  const steps = report()?.steps ?? 0;
+  while (!isPrepared) {
+    clock.advance(10_000);
+    await new Promise((done) => setImmediate(done));
+  }
+  expect(report()?.steps).toBeGreaterThan(steps);
+  expect(report()?.flushedLogs).toBeGreaterThan(PARTITIONS / 2);
+  manager.close(7);
+  expect(report()).toBeUndefined();
+});
+
+test('a stop whose syncs hang reports nothing', () => {
+  const { fileSystem, manager, clock } = withNewRecords(Number.MAX_SAFE_INTEGER);
+  void manager.prepareClose();
+  clock.advance(60_000);
+  expect(readShutdownProgress(fileSystem, '/data')).toBeUndefined();
 });

@@ -11,13 +11,14 @@ import { findInstanceRecord } from '../../../instances/instance-records.ts';
 import { verifiedNode } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
-import { STOP_TIMEOUT_MS, shutDownNode } from '../../../local/cluster/processes/termination.ts';
+import { STOP_TIMEOUT_MS, type StopListener, shutDownNode } from '../../../local/cluster/processes/termination.ts';
 import { isInComposeExec, isInExecScope } from '../../../local/compose/exec-scope.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { scriptHelp } from '../../framework/examples.ts';
 import type { Tool } from '../../framework/tool.ts';
 import { text } from '../../framework/tool-options/jopt.ts';
+import { showStopProgress } from '../../instances/stop-progress.ts';
 import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 import { findStrayArg, findUnicodeMangledArg, strayArgMessage } from '../../runner/stray-args.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
@@ -82,9 +83,9 @@ function parseNodeFilter(argv: readonly string[], io: CommandContext): NodeFilte
 }
 
 /** Like Kafka's script, it never kills. Returns false when the node is still running. */
-async function stop(node: RunningNode, io: CommandContext): Promise<boolean> {
+async function stop(node: RunningNode, io: CommandContext, listener: StopListener): Promise<boolean> {
   try {
-    return await shutDownNode(verifiedNode(node), io.clock);
+    return await shutDownNode(verifiedNode(node), io.clock, listener);
   } catch (error) {
     io.stderr.write(`kafka-server-stop: ${messageOf(error)}\n`);
     return false;
@@ -137,10 +138,13 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     return 1;
   }
   const instances = syncInstances(io.env);
-  const stopped = await Promise.all(nodes.map((node) => stop(node, io)));
+  const listener = showStopProgress(io);
+  const stopped = await Promise.all(nodes.map((node) => stop(node, io, listener)));
   const pids = nodes.filter((_, i) => !stopped[i]).map(({ pid }) => pid);
   if (pids.length > 0) {
-    io.stderr.write(`kafka-server-stop: still running after ${STOP_TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
+    io.stderr.write(
+      `kafka-server-stop: still running after ${STOP_TIMEOUT_MS / 1000} s without progress: process ${pids.join(', ')}\n`,
+    );
     return 1;
   }
   if (io.terminal.stderr) reportStopped(nodes, instances, io);

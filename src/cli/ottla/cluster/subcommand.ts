@@ -64,14 +64,15 @@ export function defineSubcommand<Options = object, Json = never>(
       // A stray argument may be a password, so hints repeat only node IDs.
       const hintArgs = [declaration.name, ...args.filter((arg) => /^[\d,/]+$/.test(arg))];
       const selected = await chooseCluster({ name, dataDir, effect, allowsExecCluster, args: hintArgs }, io);
-      const environment = clusterEnvironment(io);
+      const lifecycle = createLifecycleContext(io, io.name);
+      const environment = clusterEnvironment(lifecycle);
       // Syncing before the command restores a lost cluster.json; syncing afterwards records changes. A start does both
       // itself.
       if (effect !== 'create') syncInstances(io.env);
       const open = (): Cluster => Cluster.open(selected.directory, environment);
       const allArgs = lacksNode ? [await promptForNode(open(), declaration.name)] : args;
       return declaration
-        .run({ ...selected, io, environment, lifecycle: createLifecycleContext(io, io.name), open }, allArgs, options)
+        .run({ ...selected, io, environment, lifecycle, open }, allArgs, options)
         .catch((error: unknown) => rethrowWithPortOwner(error, allowsExecCluster, io.env))
         .finally(() => effect === 'change' && syncInstances(io.env));
     },

@@ -81,13 +81,14 @@ function readFiles(options: ComposeOptions, { cwd, env }: CommandContext): Compo
 
 export function openProject(options: ComposeOptions, io: CommandContext, readsFile = true): ComposeContext {
   const { projectName = '', dataDir, hasLateOptions = false } = options;
-  const environment = clusterEnvironment(io);
+  const lifecycle = createLifecycleContext(io, io.name);
+  const environment = clusterEnvironment(lifecycle);
   const file = readsFile ? readFiles(options, io) : undefined;
   let project: ComposeProject | undefined;
   return {
     io,
     environment,
-    lifecycle: createLifecycleContext(io, io.name),
+    lifecycle,
     hasLateOptions,
     file,
     // `config` needs no data directory, so it also works for a user without a home directory.

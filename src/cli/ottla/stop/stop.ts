@@ -3,7 +3,7 @@ import { instanceLabel } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { ClusterError } from '../../../local/cluster/layout.ts';
-import { STOP_TIMEOUT_MS } from '../../../local/cluster/processes/termination.ts';
+import { KILLED_TEXT } from '../../../local/cluster/processes/termination.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
@@ -22,7 +22,7 @@ export interface StoppedEvent {
 async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
   const { name, kind, isRunning } = instance;
   if (!(await stopInstance(instance, createLifecycleContext(io))))
-    throw new ClusterError(`${instanceLabel(instance)} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
+    throw new ClusterError(`${instanceLabel(instance)} ${KILLED_TEXT}`);
   return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text: stoppedText(instance, io) };
 }
 

@@ -15,7 +15,7 @@ import { ClusterError, type ClusterLayout } from '../layout.ts';
 import { Launch } from './launch.ts';
 import { isReadyEvent } from './log-lines.ts';
 import type { OttlaCommand } from './ottla-command.ts';
-import { killNode, STOP_TIMEOUT_MS, signalNode, stopNode, type VerifiedNode } from './termination.ts';
+import { KILLED_TEXT, killNode, type StopListener, signalNode, stopNode, type VerifiedNode } from './termination.ts';
 
 /** The state of a node's process, seen from outside. */
 export type NodeState = 'running' | 'paused' | 'stopped';
@@ -137,16 +137,16 @@ export class NodeProcess {
   }
 
   /** Asks the node to shut down cleanly and waits for its end. A paused node is resumed first. */
-  async stop(): Promise<void> {
+  async stop(listener?: StopListener): Promise<void> {
     const found = this.#find();
     if (found === undefined) {
       this.#removeFile();
       return;
     }
     this.#appendLogMarker('stopped');
-    const isClean = await stopNode(this.#verifiedNode(found), this.#clock);
+    const isClean = await stopNode(this.#verifiedNode(found), this.#clock, listener);
     this.#removeStaleFile(found);
-    if (!isClean) throw new ClusterError(`node ${this.id} did not stop within ${STOP_TIMEOUT_MS} ms and was killed`);
+    if (!isClean) throw new ClusterError(`node ${this.id} ${KILLED_TEXT}`);
   }
 
   /** Kills the node, like a crash. Throws ClusterError when it does not run. */

@@ -1,7 +1,9 @@
+import { attempt } from '../../../common/base/errors.ts';
 import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { DirectoryLimits } from '../../../common/base/system/files/directory-limits.ts';
 import type { FileLock } from '../../../common/base/system/files/file-lock.ts';
+import { SHUTDOWN_PROGRESS_FILE } from '../../../common/base/system/processes/shutdown-progress.ts';
 import { isUuid, type Uuid } from '../../../common/base/uuid.ts';
 import { decodeProperties } from '../../../common/configs/properties.ts';
 import type { PartitionLog } from '../partition-log.ts';
@@ -51,6 +53,7 @@ export class DataDirectory {
   readonly hasLostCleanerOffsets: boolean = false;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
   hasFailed = false;
+  isClosed = false;
   /** The names of the logs whose directories were found renamed for deletion. */
   readonly deletedLogs = new Set<string>();
   readonly #logs = new Map<string, PartitionLog>();
@@ -60,7 +63,6 @@ export class DataDirectory {
   metadataRecoveryPoint: () => number;
   readonly #environment: LogEnvironment;
   readonly #lock: FileLock;
-  #isClosed = false;
   readonly #recoveryPoints: OffsetCheckpoint;
   readonly #logStartOffsets: OffsetCheckpoint;
   readonly #highWatermarks: OffsetCheckpoint;
@@ -201,7 +203,7 @@ export class DataDirectory {
       (done) => this.checkpointRecoveryPoints(done),
       (done) => this.#logStartOffsets.writeInBackground(advancedLogStartOf, done),
     ];
-    runSyncSteps(steps, () => this.#isClosed, this.#logCheckpointError);
+    runSyncSteps(steps, () => this.isClosed, this.#logCheckpointError);
   }
 
   checkpointCleanerOffsetsInBackground(cleanedOffsetOf: OffsetOf): void {
@@ -261,8 +263,9 @@ export class DataDirectory {
   }
 
   #unlock(): void {
-    this.#isClosed = true;
+    this.isClosed = true;
     for (const { file } of this.#checkpoints) file.cancel();
+    attempt(() => this.#environment.fileSystem.remove(`${this.path}/${SHUTDOWN_PROGRESS_FILE}`));
     try {
       this.#lock.release();
       // The directory may be removed next, which Windows rejects while a file is open.

@@ -15,7 +15,7 @@ const OPENS_PER_CAPACITY_INCREMENT = 100;
 /** A file that is opened when it is used, and may be closed between two uses. */
 export class PooledFile {
   path: string;
-  readonly #fileSystem: FileSystem;
+  readonly #pool: FilePool;
   readonly #files: OpenFiles;
   #handle: FileHandle | undefined;
   /** The pool's tick at the last use. */
@@ -24,7 +24,7 @@ export class PooledFile {
   #closesWhenUnpinned = false;
 
   constructor(pool: FilePool, path: string) {
-    this.#fileSystem = pool.fileSystem;
+    this.#pool = pool;
     this.#files = pool.files;
     this.path = path;
   }
@@ -33,7 +33,7 @@ export class PooledFile {
   handle(): FileHandle {
     this.lastUsed = this.#files.nextTick();
     if (this.#handle === undefined) {
-      this.#handle = this.#fileSystem.open(this.path, 'write');
+      this.#handle = this.#pool.fileSystem.open(this.path, 'write');
       this.#files.onOpen(this);
     }
     return this.#handle;
@@ -67,6 +67,7 @@ export class PooledFile {
     handle.syncInBackground((error) => {
       if (--this.#pins === 0) this.#files.pinned.delete(this);
       if (this.#pins === 0 && this.#closesWhenUnpinned) this.close();
+      this.#pool.onSynced?.();
       done(error);
     });
   }
@@ -157,6 +158,8 @@ function isAtOrUnder({ path: file }: PooledFile, path: string): boolean {
 export class FilePool {
   readonly fileSystem: FileSystem;
   readonly files: OpenFiles;
+  /** Called when a background sync has ended. */
+  onSynced: (() => void) | undefined;
 
   /** @param limit a number of files for this pool alone, or another pool to share with; default: the limit of the process */
   constructor(fileSystem: FileSystem, limit?: number | FilePool) {
@@ -199,6 +202,7 @@ export class FilePool {
     this.files.pinned.add(directory);
     this.fileSystem.syncDirectoryInBackground(path, (error) => {
       this.files.pinned.delete(directory);
+      this.onSynced?.();
       done(error);
     });
   }

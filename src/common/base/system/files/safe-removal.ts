@@ -93,6 +93,7 @@ const FILES_EXCEPT_LOCK: FilePatterns = [
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...commonFiles('cluster.json'),
   [/^ottla-brokers\.properties(\.tmp)?$/],
+  [/^\.shutdown-progress$/],
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];
 
