@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../../src/common/base/logger.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/topic-configs.ts';
+import { OffsetCheckpoint } from '../../../src/server/log/directories/checkpoint-files.ts';
 import { DurableFile } from '../../../src/server/log/directories/durable-file.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import { FilePool } from '../../../src/server/log/segments/file-pool.ts';
@@ -60,6 +61,8 @@ function machine(seed = 1, config: Partial<LogConfig> = {}) {
     },
     restart(end: 'crash' | 'kill') {
       processClock.die();
+      // Odd seeds lose all unsynced names.
+      if (end === 'crash' && seed % 2 === 1) vi.spyOn(random, 'int').mockReturnValueOnce(0);
       disk[end]();
       it.manager = open();
     },
@@ -99,9 +102,8 @@ describe.each(SEEDS)('a power failure (seed %i)', (seed) => {
         const it = machine(seed);
         it.append();
         if (seed % 2 === 0) it.writeBack();
-        it.log().flushInBackground();
+        it.log().flushInBackground(() => (isFlushed = true));
         for (let step = 0; step < steps; step++) expect(it.clock.step()).toBe(true);
-        isFlushed = it.log().recoveryPoint === 1;
         it.restart('crash');
         const found = it.manager.get('t', 0);
         if (found?.belongsTo(topicId) === false) it.manager.markStray(found);
@@ -153,6 +155,28 @@ describe.each(SEEDS)('a power failure (seed %i)', (seed) => {
     it.writeBack();
     it.restart('crash');
     expect(it.log().topicId).toBe(TOPIC_ID);
+  });
+
+  test('keeps the flushed records of a log that was empty at the last stop', () => {
+    const it = machine(seed, { flushMessages: 1 });
+    it.log();
+    it.manager.close(1);
+    it.restart('kill');
+    it.append();
+    it.restart('crash');
+    expect(contentsOf(it.log())).toEqual(['0:a']);
+  });
+
+  test('keeps a new segment that was flushed in the background', () => {
+    const it = machine(seed);
+    it.append();
+    it.log().flush();
+    it.log().roll();
+    it.append('b');
+    it.log().flushInBackground();
+    it.clock.runFor(1000);
+    it.restart('crash');
+    expect(contentsOf(it.log())).toEqual(['0:a', '1:b']);
   });
 
   test('keeps a flushed segment that was created during a sync of its directory', () => {
@@ -239,6 +263,16 @@ describe('a new epoch of a compacted log', () => {
     expect(it.text(EPOCHS)).toMatch(/\n2 2\n3 3\n$/);
   });
 
+  test('is not written after the log was closed', () => {
+    const it = compacted();
+    it.append('b', 2);
+    it.log().flushInBackground();
+    expect(it.clock.runUntil(() => it.disk.exists(`${EPOCHS}.next.tmp`), 100)).toBe(true);
+    it.manager.abandon();
+    it.clock.runFor(100);
+    expect(it.text(EPOCHS)).toBe('0\n2\n0 0\n1 1\n');
+  });
+
   test('is written at once when the file contradicts it', () => {
     const it = compacted();
     it.append('b', 2);
@@ -247,6 +281,38 @@ describe('a new epoch of a compacted log', () => {
     it.append('c', 6);
     expect(it.text(EPOCHS)).toMatch(/\n2 2\n6 3\n$/);
   });
+});
+
+test('records that replace others while the cleaner waits for the disk are checkpointed before their compaction', () => {
+  const it = machine(1, { cleanupPolicy: ['compact'] });
+  const fill = (): void => {
+    it.append();
+    it.append();
+    it.log().updateHighWatermark(2);
+    it.log().roll();
+  };
+  it.manager.start();
+  fill();
+  expect(it.clock.runUntil(() => it.disk.exists(`${EPOCHS}.next.tmp`), 60_000)).toBe(true);
+  it.log().truncateTo(0);
+  fill();
+  expect(it.clock.runUntil(() => it.disk.swapCounts.size > 0, 60_000)).toBe(true);
+  expect(it.text('/data/recovery-point-offset-checkpoint')).toContain('t 0 2\n');
+});
+
+test.each(['is still running', 'has failed'])('a checkpoint is written again when its background write %s', (state) => {
+  const { disk, clock, text } = machine();
+  const checkpoint = new OffsetCheckpoint(new FilePool(disk), '/data/file', true);
+  const done = vi.fn();
+  for (const line of ['t 0 1\n', 't 0 2\n']) checkpoint.writeInBackground(() => 0, done, line);
+  clock.runUntil(() => done.mock.calls.length === 1, 100);
+  if (state === 'has failed') {
+    disk.failure = 'ENOSPC';
+    clock.runFor(100);
+    disk.failure = undefined;
+  }
+  checkpoint.write(() => 0, 't 0 2\n');
+  expect(text('/data/file')).toBe('0\n1\nt 0 2\n');
 });
 
 test('a clean stop completes the checkpoint of the cleaner', () => {
