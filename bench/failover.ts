@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeQuorumRequest, describeQuorumResponse } from '../src/common/protocol/messages/55-describe-quorum.ts';
+import { createKafka } from '../test/support/kafkajs.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { inTurns, type Row } from './support.ts';
@@ -32,11 +33,18 @@ async function writesAgain(brokers: ThreeBrokers, survivor: string, topic: strin
   }
 }
 
+/** The times from the kill until a write with acks=all succeeds. */
+interface FailoverTimes {
+  /** For a client that retries every few milliseconds. */
+  readonly pollingMs: number;
+  /** For kafkajs with its default backoff. The application sends again when it gives up. */
+  readonly kafkajsMs: number;
+}
+
 /**
- * Kills the leader of a partition with SIGKILL. `isController` chooses whether it is also the active controller. Returns
- * the time in ms until a write with acks=all to the partition succeeds.
+ * Kills the leader of a partition with SIGKILL. `isController` chooses whether it is also the active controller.
  */
-export async function failover(brokers: ThreeBrokers, topic: string, isController: boolean): Promise<number> {
+async function failover(brokers: ThreeBrokers, topic: string, isController: boolean): Promise<FailoverTimes> {
   const connection = await connectTo(brokers.nodes[0]?.address ?? '');
   const controller = await activeController(connection);
   const leaders = await leadersOf(connection, topic);
@@ -45,10 +53,23 @@ export async function failover(brokers: ThreeBrokers, topic: string, isControlle
   if (chosen === undefined) throw new Error(`no partition to fail over: controller ${controller}, ${[...leaders]}`);
   const [partition, leader] = chosen;
   const survivor = brokers.nodes[leader % brokers.nodes.length]?.address ?? '';
+  const producer = createKafka(brokers.nodes.map(({ address }) => address).join()).producer();
+  const send = (): Promise<boolean> =>
+    producer.send({ topic, messages: [{ partition, value: 'record' }] }).then(
+      () => true,
+      () => false,
+    );
+  await producer.connect();
+  await until('kafkajs writes', send);
   process.kill(brokers.nodes[leader - 1]?.pid ?? 0, 'SIGKILL');
   const killed = performance.now();
-  await until('writes flow again', () => writesAgain(brokers, survivor, topic, partition, leader), 60_000);
-  return performance.now() - killed;
+  const msUntil = (write: () => Promise<boolean>): Promise<number> =>
+    until('writes flow again', write, 60_000).then(() => performance.now() - killed);
+  const [pollingMs, kafkajsMs] = await Promise.all([
+    msUntil(() => writesAgain(brokers, survivor, topic, partition, leader)),
+    msUntil(send),
+  ]).finally(() => producer.disconnect());
+  return { pollingMs, kafkajsMs };
 }
 
 export async function failoverTimes(runs: number, timeouts: Timeouts = 'kafka'): Promise<Row[]> {
@@ -72,8 +93,9 @@ export async function failoverTimes(runs: number, timeouts: Timeouts = 'kafka'):
       name: `kill -9 of ${who} until writes flow`,
       unit: 'ms',
       note: timeouts === 'kafka' ? "Kafka's timeouts" : 'defaults',
-      ...times((ms) => ms),
+      ...times(({ pollingMs }) => pollingMs),
     });
+    rows.push({ name: 'the same for kafkajs', unit: 'ms', ...times(({ kafkajsMs }) => kafkajsMs) });
   }
   return rows;
 }
