@@ -27,6 +27,7 @@ import { idleBroker } from './idle/one-broker.ts';
 import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
+import { leftoverGroups } from './leftover-groups.ts';
 import { mainUses } from './main-uses.ts';
 import { OTHER_CLONE } from './other-clone.ts';
 import { pytestTimes } from './pytest.ts';
@@ -84,6 +85,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   'first-screen': firstScreenAlone,
   page: pageAndFriends,
   flow,
+  'leftover-groups': leftoverGroups,
   image: imageFigures,
   junit: junitTimes,
   pytest: pytestTimes,
@@ -103,7 +105,7 @@ const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.k
 
 If Go is installed, the groups start, memory and cpu also measure franz-go's kfake.
 With BENCH_AGAINST=DIR, these groups compare with another built clone of ottla:
-main-uses, tools, requests, produce, consume, distant, restart, first-screen and flow.
+main-uses, tools, requests, produce, consume, distant, restart, first-screen, flow and leftover-groups.
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */

@@ -31,9 +31,9 @@ export class ServerSentEventStream implements EventStream {
     else this.#response.once('close', run);
   }
 
-  send(event: string, data: unknown): boolean {
+  send(event: string, data: unknown, json?: string): boolean {
     if (this.isClosed || this.#response.writableLength > MAX_BUFFERED_BYTES) return false;
-    this.#response.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
+    this.#response.write(`event: ${event}\ndata: ${json ?? JSON.stringify(data)}\n\n`);
     return true;
   }
 

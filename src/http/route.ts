@@ -42,8 +42,11 @@ export interface RouteRequest extends RequestHead {
 
 /** Sends server-sent events to one browser tab. */
 export interface EventStream {
-  /** Sends an event. Drops it and returns false when the browser is too far behind, which bounds memory. */
-  send(event: string, data: unknown): boolean;
+  /**
+   * Sends an event. Drops it and returns false when the browser is too far behind, which bounds memory.
+   * @param json the JSON text of `data`, if the caller has it
+   */
+  send(event: string, data: unknown, json?: string): boolean;
   readonly isClosed: boolean;
   onClose(run: () => void): void;
   /** Ends the stream. Browsers then connect again, unless the last event told them not to. */

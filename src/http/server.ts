@@ -1,11 +1,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { runStepsInSlices } from '../common/base/async/steps.ts';
 import type { Clock, Timer } from '../common/base/clock.ts';
 import type { Logger } from '../common/base/logger.ts';
 import { REAUTH_INTERVAL_MS } from './authenticator.ts';
 import { crossSiteRejection, SECURITY_HEADERS } from './cross-site.ts';
 import { ServerSentEventStream } from './event-stream.ts';
 import type { HttpGuard } from './guard.ts';
+import { stringifyInSteps } from './json-steps.ts';
 import type { Mount, Peer } from './mount.ts';
 import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './route.ts';
 import { schemeOf } from './scheme.ts';
@@ -170,7 +172,9 @@ export class HttpServer {
     else if ('jsonChunks' in result) await sendJsonChunks(result, response, isHead);
     else {
       const isJson = 'json' in result;
-      const content = isJson ? JSON.stringify(result.json) : result.content;
+      const content = isJson
+        ? await runStepsInSlices(stringifyInSteps(result.json), this.#options.clock)
+        : result.content;
       response.writeHead(result.status ?? 200, {
         'Content-Type': isJson ? 'application/json; charset=utf-8' : result.contentType,
         'Content-Length': Buffer.byteLength(content),

@@ -1,9 +1,9 @@
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
-import { isSnapshotMode } from '../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
+import { inBatches } from '../inspect/batches.ts';
 import { type DescribedGroup, describeGroups, isGroupTypeMismatch, withOffsets } from '../inspect/groups.ts';
 import { type LogOffsets, readLogOffsets, type TopicInfo } from '../inspect/topics.ts';
 import { requestOptions } from './collect-cluster.ts';
@@ -34,12 +34,6 @@ export interface CollectLimits {
 
 function defaultLimits(client: KafkaClient): CollectLimits {
   return { ...requestOptions(client), deadlineMs: Number.POSITIVE_INFINITY, unresponsive: new Set() };
-}
-
-/** A one-shot command requests all items at once, because each batch would cost round trips. */
-function* inBatches<T>(client: KafkaClient, items: readonly T[], batchSize: number): Generator<T[]> {
-  const size = isSnapshotMode(client) ? items.length : batchSize;
-  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
 }
 
 /**

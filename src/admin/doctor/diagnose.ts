@@ -2,6 +2,7 @@ import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import { effectiveTimeoutMs } from '../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
+import { mapInSlices } from '../../common/base/async/steps.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
 import { similarName } from '../../common/base/text/closest.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
@@ -25,8 +26,6 @@ import { findUnauthorizedResources, withoutUnauthorizedTopics } from './unauthor
 const MAX_GROUPS = 500;
 /** Looking for similar names takes time with thousands of topics. */
 const MAX_SIMILAR_TOPICS = 50;
-/** The rules yield to the event loop after this time. */
-const TIME_SLICE_MS = 4;
 /** While a broker is unresponsive: the timeout of each group request, and of all of them together. */
 const DEGRADED_REQUEST_TIMEOUT_MS = 1000;
 const DEGRADED_TOTAL_TIMEOUT_MS = 2000;
@@ -73,13 +72,7 @@ export class Doctor {
     const { groups, failedIds } = await collectGroups(client, groupIds, async () => cluster.topics, limits);
     const context = { ...(await this.#buildContext(cluster, groups, limits)), rejections, unwritten };
     const all = runRules(context);
-    let sliceEndMs = this.#nowMs() + TIME_SLICE_MS;
-    for (const group of context.groups) {
-      all.push(...runRules(context, group));
-      if (this.#nowMs() < sliceEndMs) continue;
-      await client.sleep(0);
-      sliceEndMs = this.#nowMs() + TIME_SLICE_MS;
-    }
+    await mapInSlices(client.environment.clock, context.groups, (group) => all.push(...runRules(context, group)));
     // Group requests would wait for the unresponsive brokers.
     const missing = unresponsive.size > 0 ? [] : groupIds.filter((id) => !context.statuses.has(id));
     const hidden =

@@ -17,6 +17,7 @@ import type { CallOptions, KafkaClient, Result, Results } from '../../client/ind
 import { resultOf } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
+import { callInBatches } from './batches.ts';
 import type { PartitionConsumption } from './consumption/types.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
@@ -92,10 +93,18 @@ export function listedGroup({ groupId, protocolType, groupState: state, ...listi
 }
 
 /** Reads the groups that `listGroups` has found. A group that cannot be described has the state from the list. */
-export async function readListedGroups(
+export function readListedGroups(
   client: KafkaClient,
   listings: readonly GroupListing[],
   options: DescribeGroupsOptions = {},
+): Promise<GroupInfo[]> {
+  return callInBatches(client, listings, (batch) => readBatch(client, batch, options));
+}
+
+async function readBatch(
+  client: KafkaClient,
+  listings: readonly GroupListing[],
+  options: DescribeGroupsOptions,
 ): Promise<GroupInfo[]> {
   const listed = listings.map(listedGroup);
   const idsOf = (type: RegExp) => listed.flatMap(({ groupId, groupType }) => (type.test(groupType) ? groupId : []));
@@ -119,7 +128,7 @@ export async function withOffsets(
   groups: readonly DescribedGroup[],
   options: CallOptions = {},
 ): Promise<GroupInfo[]> {
-  const offsets = await readOffsets(client, groups, options);
+  const offsets = await callInBatches(client, groups, (batch) => readOffsets(client, batch, options));
   return groups.map((group, index) => toGroupInfo(group, offsets[index]));
 }
 

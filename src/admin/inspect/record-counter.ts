@@ -12,6 +12,7 @@ import { ignoreKafkaError } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { type Backlog, endsWithMarker, offsetCount, type RecordCount } from './backlog.ts';
+import { callInBatches } from './batches.ts';
 import type { LogMetadata } from './log-metadata.ts';
 import { firstRecentOffsets, isMetadataOnly } from './metadata-only.ts';
 import { OffsetSet } from './offset-set.ts';
@@ -184,8 +185,12 @@ export class RecordCounter {
   async #update(client: KafkaClient, due: readonly LogScan[], metadata: LogMetadata | undefined): Promise<undefined> {
     const allowed = await getAuthorizedOperations(client, shortTimeout(client));
     const scans = due.filter(({ log }) => allowed.onTopic('READ', log.topic));
-    await findCompacted(client, scans, allowed, metadata);
-    const singleProducer = await findTransactions(client, scans.filter(hasUnscanned), allowed, metadata);
+    const singleProducer = new Set(
+      await callInBatches(client, scans, async (batch) => {
+        await findCompacted(client, batch, allowed, metadata);
+        return findTransactions(client, batch.filter(hasUnscanned), allowed, metadata);
+      }),
+    );
     if (isMetadataOnly(client)) return;
     const { clock } = client.environment;
     const startMs = clock.monotonicMs();

@@ -26,6 +26,8 @@ export type { CleanedPartition, LogStartOffsetUpdate, PartitionView, TopicView }
 export type { SuspectMembers } from './force/stale-members.ts';
 export type * from './state-view.ts';
 
+import { runStepsInSlices } from '../../common/base/async/steps.ts';
+
 interface BrokerHealth {
   /** A data dir whose disk is full. */
   readonly fullDataDir: string | null;
@@ -40,7 +42,7 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   viewState(): StateView;
   health(): BrokerHealth;
   /** Returns this broker's diagnostics for the given groups and for the consumers of the given topics. */
-  diagnostics(query: DiagnosticsRequest): BrokerDiagnostics;
+  diagnostics(query: DiagnosticsRequest): Promise<BrokerDiagnostics>;
   /**
    * Marks members as stale: they are evicted as soon as another member joins their group. Must be sent to the
    * coordinator.
@@ -82,7 +84,7 @@ export function brokerOperations(
       isOnlyBroker: context.image.brokers.size === 1,
       isStopping: isStopping(),
     }),
-    diagnostics: (query) => collectDiagnostics(context, components, faults, query),
+    diagnostics: (query) => runStepsInSlices(collectDiagnostics(context, components, faults, query), context.clock),
     markMembersStale: (input) => staleMembers.track(input),
     findSuspectMembers: (input) => staleMembers.findSuspects(input),
     markMembersPolled: (input) => staleMembers.markPolled(input),

@@ -48,19 +48,26 @@ const WIRE_NAMES: WireNames = {
   },
 };
 
-function renameFields(value: unknown, names: unknown, isToWire: boolean): unknown {
-  if (!names || typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((element) => renameFields(element, names, isToWire));
-  const renames = Object.entries(names).map(([name, entry]) => {
-    const [wireName, inner] = typeof entry === 'string' ? [entry] : Array.isArray(entry) ? entry : [name, entry];
-    return isToWire ? { from: name, to: wireName, inner } : { from: wireName, to: name, inner };
-  });
-  return Object.fromEntries(
-    Object.entries(value).map(([key, field]) => {
-      const rename = renames.find(({ from }) => from === key);
-      return [rename?.to ?? key, renameFields(field, rename?.inner, isToWire)];
+/** Returns the function that renames the fields of a value, or of each of its elements. */
+function renamerOf(names: unknown, isToWire: boolean): (value: unknown) => unknown {
+  if (!names) return (value) => value;
+  const renames = new Map(
+    Object.entries(names).map(([name, entry]) => {
+      const [wireName, inner] = typeof entry === 'string' ? [entry] : Array.isArray(entry) ? entry : [name, entry];
+      return [isToWire ? name : wireName, { to: isToWire ? wireName : name, convert: renamerOf(inner, isToWire) }];
     }),
   );
+  const renameFields = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map(renameFields);
+    return Object.fromEntries(
+      Object.entries(value).map((entry) => {
+        const rename = renames.get(entry[0]);
+        return rename === undefined ? entry : [rename.to, rename.convert(entry[1])];
+      }),
+    );
+  };
+  return renameFields;
 }
 
 export function wireNameOf(operation: BrokerOperationName): string {
@@ -68,9 +75,9 @@ export function wireNameOf(operation: BrokerOperationName): string {
 }
 
 export function toWire(operation: BrokerOperationName, part: 'input' | 'output', value: unknown): unknown {
-  return renameFields(value, WIRE_NAMES[operation]?.[part], true);
+  return renamerOf(WIRE_NAMES[operation]?.[part], true)(value);
 }
 
 export function fromWire(operation: BrokerOperationName, part: 'input' | 'output', value: unknown): unknown {
-  return renameFields(value, WIRE_NAMES[operation]?.[part], false);
+  return renamerOf(WIRE_NAMES[operation]?.[part], false)(value);
 }

@@ -19,7 +19,7 @@ export function diagnosticsSource({ broker, localBroker, httpTargetOf }: WebUiCo
       const other = id === broker.node.nodeId || fenced ? undefined : httpTargetOf(id);
       return other === undefined ? [] : remoteBroker(id, async () => other);
     });
-    return [localBroker.operations.diagnostics(query), ...(await diagnosticsSourceOf(others)(query))];
+    return (await Promise.all([localBroker.operations.diagnostics(query), diagnosticsSourceOf(others)(query)])).flat();
   };
 }
 

@@ -1,13 +1,14 @@
 import { isRetriable } from '../../client/index.ts';
+import { runStepsInSlices } from '../../common/base/async/steps.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
+import { stringifyInSteps } from '../../http/json-steps.ts';
 import type { EventStream } from '../../http/route.ts';
 import type { WebUiContext } from './context.ts';
+import { LoadLimit, MAX_LOAD } from './load-limit.ts';
 
 const UPDATE_INTERVAL_MS = 1000;
-/** The fraction of time that updates may take. In large clusters they run less often. */
-const MAX_LOAD = 0.1;
-/** An update that takes seconds has mostly waited for a broker. The screen must not freeze for ten times as long. */
+/** The longest pause for the time that an update has waited, as for a dead broker. Its CPU time may need a longer one. */
 const MAX_PAUSE_MS = 4000;
 
 /** Runs an update periodically while browsers are subscribed to its server-sent events. */
@@ -15,6 +16,7 @@ export class LiveLoop {
   readonly streams = new Set<EventStream>();
   readonly #context: WebUiContext;
   readonly #update: () => Promise<void>;
+  readonly #loadLimit: LoadLimit;
   #timer: Timer | undefined;
   #isUpdating = false;
   /** True when a browser subscribed during an update. */
@@ -26,6 +28,7 @@ export class LiveLoop {
   constructor(context: WebUiContext, update: () => Promise<void>) {
     this.#context = context;
     this.#update = update;
+    this.#loadLimit = new LoadLimit(context.clock);
   }
 
   /** Adds a browser. It gets its first event at once. */
@@ -45,6 +48,7 @@ export class LiveLoop {
     this.#isUpdating = true;
     const { clock, logger } = this.#context;
     const startMs = clock.monotonicMs();
+    this.#loadLimit.startUpdate();
     try {
       await this.#update();
       // An update sends nothing when nothing has changed.
@@ -58,12 +62,13 @@ export class LiveLoop {
       this.#isFailing = true;
     }
     this.#isUpdating = false;
+    const minPauseMs = this.#loadLimit.endUpdate();
     if (this.streams.size === 0) return;
     // The duration of a failed update was spent waiting, so it does not count as load.
     const elapsedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
     const delayMs = this.#hasNewSubscriber
       ? 0
-      : Math.max(UPDATE_INTERVAL_MS, Math.min(MAX_PAUSE_MS, elapsedMs / MAX_LOAD));
+      : Math.max(UPDATE_INTERVAL_MS, minPauseMs, Math.min(MAX_PAUSE_MS, elapsedMs / MAX_LOAD));
     this.#timer = clock.schedule(delayMs, () => void this.#run(), true);
   }
 
@@ -78,9 +83,9 @@ export function liveStateLoop<T>(context: WebUiContext, name: string, read: () =
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const event = await read();
-    const text = JSON.stringify(event);
+    const text = await runStepsInSlices(stringifyInSteps(event), context.clock);
     for (const stream of loop.streams)
-      if (sent.get(stream) !== text && stream.send(name, event)) sent.set(stream, text);
+      if (sent.get(stream) !== text && stream.send(name, event, text)) sent.set(stream, text);
   });
   return loop;
 }

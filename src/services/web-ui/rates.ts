@@ -2,6 +2,9 @@ import type { Backlog } from '../../admin/inspect/backlog.ts';
 import type { RecordCounter } from '../../admin/inspect/record-counter.ts';
 import { partitionName } from '../../common/base/topic-partition.ts';
 
+/** In a large cluster, updates are further apart than a window. The last sample then counts up to this age. */
+const MAX_SAMPLE_AGE_MS = 60_000;
+
 /** Measures the rates of counters, such as the records of a topic or those that a group has committed. */
 export class RateTracker {
   readonly #windowMs: number | undefined;
@@ -17,7 +20,10 @@ export class RateTracker {
   sample(name: string, sum: number, atMs: number): number {
     const windowMs = this.#windowMs;
     const existing = this.#samples.get(name) ?? [];
-    const samples = windowMs === undefined ? existing.slice(-1) : existing.filter((old) => atMs - old.atMs <= windowMs);
+    const samples =
+      windowMs === undefined
+        ? existing.slice(-1)
+        : existing.filter((old) => atMs - old.atMs <= (old === existing.at(-1) ? MAX_SAMPLE_AGE_MS : windowMs));
     // The counter was reset.
     if (sum < (samples.at(-1)?.sum ?? 0)) samples.length = 0;
     const [first] = samples;

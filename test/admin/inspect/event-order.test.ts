@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { GroupInfo } from '../../../src/admin/inspect/groups.ts';
 import { eventOrderOf } from '../../../src/admin/inspect/status/event-order.ts';
 import { evidenceOf } from '../../../src/admin/inspect/status/evidence.ts';
+import { runStepsSync } from '../../../src/common/base/async/steps.ts';
 import type { BrokerDiagnostics } from '../../../src/server/broker/operations.ts';
 import { statusAt } from '../../e2e/scenarios/oracle.ts';
 import { type Moment, readRecording } from '../../e2e/scenarios/recording.ts';
@@ -81,7 +82,10 @@ describe('within one millisecond', () => {
       shares: [],
     } as unknown as BrokerDiagnostics;
     const group = { groupId: 'group', members: [], partitions: [] } as unknown as GroupInfo;
-    return { sessions: account.sessions, ...eventOrderOf(evidenceOf([group], seen, 0)[0] ?? expect.unreachable()) };
+    return {
+      sessions: account.sessions,
+      ...eventOrderOf(runStepsSync(evidenceOf([group], seen, 0))[0] ?? expect.unreachable()),
+    };
   }
 
   test('the member that joins a rebalance first is its initiator', () => {

@@ -8,6 +8,7 @@ import { topicsReadBy } from '../../../client/admin/groups/streams-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
+import { mapInSlices, runStepsInSlices } from '../../../common/base/async/steps.ts';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { comparePartitions, nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
@@ -237,9 +238,10 @@ export async function computeConsumption<G extends GroupInfo>(
   { source, counter }: { readonly source: DiagnosticsSource; readonly counter: RecordCounter },
   input: ConsumptionOptions = {},
 ): Promise<ConsumptionResult<G>> {
+  const { clock } = client.environment;
   const options = { ...input, logs: input.logs && withoutStaleLogs(input.logs, groups) };
   const groupIds = groups.map(({ groupId }) => groupId);
-  const topicsByGroup = groups.map(topicsOfGroup);
+  const topicsByGroup = await mapInSlices(clock, groups, topicsOfGroup);
   const queryDiagnostics = (names: readonly string[]) =>
     readDiagnostics(source, {
       groupIds,
@@ -249,25 +251,31 @@ export async function computeConsumption<G extends GroupInfo>(
   const namesOf = (): string[] => [...new Set(topicsByGroup.flatMap((names) => [...names]))];
   // End offsets are read before the fetch history, so that a record in flight does not look skipped.
   let topics = await withTopics(client, namesOf(), options);
-  const partitionsOf = () => groups.map((group, index) => allPartitions(group, topicsByGroup[index] ?? [], topics));
-  let logs = await withLogs(client, partitionsOf().flat(), topics, options);
+  const partitionsOf = () =>
+    mapInSlices(clock, groups, (group, index) => allPartitions(group, topicsByGroup[index] ?? [], topics));
+  let partitions = await partitionsOf();
+  let logs = await withLogs(client, partitions.flat(), topics, options);
   const queriedTopics = namesOf();
   let diagnostics = await (groups.length === 0 ? readDiagnostics(async () => [], {}) : queryDiagnostics(queriedTopics));
   const diagnosticsByGroup = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
-  for (const [index, group] of groups.entries())
-    for (const name of inferredTopics(group, diagnosticsByGroup.get(group.groupId), diagnostics))
-      topicsByGroup[index]?.add(name);
-  if (namesOf().length > queriedTopics.length) {
-    topics = await withTopics(client, namesOf(), { ...options, topics });
-    logs = await withLogs(client, partitionsOf().flat(), topics, { ...options, logs });
+  const inferred = await mapInSlices(clock, groups, (group, index) =>
+    inferredTopics(group, diagnosticsByGroup.get(group.groupId), diagnostics).filter(
+      (name) => !topicsByGroup[index]?.has(name),
+    ),
+  );
+  for (const [index, names] of inferred.entries()) for (const name of names) topicsByGroup[index]?.add(name);
+  const hasNewTopics = namesOf().length > queriedTopics.length;
+  if (hasNewTopics) topics = await withTopics(client, namesOf(), { ...options, topics });
+  if (inferred.some((names) => names.length > 0)) partitions = await partitionsOf();
+  if (hasNewTopics) {
+    logs = await withLogs(client, partitions.flat(), topics, { ...options, logs });
     diagnostics = await queryDiagnostics(namesOf());
   }
-  const histories = new PartitionHistories(diagnostics, topics);
+  const histories = await runStepsInSlices(PartitionHistories.index(diagnostics, topics), clock);
   // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
   const shareHistories = diagnostics.shareRanges.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
   const shares = groupBy(shareHistories, (share) => `${nameOfPartition(share)} ${share.groupId}`);
-  const partitions = partitionsOf();
-  const classified = groups.map((group, index) => {
+  const classified = await mapInSlices(clock, groups, (group, index) => {
     const historyOf = histories.of(group);
     return (partitions[index] ?? []).map((entry): ClassifiedPartition => {
       const log = logs.get(nameOfPartition(entry));
@@ -296,10 +304,8 @@ export async function computeConsumption<G extends GroupInfo>(
     counter.refresh(client, logsToCount(classified.flat(), topics, options, rangesOf));
   // Count the lag first, so that a long history does not exhaust the limits. `waitForGroup` needs nothing else.
   const counting = count(unreadRanges).then(() => (options.isForStatus ? count(pastRanges) : undefined));
-  await (options.timeoutMs === undefined
-    ? counting
-    : withTimeout(client.environment.clock, options.timeoutMs, counting, true));
-  const countedGroups = groups.map((group, index) => ({
+  await (options.timeoutMs === undefined ? counting : withTimeout(clock, options.timeoutMs, counting, true));
+  const countedGroups = await mapInSlices(clock, groups, (group, index) => ({
     ...group,
     partitions: (classified[index] ?? []).map((one) => withCounts(one, counter)),
   }));

@@ -4,7 +4,8 @@
  * a duration.
  */
 
-import { groupBy } from '../../../common/base/get-or-insert.ts';
+import type { Steps } from '../../../common/base/async/steps.ts';
+import { getOrInsert, groupBy } from '../../../common/base/get-or-insert.ts';
 import type { DeliveryView, PartitionOwner } from '../../../server/broker/operations.ts';
 import { type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 
@@ -18,6 +19,8 @@ export interface FetchChain {
   readonly first: DeliveryView;
   /** The members of any group that may have opened it. Empty for a consumer that no coordinator has seen joining. */
   readonly members: readonly AssignedMember[];
+  /** The groups of those members. */
+  readonly groupIds: ReadonlySet<string>;
 }
 
 /** A member, or a client that commits without joining, while it consumes a partition. */
@@ -36,15 +39,18 @@ export interface ConsumerSession {
   readonly lastMs: number;
 }
 
+const NO_GROUPS: ReadonlySet<string> = new Set();
+
 export function fetchedOffsetsOf(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
-  return union(
-    ...chains.flatMap(({ deliveries }) => deliveries.map((it) => offsetRange(it.firstOffset, it.endOffset))),
-  );
+  const sets: OffsetRanges[] = [];
+  for (const { deliveries } of chains)
+    for (const it of deliveries) sets.push(offsetRange(it.firstOffset, it.endOffset));
+  return union(...sets);
 }
 
 const closedMsOf = ({ first }: FetchChain): number => first.closedMs ?? Number.POSITIVE_INFINITY;
 const lastActiveMs = ({ deliveries }: FetchChain): number =>
-  Math.max(...deliveries.flatMap(({ firstMs, sentMs }) => [firstMs, sentMs]));
+  deliveries.reduce((lastMs, { firstMs, sentMs }) => Math.max(lastMs, firstMs, sentMs), 0);
 
 /** A consumer fetches a partition from a broker over one connection at a time, so concurrent chains belong to different consumers. */
 export function areConcurrent(a: FetchChain, b: FetchChain): boolean {
@@ -58,40 +64,53 @@ function takesOver({ first }: FetchChain, earlier: FetchChain): boolean {
   return continues && !first.isFromEnd && lastActiveMs(earlier) <= first.firstMs;
 }
 
+/** True when the open chains that a member matches have more possible members than they need. */
+function hasSpareMember(taken: readonly FetchChain[]): boolean {
+  if (taken.length === 0 || taken.some(({ members }) => members.length > taken.length)) return true;
+  const all = new Set<AssignedMember>();
+  for (const { members } of taken) for (const member of members) if (all.add(member).size > taken.length) return true;
+  return false;
+}
+
 /**
  * The chains of a partition, oldest first. A member matches a chain if it was assigned the partition by then, and had
  * no other connection for it.
  */
-export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly AssignedMember[]): FetchChain[] {
+export function* fetchChainsOf(all: readonly DeliveryView[], owners: readonly AssignedMember[]): Steps<FetchChain[]> {
   const chains: FetchChain[] = [];
   // A takeover may also be another application, so it does not count as a member's connection.
   const opened: FetchChain[] = [];
+  const openedByMember = new Map<AssignedMember, FetchChain[]>();
   const sorted = all.toSorted((a, b) => a.firstMs - b.firstMs);
   for (const deliveries of groupBy(sorted, ({ nodeId, connection }) => `${nodeId} ${connection}`).values()) {
     const [first] = deliveries;
     if (first === undefined) continue;
-    const chain = { deliveries, first, members: [] };
-    const open = opened.filter((other) => other.first.clientId === first.clientId && areConcurrent(chain, other));
-    const isFree = (owner: AssignedMember): boolean => {
-      const taken = open.filter(({ members }) => members.includes(owner));
-      return taken.length === 0 || taken.length < new Set(taken.flatMap(({ members }) => members)).size;
-    };
+    const chain: FetchChain = { deliveries, first, members: [], groupIds: NO_GROUPS };
+    const isOpen = (other: FetchChain): boolean =>
+      other.first.clientId === first.clientId && areConcurrent(chain, other);
+    const isFree = (owner: AssignedMember): boolean => hasSpareMember(openedByMember.get(owner)?.filter(isOpen) ?? []);
     const members = owners.filter((owner) => {
       const { clientId, assignedMs, endMs = first.firstMs } = owner;
       return clientId === first.clientId && assignedMs <= first.firstMs && first.firstMs <= endMs && isFree(owner);
     });
-    const previous = members.length > 0 ? undefined : open.findLast((other) => takesOver(chain, other));
-    if (members.length > 0) opened.push({ ...chain, members });
-    chains.push({ ...chain, members: previous?.members ?? members });
+    if (members.length > 0) {
+      const matched = { ...chain, members, groupIds: new Set(members.map(({ groupId }) => groupId)) };
+      for (const member of members) getOrInsert(openedByMember, member, () => []).push(matched);
+      opened.push(matched);
+      chains.push(matched);
+    } else {
+      const previous = opened.findLast((other) => isOpen(other) && takesOver(chain, other));
+      chains.push({ ...(previous ?? chain), deliveries, first });
+    }
+    yield;
   }
   return chains;
 }
 
-const matchesGroup = ({ members }: FetchChain, groupId: string): boolean =>
-  members.some((member) => member.groupId === groupId);
+const matchesGroup = ({ groupIds }: FetchChain, groupId: string): boolean => groupIds.has(groupId);
 
-export const matchesOnlyGroup = ({ members }: FetchChain, groupId: string): boolean =>
-  members.length > 0 && members.every((member) => member.groupId === groupId);
+export const matchesOnlyGroup = ({ groupIds }: FetchChain, groupId: string): boolean =>
+  groupIds.size === 1 && groupIds.has(groupId);
 
 /** True when a chain begins where a consumer does: at the committed offset, or else where `auto.offset.reset` puts it. */
 function beginsSession({ deliveries }: FetchChain, { beforeOffset, beforeMs, firstMs }: ConsumerSession): boolean {
@@ -130,7 +149,8 @@ function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[])
 function withReconnects(chains: readonly FetchChain[], all: readonly FetchChain[]): FetchChain[] {
   const continued = [...chains];
   for (const chain of all)
-    if (continued.some((other) => !areConcurrent(chain, other) && takesOver(chain, other))) continued.push(chain);
+    if (!chains.includes(chain) && continued.some((other) => !areConcurrent(chain, other) && takesOver(chain, other)))
+      continued.push(chain);
   return continued;
 }
 
@@ -171,8 +191,9 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   // Some applications consume with one client, and commit with another.
   const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
   const possible = [...matching, ...rivals, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
+  const contenders = [...matching, ...rivals];
   const exclusive = matching.filter((chain) =>
-    [...matching, ...rivals].every((other) => other === chain || !areConcurrent(chain, other)),
+    contenders.every((other) => other === chain || !areConcurrent(chain, other)),
   );
   return { matching, exclusive, possible, rivals, startMs: starts.at(-1)?.first.firstMs };
 }
@@ -185,9 +206,10 @@ export function resumes(chain: FetchChain, committed: number | null, matching: r
 /** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */
 export function skippedOffsetsOf(chain: FetchChain, fromOffset: number, matching: readonly FetchChain[]): OffsetRanges {
   const { first, deliveries } = chain;
+  const furthestOffset = Math.max(...deliveries.map(({ firstOffset }) => firstOffset));
+  if (furthestOffset <= fromOffset) return [];
   const sequential = matching.filter((other) => !areConcurrent(chain, other));
   const later = sequential.filter((other) => lastActiveMs(other) >= first.firstMs);
-  const furthestOffset = Math.max(...deliveries.map(({ firstOffset }) => firstOffset));
   const atStart = subtract(offsetRange(fromOffset, first.firstOffset), fetchedOffsetsOf(sequential));
   const inside = subtract(
     offsetRange(Math.max(fromOffset, first.firstOffset), furthestOffset),
@@ -201,10 +223,10 @@ export function sentToMembers(groupId: string, untilMs: number, all: readonly Fe
   const chains = all.filter((chain) => matchesGroup(chain, groupId));
   const isLate = ({ members }: FetchChain, timeMs: number): boolean =>
     members.every((member) => member.groupId !== groupId || timeMs > (member.endMs ?? timeMs));
-  const hasOutlived = (chain: FetchChain): boolean => isLate(chain, lastActiveMs(chain));
+  const timely = chains.filter((chain) => !isLate(chain, lastActiveMs(chain)));
   // A concurrent chain that went on after the group's member had ended belongs to the other group.
   const isOfOtherGroup = (chain: FetchChain): boolean =>
-    hasOutlived(chain) && chains.some((other) => areConcurrent(chain, other) && !hasOutlived(other));
+    !timely.includes(chain) && timely.some((other) => areConcurrent(chain, other));
   const received = chains.flatMap((chain) =>
     (!matchesOnlyGroup(chain, groupId) && isOfOtherGroup(chain) ? [] : chain.deliveries)
       .filter(({ firstMs }) => firstMs <= untilMs)

@@ -1,11 +1,13 @@
 /** Indexes the fetch and commit histories of all brokers by group and partition. */
 
+import type { Steps } from '../../../common/base/async/steps.ts';
 import { isOffsetTool } from '../../../common/base/client-ids.ts';
 import { getOrInsert, groupBy } from '../../../common/base/get-or-insert.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type {
   BrokerDiagnostics,
   CoordinatedGroup,
+  DeliveryView,
   MemberSession,
   PartitionOwner,
   ReplicaDeliveriesView,
@@ -36,21 +38,20 @@ export function mayHaveOwned(
 function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): AssignedMember | undefined {
   if (owner.connectedMs === 0 || !mayHaveOwned(owner, topicPartition)) return undefined;
   const first = owner.partitions.findLast((assigned) => mayHaveOwned({ partitions: [assigned] }, topicPartition));
-  return { ...owner, assignedMs: Math.max(owner.connectedMs, first?.sinceMs ?? 0) };
+  const assignedMs = Math.max(owner.connectedMs, first?.sinceMs ?? 0);
+  return assignedMs === owner.assignedMs ? owner : { ...owner, assignedMs };
 }
 
 /** The client that has last committed for a group without joining it, unless it is a tool. */
 function standaloneConsumer(
   { commits }: CoordinatedGroup,
-  diagnostics: BrokerDiagnostics,
+  deliveriesByClientId: ReadonlyMap<string, readonly DeliveryView[]>,
 ): PartitionHistory['consumer'] {
   const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
   if (last?.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
-  const connected = diagnostics.deliveries
-    .flatMap(({ all }) => all)
-    .filter(
-      (it) => it.clientId === last.clientId && it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
-    );
+  const connected = (deliveriesByClientId.get(last.clientId) ?? []).filter(
+    (it) => it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
+  );
   const open = connected.filter(({ firstMs }) => firstMs <= last.lastMs);
   // With two connections to one broker, or with none as after a restart, its commit does not show which is its own.
   const isShared =
@@ -59,17 +60,43 @@ function standaloneConsumer(
 }
 
 export class PartitionHistories {
-  readonly #diagnostics: BrokerDiagnostics;
   readonly #topics: ReadonlyMap<string, TopicInfo>;
   readonly #groups: ReadonlyMap<string, CoordinatedGroup>;
   readonly #replicas: ReadonlyMap<string, readonly ReplicaDeliveriesView[]>;
+  readonly #deliveriesByClientId: ReadonlyMap<string, readonly DeliveryView[]>;
+  readonly #ownersByTopic = new Map<string, PartitionOwner[]>();
+  /** The members with a truncated assignment, which may have had any topic. */
+  readonly #ownersOfAnyTopic: PartitionOwner[] = [];
   readonly #chains = new Map<string, FetchChain[]>();
 
-  constructor(diagnostics: BrokerDiagnostics, topics: ReadonlyMap<string, TopicInfo>) {
-    this.#diagnostics = diagnostics;
+  private constructor(diagnostics: BrokerDiagnostics, topics: ReadonlyMap<string, TopicInfo>) {
     this.#topics = topics;
     this.#groups = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
     this.#replicas = groupBy(diagnostics.deliveries, nameOfPartition);
+    this.#deliveriesByClientId = groupBy(
+      diagnostics.deliveries.flatMap(({ all }) => all),
+      ({ clientId }) => clientId,
+    );
+    for (const owner of diagnostics.owners) {
+      if (owner.partitions.length >= ASSIGNMENT_LIMITS.topics) this.#ownersOfAnyTopic.push(owner);
+      else
+        for (const topic of new Set(owner.partitions.map(({ topic }) => topic)))
+          getOrInsert(this.#ownersByTopic, topic, () => []).push(owner);
+    }
+  }
+
+  /** Builds the fetch chains of each partition, which all its groups share. */
+  static *index(diagnostics: BrokerDiagnostics, topics: ReadonlyMap<string, TopicInfo>): Steps<PartitionHistories> {
+    const histories = new PartitionHistories(diagnostics, topics);
+    for (const [name, replicas] of histories.#replicas) {
+      const [replica] = replicas;
+      const deliveries = replicas.flatMap(({ all }) => all);
+      if (replica === undefined || deliveries.length === 0) continue;
+      const owners = histories.#ownersOfAnyTopic.concat(histories.#ownersByTopic.get(replica.topic) ?? []);
+      const members = owners.map((owner) => memberOf(owner, replica)).filter((member) => member !== undefined);
+      histories.#chains.set(name, yield* fetchChainsOf(deliveries, members));
+    }
+    return histories;
   }
 
   /** The first offset after the last test cleanup. Earlier records do not count. */
@@ -86,7 +113,7 @@ export class PartitionHistories {
     if (group === undefined) return () => undefined;
     const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
     const sessions = new Map(group.sessions.map((session) => [session.memberId, session]));
-    const standalone = members.length === 0 ? standaloneConsumer(group, this.#diagnostics) : undefined;
+    const standalone = members.length === 0 ? standaloneConsumer(group, this.#deliveriesByClientId) : undefined;
     const restoredMembers = group.sessions.filter(({ joinedMs }) => joinedMs === null);
     return (entry) => {
       const replicas = this.#replicas.get(nameOfPartition(entry)) ?? [];
@@ -111,12 +138,7 @@ export class PartitionHistories {
         series,
         consumer,
         restoredMembers,
-        chains: getOrInsert(this.#chains, nameOfPartition(entry), () =>
-          fetchChainsOf(
-            replicas.flatMap(({ all }) => all),
-            this.#diagnostics.owners.flatMap((owner) => memberOf(owner, entry) ?? []),
-          ),
-        ),
+        chains: this.#chains.get(nameOfPartition(entry)) ?? [],
         firstAssignedMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
         completeSinceMs: highest('completeSinceMs'),
         completeFromOffset: highest('completeFromOffset'),

@@ -34,6 +34,7 @@ export function inferredTopics(
           session &&
           isJoiningAt(request.timeMs, session),
       );
+      if (requests.length === 0) return [];
       const otherCandidates = diagnostics.owners.filter(
         (owner) =>
           owner.groupId !== groupId &&

@@ -3,9 +3,10 @@
  * histories that ottla brokers keep.
  */
 
-import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { mapInSteps, type Steps } from '../../../common/base/async/steps.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
-import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
+import type { BrokerDiagnostics, FetchHistoryView } from '../../../server/broker/operations.ts';
 import type { GroupInfo } from '../groups.ts';
 import type { GroupEvidence, MemberEvidence, PartitionEvidence } from './types.ts';
 
@@ -16,15 +17,20 @@ function membersOf({ members }: GroupInfo): MemberEvidence[] {
 }
 
 /** @param groups the result of `computeConsumption` */
-export function evidenceOf(
+export function* evidenceOf(
   groups: readonly GroupInfo[],
   diagnostics: BrokerDiagnostics,
   nowMs: number,
-): GroupEvidence[] {
+): Steps<GroupEvidence[]> {
   const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
-  const fetchHistoriesByPartition = groupBy(diagnostics.fetchHistories, nameOfPartition);
+  const fetchHistoriesByPartition = new Map<string, FetchHistoryView[]>();
+  for (const { topic, partition, ...fetchHistory } of diagnostics.fetchHistories) {
+    getOrInsert(fetchHistoriesByPartition, nameOfPartition({ topic, partition }), () => []).push(fetchHistory);
+    yield;
+  }
+  const movedShareGroups = new Set(diagnostics.shares.flatMap(({ groupId, hasMoved }) => (hasMoved ? groupId : [])));
   const ends = new Map(diagnostics.endOffsetHistories.map((entry) => [nameOfPartition(entry), entry.samples]));
-  return groups.map((group) => {
+  return yield* mapInSteps(groups, (group) => {
     const { groupId, groupType, state } = group;
     const history = coordinated.get(groupId);
     const {
@@ -39,11 +45,8 @@ export function evidenceOf(
     const partitions = group.partitions.map((entry): PartitionEvidence => {
       const { topic, partition, committed, member, log, consumption } = entry;
       const { commitHistory = [], isHistoryTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
-      const fetchHistories = (
-        history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? [])
-      )
-        .filter(({ clientId }) => group.members.length === 0 || clientIds.has(clientId))
-        .map(({ topic: _, partition: __, ...fetchHistory }) => fetchHistory);
+      const all = history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? []);
+      const fetchHistories = group.members.length === 0 ? all : all.filter(({ clientId }) => clientIds.has(clientId));
       return {
         topic,
         partition,
@@ -84,7 +87,7 @@ export function evidenceOf(
               deletedTopics,
             },
       watchedSinceMs: null,
-      hasShareMoved: diagnostics.shares.some((share) => share.groupId === groupId && share.hasMoved),
+      hasShareMoved: movedShareGroups.has(groupId),
     };
   });
 }

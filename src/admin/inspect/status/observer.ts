@@ -2,6 +2,7 @@
 import { effectiveTimeoutMs } from '../../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
+import { mapInSlices, runStepsInSlices } from '../../../common/base/async/steps.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { type ConsumptionOptions, computeConsumption } from '../consumption/consumption.ts';
 import type { DiagnosticsSource } from '../diagnostics.ts';
@@ -51,7 +52,7 @@ export class GroupObserver {
   readonly #source: DiagnosticsSource;
   readonly #prefix: CommandPrefix;
   readonly #samples: SampledHistory;
-  readonly #timestamps = new Map<string, number>();
+  #timestamps = new Map<string, number>();
 
   constructor(source: DiagnosticsSource, prefix: CommandPrefix, { previous, counter }: SharedState = {}) {
     this.counter = counter ?? previous?.counter ?? new RecordCounter();
@@ -79,22 +80,27 @@ export class GroupObserver {
     // Taken first: the group offsets were read earlier, and a status must not count the time of the requests below.
     const nowMs = clock.nowMs();
     const { groups, diagnostics } = await this.#computeConsumption(client, found, { ...options, isForStatus: true });
-    const sampled = evidenceOf(groups.filter(readsTopics), diagnostics, nowMs)
-      .map((group) => withRejections(group, diagnostics))
-      .map((group) => (group.history === null ? this.#samples.add(group) : group));
+    const reported = await runStepsInSlices(evidenceOf(groups.filter(readsTopics), diagnostics, nowMs), clock);
+    const sampled = await mapInSlices(clock, reported, (group) => {
+      const evidence = withRejections(group, diagnostics);
+      return evidence.history === null ? this.#samples.add(evidence) : evidence;
+    });
     const startMs = clock.monotonicMs();
     const [times, withOpenTransactions = sampled] = await Promise.all([
       ignoreKafkaError(this.#timestampsOf(client, sampled, timeoutMs)),
       ignoreKafkaError(withTransactions(client, sampled, { timeoutMs })),
     ]);
     this.hasTimedOut = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
-    const evidence = withOpenTransactions.map((group) => ({
+    const evidence = await mapInSlices(clock, withOpenTransactions, (group) => ({
       ...group,
-      partitions: group.partitions.map((entry) => ({ ...entry, nextRecordMs: times?.get(keyOf(entry)) ?? null })),
+      partitions: group.partitions.map((entry) => {
+        const nextRecordMs = times?.get(keyOf(entry));
+        return nextRecordMs === undefined ? entry : { ...entry, nextRecordMs };
+      }),
     }));
     const finishedIds = new Set(evidence.filter(isFinishedConsoleGroup).map(({ groupId }) => groupId));
     const statuses = new Map(
-      evidence.map((group) => [
+      await mapInSlices(clock, evidence, (group): [string, GroupStatus] => [
         group.groupId,
         groupStatusOf(isFinishedConsoleGroup(group) ? { ...group, partitions: [] } : group, this.#prefix),
       ]),
@@ -123,8 +129,9 @@ export class GroupObserver {
     groups: readonly GroupEvidence[],
     timeoutMs: number,
   ): Promise<ReadonlyMap<string, number>> {
+    // Another observation may still use the old map.
+    if (this.#timestamps.size > MAX_CACHED_TIMESTAMPS) this.#timestamps = new Map();
     const cache = this.#timestamps;
-    if (cache.size > MAX_CACHED_TIMESTAMPS) cache.clear();
     const old = groups.flatMap(({ partitions, nowMs }) =>
       partitions.filter(hasLag).filter((entry) => oldestLagArrival(entry, nowMs).fromMs === 0),
     );

@@ -9,6 +9,7 @@ import { ignoreKafkaError, successfulResults } from '../../../client/results.ts'
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import { callInBatches } from '../batches.ts';
 import { readTopics } from '../topics.ts';
 import {
   type OpenTransaction,
@@ -32,11 +33,10 @@ async function readBlockingTransactions(
   const unique = new Map(ends.map((entry) => [nameOfPartition(entry), entry]));
   // The high watermarks were read before the last stable offsets. Otherwise records that arrive in between would look
   // like an open transaction.
-  const stable = await listOffsetsAt(client, [...unique.values()], OffsetSpec.LATEST, {
-    ...options,
-    readCommitted: true,
-  });
-  const blocked = [...successfulResults(stable)].flatMap(([name, { offset }]) => {
+  const stable = await callInBatches(client, [...unique.values()], (batch) =>
+    listOffsetsAt(client, batch, OffsetSpec.LATEST, { ...options, readCommitted: true }).then(successfulResults),
+  );
+  const blocked = stable.flatMap(([name, { offset }]) => {
     const entry = unique.get(name);
     return entry !== undefined && offset < entry.endOffset ? entry : [];
   });
@@ -123,7 +123,9 @@ export async function withTransactions(
     log !== null && (lag ?? log.endOffset - (next ?? log.startOffset)) > 0;
   const behind = groups.filter(({ partitions, isDescribed }) => isDescribed && partitions.some(hasRecords));
   const ends = behind.flatMap(({ partitions }) =>
-    partitions.filter(hasRecords).map((partition) => ({ ...partition, endOffset: partition.log?.endOffset ?? 0 })),
+    partitions
+      .filter(hasRecords)
+      .map(({ topic, partition, log }) => ({ topic, partition, endOffset: log?.endOffset ?? 0 })),
   );
   const [blockers, pending] = await Promise.all([
     readBlockingTransactions(client, ends, options),
@@ -133,6 +135,7 @@ export async function withTransactions(
       options,
     ),
   ]);
+  if (blockers.size + pending.size === 0) return [...groups];
   return Promise.all(
     groups.map(async (group) => {
       const { groupId, groupType } = group;

@@ -1,5 +1,6 @@
 /** Long work without I/O, written as a generator that yields after each short step. The caller decides whether others run in between. */
 import { type Clock, sleep } from '../clock.ts';
+import { SLICE_MS } from './time-slicer.ts';
 
 export type Steps<Result = void> = Generator<void, Result, void>;
 
@@ -38,4 +39,35 @@ export async function runStepsAsync<Result>(steps: Steps<Result>, clock: Clock):
     if (step.done === true) return step.value;
     await sleep(clock, 0);
   }
+}
+
+/** Like {@link runStepsAsync} for tiny or uneven steps: each event loop iteration runs as many as fit into a time slice. */
+export async function runStepsInSlices<Result>(steps: Steps<Result>, clock: Clock): Promise<Result> {
+  for (;;) {
+    const endMs = clock.monotonicMs() + SLICE_MS;
+    do {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    } while (clock.monotonicMs() < endMs);
+    await sleep(clock, 0);
+  }
+}
+
+/** Maps each item in a step of its own, or as many as the budget allows. */
+export function* mapInSteps<T, R>(
+  items: Iterable<T>,
+  map: (item: T, index: number) => R,
+  budget?: StepBudget,
+): Steps<R[]> {
+  const results: R[] = [];
+  for (const item of items) {
+    results.push(map(item, results.length));
+    if (budget?.shouldYield() ?? true) yield;
+  }
+  return results;
+}
+
+/** `Array.map` that lets others run after each time slice. */
+export function mapInSlices<T, R>(clock: Clock, items: Iterable<T>, map: (item: T, index: number) => R): Promise<R[]> {
+  return runStepsInSlices(mapInSteps(items, map), clock);
 }

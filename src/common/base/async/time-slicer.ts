@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.ts';
 
 /** The longest time without yielding. The web UI shares the event loop with the broker. */
-const SLICE_MS = 4;
+export const SLICE_MS = 4;
 
 /** Divides a long job into short slices, so that the broker can serve its clients between them. */
 export class TimeSlicer {

@@ -2,6 +2,8 @@
  * Builds one broker's report on the consumption of some groups and topics: members, commits, fetches and deliveries.
  * The tools merge the reports of all brokers and evaluate them.
  */
+
+import { mapInSteps, StepBudget, type Steps } from '../../../common/base/async/steps.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { STEP_MS, stepOf } from '../../../common/base/metric-history.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
@@ -31,6 +33,8 @@ const END_OFFSET_HISTORY_STEPS = 60;
 const SHARE_IDLE_STEPS = 3;
 const NEW_MEMBER_WINDOW_MS = 10_000;
 const MAX_FETCH_HISTORIES = 20_000;
+/** The groups, topics or connections in one step. */
+const ITEMS_PER_STEP = 100;
 
 interface DiagnosticsSources {
   readonly listeners: Listeners;
@@ -124,21 +128,35 @@ export interface BrokerDiagnostics {
   readonly rejections?: readonly RejectionSummary[];
 }
 
-export function collectDiagnostics(
+/**
+ * Clients are served between the steps of a large report. So commits are read before deliveries, and those before their owners:
+ * a commit without its fetch would look like a skip.
+ */
+export function* collectDiagnostics(
   context: NodeContext,
   components: DiagnosticsSources,
   faults: FaultInjector,
   { groupIds, topics, endOffsetTopics, includeRejections }: DiagnosticsRequest,
-): BrokerDiagnostics {
+): Steps<BrokerDiagnostics> {
   const nowMs = context.clock.nowMs();
   const connections = Array.from(components.listeners.connections(), ({ info }) => info);
   const { histories } = components.groups.coordinator.events;
+  const budget = new StepBudget(ITEMS_PER_STEP);
+  const topicNames = new Set(topics);
   return {
-    groups: coordinatedGroups(components, groupIds, connections),
-    fetchHistories: fetchHistoriesOf(context, topics, connections, components.listeners.closedConsumers.all),
-    deliveries: deliveriesOf(context, components.replicaManager, topics),
-    owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
-    endOffsetHistories: endOffsetHistoryOf(context, components, endOffsetTopics),
+    groups: (yield* mapInSteps(
+      groupIds,
+      (groupId) => coordinatedGroup(components, groupId, connections),
+      budget,
+    )).flat(),
+    fetchHistories: yield* fetchHistoriesOf(context, topics, components.listeners, budget),
+    deliveries: (yield* mapInSteps(
+      topics,
+      (topic) => deliveriesOf(context, components.replicaManager, topic),
+      budget,
+    )).flat(),
+    owners: topics.length === 0 ? [] : histories.ownersOf(topicNames),
+    endOffsetHistories: yield* endOffsetHistoryOf(context, components, endOffsetTopics, budget),
     shares: sharePartitionsOf(context, components, groupIds),
     shareRanges: (components.shareDelivery.ifInitialized?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap(
       (range) => {
@@ -149,7 +167,7 @@ export function collectDiagnostics(
     recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
     blockedClients: [...faults.blockedClients.values()],
     missedSubscriptions: components.missedSubscriptions.all.filter(({ existing }) =>
-      existing.some((name) => topics.includes(name)),
+      existing.some((name) => topicNames.has(name)),
     ),
     rejections: includeRejections
       ? components.rejections.all().filter((summary) => toleranceOf(summary) !== UNLIMITED_TOLERANCE)
@@ -157,43 +175,40 @@ export function collectDiagnostics(
   };
 }
 
-function coordinatedGroups(
+/** Empty when this broker does not coordinate the group. */
+function coordinatedGroup(
   { groups: { coordinator } }: DiagnosticsSources,
-  groupIds: readonly string[],
+  groupId: string,
   connections: readonly ConnectionInfo[],
 ): CoordinatedGroup[] {
-  const shards = [...coordinator.runtime.activeStates];
-  return groupIds.flatMap((groupId) => {
-    const shard = shards.find(({ groups }) => groups.has(groupId));
-    if (shard === undefined) return [];
-    const { histories } = coordinator.events;
-    const history = histories.historyOf(groupId);
-    const commits = [...(shard.offsets.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
-      Array.from(slots, ([partition, slot]) => ({
-        topic,
-        partition,
-        ...recentOffsetChanges(slot),
-        series: histories.commitSeriesOf(groupId, topic, partition),
-      })),
-    );
-    const closed = history.sessions.filter(({ closedMs, end }) => closedMs !== null && end === null);
-    const clientIds = new Set(closed.map(({ clientId }) => clientId));
-    const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
-    for (const { clientId, remoteAddress: host, connectedMs: timeMs } of clientIds.size === 0 ? [] : connections) {
-      const key = `${host} ${clientId}`;
-      if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0))
-        newest.set(key, { clientId, host, timeMs });
-    }
-    return { ...history, commits, reconnections: [...newest.values()] };
-  });
+  const shard = [...coordinator.runtime.activeStates].find(({ groups }) => groups.has(groupId));
+  if (shard === undefined) return [];
+  const { histories } = coordinator.events;
+  const history = histories.historyOf(groupId);
+  const commits = [...(shard.offsets.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
+    Array.from(slots, ([partition, slot]) => ({
+      topic,
+      partition,
+      ...recentOffsetChanges(slot),
+      series: histories.commitSeriesOf(groupId, topic, partition),
+    })),
+  );
+  const closed = history.sessions.filter(({ closedMs, end }) => closedMs !== null && end === null);
+  const clientIds = new Set(closed.map(({ clientId }) => clientId));
+  const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
+  for (const { clientId, remoteAddress: host, connectedMs: timeMs } of clientIds.size === 0 ? [] : connections) {
+    const key = `${host} ${clientId}`;
+    if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0)) newest.set(key, { clientId, host, timeMs });
+  }
+  return [{ ...history, commits, reconnections: [...newest.values()] }];
 }
 
-function fetchHistoriesOf(
+function* fetchHistoriesOf(
   { image, node }: NodeContext,
   topics: readonly string[],
-  open: readonly ConnectionInfo[],
-  closed: readonly ConsumerConnection[],
-): BrokerDiagnostics['fetchHistories'] {
+  listeners: Listeners,
+  budget: StepBudget,
+): Steps<BrokerDiagnostics['fetchHistories']> {
   const found: (FetchHistoryView & TopicPartition)[] = [];
   const existing = topics.flatMap((name) => image.topic(name) ?? []);
   const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetchedPartitions']): void => {
@@ -217,16 +232,19 @@ function fetchHistoriesOf(
       }
     }
   };
-  for (const info of open) add(info, info.fetchedPartitions);
-  for (const consumer of closed) add(consumer, []);
+  // Both lists are read at once, because a connection may close between two steps.
+  const [open, closed] = [Array.from(listeners.connections(), ({ info }) => info), listeners.closedConsumers.all];
+  yield* mapInSteps(open, (info) => add(info, info.fetchedPartitions), budget);
+  yield* mapInSteps(closed, (consumer) => add(consumer, []), budget);
   return found;
 }
 
-function endOffsetHistoryOf(
+function* endOffsetHistoryOf(
   { clock, image }: NodeContext,
   { replicaManager }: DiagnosticsSources,
   topics: readonly string[],
-) {
+  budget: StepBudget,
+): Steps<BrokerDiagnostics['endOffsetHistories']> {
   const { recentTraffic } = replicaManager;
   const nowMs = clock.nowMs();
   const leaders = topics.flatMap((topic) =>
@@ -245,13 +263,19 @@ function endOffsetHistoryOf(
     Math.min(nowMs, Math.max(recentTraffic.startMs, (firstStep + index) * STEP_MS));
   const selected = new Set(leaders.map(({ recentOffsets }) => recentOffsets));
   const series = recentTraffic.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
-  return leaders.map(({ topic, partition, recentOffsets }) => {
-    const all = [...(series.get(recentOffsets)?.[1] ?? []), recentOffsets.endOffset];
-    const samples = all.flatMap((end, i): OffsetSample[] =>
-      end === all[i - 1] && end === all[i + 1] ? [] : [[timeOf(i), end]],
-    );
-    return { topic, partition, samples };
-  });
+  const endOffsets = leaders.map(({ recentOffsets }) => recentOffsets.endOffset);
+  return yield* mapInSteps(
+    leaders,
+    ({ topic, partition, recentOffsets }, at) => {
+      const all = [...(series.get(recentOffsets)?.[1] ?? []), endOffsets[at] ?? 0];
+      const samples: OffsetSample[] = [];
+      all.forEach((end, i) => {
+        if (end !== all[i - 1] || end !== all[i + 1]) samples.push([timeOf(i), end]);
+      });
+      return { topic, partition, samples };
+    },
+    budget,
+  );
 }
 
 function sharePartitionsOf({ clock, image }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {

@@ -28,28 +28,34 @@ export interface ReplicaDeliveriesView
 export function deliveriesOf(
   { image, node }: NodeContext,
   replicas: ReplicaManager,
-  topics: readonly string[],
+  topic: string,
 ): ReplicaDeliveriesView[] {
   const { nodeId } = node;
-  return topics.flatMap((topic) =>
-    (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
-      const deliveries = replicas.get(topic, partition)?.deliveries;
-      if (deliveries === undefined) return [];
-      const recipients = deliveries.all.map(({ recipient }) => recipient);
-      const all = deliveries.all.map(({ recipient, nextOffset: _, ...delivery }) => {
-        const { clientId, connectedMs, closedMs = null } = recipient;
-        return {
-          ...delivery,
-          nodeId,
-          clientId,
-          connection: recipients.indexOf(recipient),
-          connectedMs,
-          closedMs,
-          rewinds: [],
-        };
-      });
-      const { completeSinceMs, completeFromOffset, testStartOffset, deletions } = deliveries;
-      return { topic, partition, nodeId, completeSinceMs, completeFromOffset, testStartOffset, deletions, all };
-    }),
-  );
+  return (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
+    const deliveries = replicas.get(topic, partition)?.deliveries;
+    if (deliveries === undefined) return [];
+    const recipients = deliveries.all.map(({ recipient }) => recipient);
+    const all = deliveries.all.map((delivery): DeliveryView => {
+      const { recipient, firstOffset, endOffset, firstMs, logStartOffset, isFromEnd, responseOffset, sentMs } =
+        delivery;
+      const { clientId, connectedMs, closedMs = null } = recipient;
+      return {
+        firstOffset,
+        endOffset,
+        firstMs,
+        logStartOffset,
+        isFromEnd,
+        responseOffset,
+        sentMs,
+        nodeId,
+        clientId,
+        connection: recipients.indexOf(recipient),
+        connectedMs,
+        closedMs,
+        rewinds: [],
+      };
+    });
+    const { completeSinceMs, completeFromOffset, testStartOffset, deletions } = deliveries;
+    return { topic, partition, nodeId, completeSinceMs, completeFromOffset, testStartOffset, deletions, all };
+  });
 }

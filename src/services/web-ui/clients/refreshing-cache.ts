@@ -1,5 +1,6 @@
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import { LoadLimit } from '../load-limit.ts';
 
 /**
  * How long a live screen waits for a fresh value. `LiveLoop` would turn a longer wait into a pause ten times as long.
@@ -16,6 +17,7 @@ const MAX_BACKOFF_MS = 4000;
 export class RefreshingCache<T> {
   readonly #clock: Clock;
   readonly #read: () => Promise<T>;
+  readonly #loadLimit: LoadLimit;
   #value: T | undefined;
   #inFlight: Promise<void> | undefined;
   #loadedMs = Number.NEGATIVE_INFINITY;
@@ -26,6 +28,7 @@ export class RefreshingCache<T> {
   constructor(clock: Clock, read: () => Promise<T>) {
     this.#clock = clock;
     this.#read = read;
+    this.#loadLimit = new LoadLimit(clock);
   }
 
   /**
@@ -41,6 +44,7 @@ export class RefreshingCache<T> {
   async warmUp(): Promise<void> {
     if (this.#clock.monotonicMs() - this.#loadedMs < STALE_MS) return;
     this.#value = undefined;
+    this.#backoffMs = 0;
     await this.#refresh(INITIAL_WAIT_MS);
   }
 
@@ -52,6 +56,7 @@ export class RefreshingCache<T> {
 
   async #load(): Promise<void> {
     const startMs = this.#clock.monotonicMs();
+    this.#loadLimit.startUpdate();
     try {
       this.#value = await this.#read();
       this.error = undefined;
@@ -59,7 +64,8 @@ export class RefreshingCache<T> {
       this.error = error;
     }
     this.#loadedMs = this.#clock.monotonicMs();
-    this.#backoffMs = Math.min(MAX_BACKOFF_MS, (this.#loadedMs - startMs) * BACKOFF_FACTOR);
+    const backoffMs = Math.min(MAX_BACKOFF_MS, (this.#loadedMs - startMs) * BACKOFF_FACTOR);
+    this.#backoffMs = Math.max(backoffMs, this.#loadLimit.endUpdate());
     this.#inFlight = undefined;
   }
 }

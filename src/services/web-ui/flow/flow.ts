@@ -1,3 +1,4 @@
+import { runStepsInSlices, type Steps } from '../../../common/base/async/steps.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { HttpResult } from '../../../http/route.ts';
 import type { FaultState } from '../api.ts';
@@ -148,11 +149,11 @@ function describeApplication(
   };
 }
 
-function graphOf(
+function* graphOf(
   observed: readonly Application[],
   lagSnapshot: LagSnapshot,
   allFaults: readonly FaultState[],
-): Omit<FlowEvent, 'silentBrokers' | 'isOutdated'> {
+): Steps<Omit<FlowEvent, 'silentBrokers' | 'isOutdated'>> {
   const faults = allFaults.filter(isDisruptive);
   const groups = new Map(lagSnapshot.groups.map((group) => [group.groupId, group]));
   const claimedGroups = new Set(observed.flatMap((application) => application.groups));
@@ -176,6 +177,7 @@ function graphOf(
         faults: faultIds,
       });
     }
+    yield;
   }
   const streams = lagSnapshot.groups.filter(({ isStreams }) => isStreams);
   const isStreamsInternalTopic = (name: string): boolean =>
@@ -208,6 +210,7 @@ async function readFlow(context: WebUiContext): Promise<FlowEvent | null> {
   // A broker still knows its clients while a coordinator or a leader is gone.
   if (error !== undefined && (context.broker === undefined || lagSnapshot === undefined)) throw error;
   if (lagSnapshot === undefined) return null;
-  const graph = graphOf(applications, lagSnapshot, context.localBroker?.operations.faults() ?? []);
+  const faults = context.localBroker?.operations.faults() ?? [];
+  const graph = await runStepsInSlices(graphOf(applications, lagSnapshot, faults), context.clock);
   return { ...graph, silentBrokers: unresponsiveBrokers, isOutdated: error !== undefined };
 }

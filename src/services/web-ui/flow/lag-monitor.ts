@@ -3,6 +3,7 @@ import { consumptionTotalsOf } from '../../../admin/inspect/consumption/totals.t
 import type { GroupInfo, GroupPartitionInfo } from '../../../admin/inspect/groups.ts';
 import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
 import type { GroupStatus } from '../../../admin/inspect/status/types.ts';
+import { mapInSlices } from '../../../common/base/async/steps.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { TopicSummary } from '../api.ts';
 import type { MemberInfo } from '../clients/applications.ts';
@@ -111,12 +112,15 @@ export class LagMonitor {
     const client = await this.#context.admin();
     const found = await readGroups(client);
     const states = await readTopicStates(this.#context);
-    const nowMs = this.#context.clock.monotonicMs();
-    const topics = states.map((state) => summarizeTopic(this.#context, state, [], this.#rates));
+    const { clock } = this.#context;
+    const nowMs = clock.monotonicMs();
+    const topics = await mapInSlices(clock, states, (state) => summarizeTopic(this.#context, state, [], this.#rates));
     this.#rates.retainAll(new Set(states.map(({ topicId }) => topicId)));
     const progress = new Map<string, CommitRateTracker>();
     const { groups: groupInfos, statuses } = await observeGroups(this.#context, found, states);
-    const groups = groupInfos.map((group) => this.#sampleGroup(group, statuses.get(group.groupId), progress, nowMs));
+    const groups = await mapInSlices(clock, groupInfos, (group) =>
+      this.#sampleGroup(group, statuses.get(group.groupId), progress, nowMs),
+    );
     this.#progress = progress;
     return { topics, groups };
   }

@@ -1,6 +1,7 @@
 import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts';
 import { planGroupDeletion } from '../../../admin/operations/delete-groups.ts';
 import { applyReset } from '../../../admin/operations/reset-group.ts';
+import { mapInSlices } from '../../../common/base/async/steps.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { EventStream, RouteRequest } from '../../../http/route.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
@@ -88,7 +89,7 @@ function groupList(context: WebUiContext): LiveLoop {
     const states = await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOfGroup(group)]))]);
     const [counter, nowMs] = [recordCounterOf(context), context.clock.monotonicMs()];
     const { groups: groupInfos, statuses } = await observeGroups(context, found, states);
-    const summaries = groupInfos.map((group) => ({
+    const summaries = await mapInSlices(context.clock, groupInfos, (group) => ({
       ...summarizeGroup(group, rates, counter, nowMs),
       verdict: statuses.get(group.groupId) ?? null,
     }));

@@ -1,3 +1,4 @@
+import { mapInSlices } from '../../../common/base/async/steps.ts';
 import type { EventStream } from '../../../http/route.ts';
 import type { TopicSummary, TopicsEvent } from '../api.ts';
 import { hasController, type WebUiContext } from '../context.ts';
@@ -51,15 +52,14 @@ export class TopicFeed {
   async #read(): Promise<Map<string, TopicSummary>> {
     const found = await readTopicStates(this.#context);
     const topicGroups = this.#topicGroups.cached;
-    const topics = new Map<string, TopicSummary>();
-    for (const topic of found) {
+    const summaries = await mapInSlices(this.#context.clock, found, (topic) => {
       const summary = summarizeTopic(this.#context, topic, topicGroups.get(topic.name) ?? [], this.#rates);
       const previous = this.#topics?.get(topic.name);
       // An unchanged summary stays the same object, so that it is not sent again.
-      topics.set(topic.name, previous !== undefined && isSame(previous, summary) ? previous : summary);
-    }
+      return previous !== undefined && isSame(previous, summary) ? previous : summary;
+    });
     this.#rates.retainAll(new Set(found.map(({ topicId }) => topicId)));
-    return topics;
+    return new Map(summaries.map((summary) => [summary.name, summary]));
   }
 
   /**

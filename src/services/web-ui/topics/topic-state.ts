@@ -1,3 +1,4 @@
+import { callInBatches } from '../../../admin/inspect/batches.ts';
 import {
   type LogOffsetsByPartition,
   readAllTopics,
@@ -85,7 +86,9 @@ async function readOffsets(context: WebUiContext, names?: readonly string[]): Pr
   const client = await context.admin();
   const canDescribeLogDirs = broker !== undefined || (await context.permissions()).onCluster('DESCRIBE');
   const [logs, sizes] = await Promise.all([
-    readLogOffsets(client, remote).then(successfulResults),
+    callInBatches(client, remote, (batch) => readLogOffsets(client, batch)).then((results) =>
+      successfulResults(new Map(results)),
+    ),
     readReplicaSizes(client, canDescribeLogDirs ? [...new Set(remote.map(({ state }) => state.leader))] : []),
   ]);
   for (const { topic, partition, state } of remote) {

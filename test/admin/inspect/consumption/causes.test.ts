@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { classifyOffsets, type PartitionHistory } from '../../../../src/admin/inspect/consumption/classification.ts';
 import { fetchChainsOf } from '../../../../src/admin/inspect/consumption/fetch-chains.ts';
+import { runStepsSync } from '../../../../src/common/base/async/steps.ts';
 import type { CommitSeries, DeliveryView, PartitionOwner } from '../../../../src/server/broker/operations.ts';
 
 interface Run {
@@ -51,9 +52,11 @@ function ledgerFor(
   const members = runs.map(member);
   const own = members.filter(({ owner }) => owner.groupId === groupId).map(({ series }) => series);
   const series = [...own, ...(changes.series ?? [])].sort((a, b) => a.firstMs - b.firstMs);
-  const chains = fetchChainsOf(
-    members.map(({ delivery }) => delivery),
-    members.map(({ owner }) => owner),
+  const chains = runStepsSync(
+    fetchChainsOf(
+      members.map(({ delivery }) => delivery),
+      members.map(({ owner }) => owner),
+    ),
   );
   const complete = {
     completeSinceMs: 0,
@@ -162,11 +165,13 @@ function ledgerOfLiveMember(
   changes: Partial<PartitionHistory> = {},
 ) {
   const consumer = { memberId: 'm', clientId: 'app', connectedMs, lastMs: Number.POSITIVE_INFINITY };
-  const chains = fetchChainsOf(
-    fetches.map(
-      (delivery, at) => member({ startMs: 10_000 * (at + 1), fetched: [0, 0], commit: [0, 0], delivery }).delivery,
+  const chains = runStepsSync(
+    fetchChainsOf(
+      fetches.map(
+        (delivery, at) => member({ startMs: 10_000 * (at + 1), fetched: [0, 0], commit: [0, 0], delivery }).delivery,
+      ),
+      connectedMs === 0 ? [] : [{ ...consumer, groupId: 'g', assignedMs: connectedMs }],
     ),
-    connectedMs === 0 ? [] : [{ ...consumer, groupId: 'g', assignedMs: connectedMs }],
   );
   const complete = {
     completeSinceMs: 0,
@@ -226,7 +231,7 @@ test.each([
   const { delivery } = member({ startMs: 1000, fetched: [4, 6], commit: [4, 4] });
   const tool = { memberId: '', clientId: 'adminclient-1', connectedMs: 10_000, assignedMs: 0 };
   const { skipped } = ledgerFor('g', 10, [], {
-    chains: fetchChainsOf([delivery], []),
+    chains: runStepsSync(fetchChainsOf([delivery], [])),
     series: [seriesOf(tool, 10_000, 4, 10)],
     restoredMembers: [{ clientId, end: { kind: 'left', timeMs, sequence: 1, text: 'leaves' } }],
   });
@@ -237,7 +242,7 @@ test("records that only a concurrent application with a restored member's client
   const own = member({ startMs: 1000, fetched: [4, 6], commit: [4, 10] });
   const other = member({ startMs: 1100, fetched: [0, 10], commit: [0, 10] });
   const ledger = ledgerFor('g', 10, [], {
-    chains: fetchChainsOf([own.delivery, other.delivery], []),
+    chains: runStepsSync(fetchChainsOf([own.delivery, other.delivery], [])),
     series: [{ ...own.series, connectedMs: 0 }],
   });
   expect(ledger).toMatchObject({ read: [[4, 6]], unknown: expect.arrayContaining([[6, 10]]) });

@@ -1,6 +1,7 @@
 /** Goal: a consumer's fetches are followed across reconnects, while another consumer with its client id stays connected. */
 import { expect, test } from 'vitest';
 import { fetchChainsOf, matchChains } from '../../../../src/admin/inspect/consumption/fetch-chains.ts';
+import { runStepsSync } from '../../../../src/common/base/async/steps.ts';
 
 type Connection = readonly [firstMs: number, closedMs: number | null, firstOffset: number, endOffset: number];
 
@@ -16,7 +17,10 @@ const deliveryOf = ([firstMs, closedMs, firstOffset, endOffset]: Connection, con
 /** The first offsets of those later connections that match the session. */
 function followed(later: readonly Connection[]): number[] {
   const deliveries = [NEIGHBOR, FIRST, ...later].map(deliveryOf);
-  const { matching } = matchChains({ ...SESSION, firstMs: 50, lastMs: 1000 }, fetchChainsOf(deliveries, []));
+  const { matching } = matchChains(
+    { ...SESSION, firstMs: 50, lastMs: 1000 },
+    runStepsSync(fetchChainsOf(deliveries, [])),
+  );
   return matching.map(({ first }) => first.firstOffset).filter((offset) => offset > 0);
 }
 
@@ -40,6 +44,6 @@ test.each([
 ])('a concurrent connection from a later offset %s', (_, isFromEnd, lastMs, firstOffsets) => {
   const deliveries = [deliveryOf(NEIGHBOR, 0), { ...deliveryOf([20, null, 10, 20], 1), isFromEnd }];
   const session = { ...SESSION, memberId: 'm', connectedMs: 0, beforeOffset: 0, firstMs: lastMs, lastMs };
-  const { possible } = matchChains(session, fetchChainsOf(deliveries, []));
+  const { possible } = matchChains(session, runStepsSync(fetchChainsOf(deliveries, [])));
   expect(possible.map(({ first }) => first.firstOffset)).toEqual(firstOffsets);
 });
