@@ -3,12 +3,16 @@ import { encodeSubscription } from '../../src/client/consumer/group/classic-prot
 import { consumerProtocolAssignment } from '../../src/common/protocol/consumer-protocol.ts';
 import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/common/protocol/messages/08-offset-commit.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/common/protocol/messages/11-join-group.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../src/common/protocol/messages/13-leave-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/common/protocol/messages/14-sync-group.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
 import { Writer } from '../../src/common/protocol/writer.ts';
 import { connectTo, produceBatch } from './raw-client.ts';
-import { sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';
 
 const CONCURRENT_CONSUMERS = 32;
@@ -55,12 +59,13 @@ export async function leaveGroups(
   topicNames: readonly string[],
   numPartitions: number,
 ): Promise<void> {
-  await sendUntilSuccess(bootstrap, [10, 2, { key: 'group-0' }]);
   const producer = await connectTo(bootstrap);
+  // This creates __consumer_offsets.
+  await producer.send(findCoordinatorRequest, findCoordinatorResponse, 2, { key: 'group-0' });
   const missing = [...new Set(topicNames)].map((name) => ({ name, numPartitions, replicationFactor: 1 }));
   while (missing.length > 0) {
     const topics = missing.splice(0, TOPICS_PER_REQUEST);
-    await sendUntilSuccess(bootstrap, [19, 4, { topics, timeoutMs: TIMEOUT_MS }]);
+    await producer.send(createTopicsRequest, createTopicsResponse, 4, { topics, timeoutMs: TIMEOUT_MS });
     for (const { name } of topics)
       await until(`${name} has records`, () => produceBatch(producer, name, 0, ['a', 'b']).catch(() => undefined));
   }

@@ -129,7 +129,9 @@ function classifyGaps(
 ): OffsetRanges {
   const { memberId, connectedMs, beforeOffset, firstMs } = session;
   const deliveries = matching.flatMap((chain) => chain.deliveries).sort((a, b) => a.firstMs - b.firstMs);
-  const isComplete = history.completeSinceMs <= (memberId === '' ? 0 : connectedMs);
+  // A client outside the group, or a restored member before this one, may have fetched at any time.
+  const mayHaveFetchedEarlier = memberId === '' || history.restoredMembers.length > 0;
+  const isComplete = history.completeSinceMs <= (mayHaveFetchedEarlier ? 0 : connectedMs);
   const withoutHistory = gaps.map(([offset, endOffset]) => {
     const after = deliveries.find(({ firstOffset }) => firstOffset >= endOffset);
     const logStartOffset = after?.logStartOffset ?? logStartAt(firstMs, history, log);
@@ -209,13 +211,14 @@ function classifyReset(
 /**
  * The offsets for which a chain proves nothing. A broker that has lost the fetches of the group's consumer may know only those of another
  * application with its client id. Such a chain has no member, and begins before every offset at which the group has been since.
+ * Before its first commit, the group may have been anywhere.
  */
 function unprovenOffsets(
   matching: readonly FetchChain[],
   series: readonly CommitSeries[],
   history: PartitionHistory,
 ): OffsetRanges {
-  const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? 0));
+  const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? Number.POSITIVE_INFINITY));
   const proven = matching.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
   return subtract(offsetRange(0, history.completeFromOffset), fetchedOffsetsOf(proven));
 }

@@ -6,6 +6,7 @@ import { getOrInsert, groupBy } from '../../../common/base/get-or-insert.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type {
   BrokerDiagnostics,
+  CommitSeries,
   CoordinatedGroup,
   DeliveryView,
   MemberSession,
@@ -42,13 +43,23 @@ function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): Assign
   return assignedMs === owner.assignedMs ? owner : { ...owner, assignedMs };
 }
 
-/** The client that has last committed for a group without joining it, unless it is a tool. */
+const isStandalone = ({ memberId, clientId }: CommitSeries): boolean => memberId === '' && !isOffsetTool(clientId);
+
+/**
+ * The client that has last committed for a group without joining it, unless it is a tool. One that has never fetched, such as a
+ * transactional producer, does not replace a consumer that is still connected.
+ */
 function standaloneConsumer(
   { commits }: CoordinatedGroup,
   deliveriesByClientId: ReadonlyMap<string, readonly DeliveryView[]>,
 ): PartitionHistory['consumer'] {
-  const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
-  if (last?.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
+  const committers = commits.flatMap(({ series = [] }) => series.toReversed()).sort((a, b) => b.lastMs - a.lastMs);
+  const [newest] = committers;
+  if (newest === undefined || !isStandalone(newest)) return undefined;
+  const isConnected = (series: CommitSeries): boolean =>
+    isStandalone(series) &&
+    deliveriesByClientId.get(series.clientId)?.some(({ closedMs }) => closedMs === null) === true;
+  const last = deliveriesByClientId.has(newest.clientId) ? newest : (committers.find(isConnected) ?? newest);
   const connected = (deliveriesByClientId.get(last.clientId) ?? []).filter(
     (it) => it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
   );
@@ -56,7 +67,7 @@ function standaloneConsumer(
   // With two connections to one broker, or with none as after a restart, its commit does not show which is its own.
   const isShared =
     new Set(open.map((it) => `${it.nodeId} ${it.connectedMs}`)).size > new Set(open.map((it) => it.nodeId)).size;
-  return isShared || connected.length === 0 ? { ...last, lastMs: 0 } : last;
+  return isShared || connected.length === 0 ? { ...newest, lastMs: 0 } : last;
 }
 
 export class PartitionHistories {

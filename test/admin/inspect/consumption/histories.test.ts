@@ -23,7 +23,8 @@ function chooseSeeds(): number[] {
 
 async function play(seed: number, hooks: Pick<Stage, 'onAnswer' | 'beforeCheck'> = {}): Promise<void> {
   const config = { ...CONFIG, 'broker.session.timeout.ms': NEVER_MS };
-  const options = { page: true, config, dataDir: createTempDir() };
+  // A history opens hundreds of connections, and a host name would be resolved for each.
+  const options = { host: '127.0.0.1', page: true, config, dataDir: createTempDir() };
   const stage = {
     kafka: await startBroker(options),
     isCluster: false,
@@ -46,6 +47,13 @@ test('a healthy consumer with assign() that reconnects twice gets no wrong answe
 
 test('a restored member that seeks beside an application with its client id gets no wrong answer', () =>
   play(820100024));
+
+test.each([
+  ["a twin's fetches after a restart prove nothing about a first commit", 930100115],
+  ['records that a restored member has processed do not count as deleted', 930100142],
+  ["a producer's commit does not hide a consumer with assign()", 930100195],
+  ['after a restart, an uncommitted start of a consumer with assign() is lag', 820300166],
+])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */
 const LATE_RECONNECT_SEEDS = [614200002, 614200062, 614200074];

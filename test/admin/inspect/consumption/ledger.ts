@@ -29,7 +29,10 @@ export class PartitionLedger {
   beganAt: number | undefined;
   /** The lowest offset at which the present consumer has been, and the one that it hands to the application next. */
   consumer: { readonly start: number; position: number } | undefined;
-  /** True when that consumer uses `assign()`, and had never committed when it began here. Nothing ties its fetches to the group. */
+  /**
+   * True when that consumer uses `assign()`, and had never committed when it began here, or the coordinator has changed since. Nothing
+   * ties its fetches to the group.
+   */
   isConsumerAnonymous = false;
   /** The offsets that a library of the group has fetched, and those that it has handed to the application. */
   readonly fetched = new Set<number>();

@@ -235,6 +235,7 @@ const forget: Step = async (it) => {
   for (const ledger of it.ledgers) {
     ledger.doubt('a new coordinator', 0, ledger.end);
     ledger.wasAssigned = false;
+    ledger.isConsumerAnonymous = it.protocol === 'assign';
     ledger.isStartForgotten = ledger.committed === undefined;
   }
   it.close();
