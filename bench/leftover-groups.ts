@@ -12,7 +12,7 @@ import { connectTo } from '../test/support/raw-client.ts';
 import { OTHER_CLONE } from './other-clone.ts';
 import { type Broker, median, type Row, startBroker } from './support.ts';
 
-const PROBE_INTERVAL_MS = 2;
+const PROBE_INTERVAL_MS = 5;
 const SCENARIOS = [200, 2000].flatMap((groupCount) => [
   { name: `${groupCount} groups on one topic`, groupCount, topicCount: 1, partitionCount: 6 },
   { name: `${groupCount} groups on their own topics`, groupCount, topicCount: groupCount, partitionCount: 3 },

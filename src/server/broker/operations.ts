@@ -26,7 +26,7 @@ export type { CleanedPartition, LogStartOffsetUpdate, PartitionView, TopicView }
 export type { SuspectMembers } from './force/stale-members.ts';
 export type * from './state-view.ts';
 
-import { runStepsInSlices } from '../../common/base/async/steps.ts';
+import { runStepsAsync } from '../../common/base/async/steps.ts';
 
 interface BrokerHealth {
   /** A data dir whose disk is full. */
@@ -84,7 +84,7 @@ export function brokerOperations(
       isOnlyBroker: context.image.brokers.size === 1,
       isStopping: isStopping(),
     }),
-    diagnostics: (query) => runStepsInSlices(collectDiagnostics(context, components, faults, query), context.clock),
+    diagnostics: (query) => runStepsAsync(collectDiagnostics(context, components, faults, query), context.clock),
     markMembersStale: (input) => staleMembers.track(input),
     findSuspectMembers: (input) => staleMembers.findSuspects(input),
     markMembersPolled: (input) => staleMembers.markPolled(input),

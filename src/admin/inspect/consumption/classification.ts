@@ -184,7 +184,17 @@ function sessionOf(
   const isSame = ({ memberId, clientId }: CommitSeries): boolean =>
     memberId === consumer.memberId && clientId === consumer.clientId;
   const { connectedMs } = earlier[earlier.findLastIndex((other) => !isSame(other)) + 1] ?? consumer;
-  return { ...consumer, groupId, connectedMs, beforeMs: earlier.at(-1)?.lastMs ?? 0 };
+  const { memberId, clientId, beforeOffset, firstMs, lastMs } = consumer;
+  return {
+    groupId,
+    memberId,
+    clientId,
+    connectedMs,
+    beforeOffset,
+    firstMs,
+    lastMs,
+    beforeMs: earlier.at(-1)?.lastMs ?? 0,
+  };
 }
 
 function classifyReset(
@@ -292,12 +302,13 @@ function classifyUncommitted(
   const isOwn = (chain: FetchChain): boolean =>
     exclusive.includes(chain) &&
     (consumer?.memberId === '' ? chain.first.connectedMs <= consumer.lastMs : matchesOnlyGroup(chain, groupId));
-  const received = union(fetchedOffsetsOf(matching), sentToGroup(history, { lastMs }));
   const missed = union(
     deletedRange,
     intersect(offsetRange(0, committed ?? 0), union(...classification.skipped.values())),
   );
   classification.mark('waiting', offsetRange(Math.max(from, log.startOffset), log.endOffset));
+  if (session === undefined && missed.length === 0) return;
+  const received = union(fetchedOffsetsOf(matching), sentToGroup(history, { lastMs }));
   classification.mark('read', intersect(missed, fetchedOffsetsOf(matching.filter(isOwn))));
   classification.markUnknown(intersect(missed, received), 'uncommitted');
   classification.mark('deleted', subtract(deletedRange, received));

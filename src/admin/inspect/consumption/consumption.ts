@@ -165,8 +165,8 @@ function withCounts(
   counter: RecordCounter,
 ): GroupPartitionInfo {
   const { topic, partition, committed, member, shareLag } = entry;
-  const base = { topic, partition, committed, shareLag, ...(member && { member }) };
-  if (log === undefined || classification === undefined) return base;
+  if (log === undefined || classification === undefined)
+    return { topic, partition, committed, shareLag, ...(member && { member }) };
   const countsOf = (ranges: OffsetRanges) =>
     ranges.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
   const deletedRange = offsetRange(0, log.startOffset);
@@ -223,7 +223,11 @@ function withCounts(
   };
   const isLagEstimate = shareLag === undefined && !isExact(classification.waiting);
   return {
-    ...base,
+    topic,
+    partition,
+    committed,
+    shareLag,
+    ...(member && { member }),
     log,
     consumption,
     lag: hasPosition ? waiting : undefined,

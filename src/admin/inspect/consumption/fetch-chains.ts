@@ -82,6 +82,7 @@ export function* fetchChainsOf(all: readonly DeliveryView[], owners: readonly As
   const opened: FetchChain[] = [];
   const openedByMember = new Map<AssignedMember, FetchChain[]>();
   const sorted = all.toSorted((a, b) => a.firstMs - b.firstMs);
+  const recentOwners = owners.filter(({ endMs }) => endMs === undefined || endMs >= (sorted[0]?.firstMs ?? 0));
   for (const deliveries of groupBy(sorted, ({ nodeId, connection }) => `${nodeId} ${connection}`).values()) {
     const [first] = deliveries;
     if (first === undefined) continue;
@@ -89,12 +90,12 @@ export function* fetchChainsOf(all: readonly DeliveryView[], owners: readonly As
     const isOpen = (other: FetchChain): boolean =>
       other.first.clientId === first.clientId && areConcurrent(chain, other);
     const isFree = (owner: AssignedMember): boolean => hasSpareMember(openedByMember.get(owner)?.filter(isOpen) ?? []);
-    const members = owners.filter((owner) => {
+    const members = recentOwners.filter((owner) => {
       const { clientId, assignedMs, endMs = first.firstMs } = owner;
       return clientId === first.clientId && assignedMs <= first.firstMs && first.firstMs <= endMs && isFree(owner);
     });
     if (members.length > 0) {
-      const matched = { ...chain, members, groupIds: new Set(members.map(({ groupId }) => groupId)) };
+      const matched = { deliveries, first, members, groupIds: new Set(members.map(({ groupId }) => groupId)) };
       for (const member of members) getOrInsert(openedByMember, member, () => []).push(matched);
       opened.push(matched);
       chains.push(matched);

@@ -234,7 +234,7 @@ function emptyGroupStatus(
   const ended = (history?.sessions ?? []).filter(({ end }) => end !== null);
   const last = ended.at(-1);
   const sinceMs = last === undefined ? null : (last.closedMs ?? last.end?.timeMs ?? null);
-  const base = { sinceMs, client: last?.clientId ?? null };
+  const client = last?.clientId ?? null;
   const how = last?.closedMs !== null && last?.end?.kind === 'expired' ? 'died' : 'left';
   const lastMember =
     last && sinceMs !== null
@@ -244,7 +244,8 @@ function emptyGroupStatus(
   const { skipped, deleted } = consumptionTotalsOf(partitions).records;
   if (first === undefined)
     return {
-      ...base,
+      sinceMs,
+      client,
       kind: 'stopped',
       severity: 'note',
       rule: null,
@@ -274,7 +275,7 @@ function emptyGroupStatus(
     nowMs - (sinceMs ?? 0) < 2 * maxOf(gaps.slice(-3), (gapMs) => gapMs) + SLACK_MS
   ) {
     const message = `${group} is working: ${messages.clientText(last)} joins, consumes and leaves at intervals. ${lag}.`;
-    return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence: message };
+    return { sinceMs, client, kind: 'working', severity: 'note', rule: 'group-working', sentence: message };
   }
   const recentCommits = partitions.flatMap(({ commitHistory }) =>
     commitHistory.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
@@ -285,7 +286,8 @@ function emptyGroupStatus(
   const mayAssign = history === null && (groupType === 'classic' || groupType === 'consumer');
   const cause = mayAssign ? ' Its application is stopped, or it uses assign() and commits later.' : lastMember;
   return {
-    ...base,
+    sinceMs,
+    client,
     kind: 'stopped',
     severity: 'warning',
     rule: 'group-without-members',

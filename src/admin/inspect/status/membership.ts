@@ -54,10 +54,10 @@ function runsEndedAt(
   );
   // A consumer with assign() never joins, so each of its connections counts as a run.
   const committer = members.length === 0 && runs.length === 0 ? history?.committer : null;
-  const standaloneRuns = served.flatMap(({ closedMs: endMs, firstMs: startMs, ...client }) =>
-    endMs !== null && committer && isSameClient(client, committer)
+  const standaloneRuns = (committer ? served : []).flatMap(({ closedMs: endMs, firstMs: startMs, clientId, host }) =>
+    endMs !== null && committer && isSameClient({ clientId, host }, committer)
       ? {
-          clientId: client.clientId,
+          clientId,
           startMs,
           endMs,
           isUncleanExit: false,

@@ -33,7 +33,7 @@ const END_OFFSET_HISTORY_STEPS = 60;
 const SHARE_IDLE_STEPS = 3;
 const NEW_MEMBER_WINDOW_MS = 10_000;
 const MAX_FETCH_HISTORIES = 20_000;
-/** The groups, topics or connections in one step. */
+/** The groups, topics or partitions in one step. */
 const ITEMS_PER_STEP = 100;
 
 interface DiagnosticsSources {
@@ -149,7 +149,7 @@ export function* collectDiagnostics(
       (groupId) => coordinatedGroup(components, groupId, connections),
       budget,
     )).flat(),
-    fetchHistories: yield* fetchHistoriesOf(context, topics, components.listeners, budget),
+    fetchHistories: fetchHistoriesOf(context, topics, components.listeners),
     deliveries: (yield* mapInSteps(
       topics,
       (topic) => deliveriesOf(context, components.replicaManager, topic),
@@ -203,14 +203,14 @@ function coordinatedGroup(
   return [{ ...history, commits, reconnections: [...newest.values()] }];
 }
 
-function* fetchHistoriesOf(
+function fetchHistoriesOf(
   { image, node }: NodeContext,
   topics: readonly string[],
   listeners: Listeners,
-  budget: StepBudget,
-): Steps<BrokerDiagnostics['fetchHistories']> {
+): BrokerDiagnostics['fetchHistories'] {
   const found: (FetchHistoryView & TopicPartition)[] = [];
   const existing = topics.flatMap((name) => image.topic(name) ?? []);
+  const namesById = new Map(existing.map(({ id, name }) => [id, name]));
   const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetchedPartitions']): void => {
     const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, fetchHistories } = consumer;
     if (fetchHistories === undefined || existing.length === 0) return;
@@ -224,7 +224,9 @@ function* fetchHistoriesOf(
       closedMs,
       readsCommitted: fetchHistories.readsCommitted,
     };
-    for (const { name: topic, id } of existing) {
+    for (const id of fetchHistories.topicIds()) {
+      const topic = namesById.get(id);
+      if (topic === undefined) continue;
       for (const [partition, history] of fetchHistories.ofTopic(id)) {
         if (found.length === MAX_FETCH_HISTORIES) return;
         const lastMs = inLastFetch.get(topic)?.has(partition) ? fetchHistories.lastFetchMs : history.lastMs;
@@ -232,10 +234,8 @@ function* fetchHistoriesOf(
       }
     }
   };
-  // Both lists are read at once, because a connection may close between two steps.
-  const [open, closed] = [Array.from(listeners.connections(), ({ info }) => info), listeners.closedConsumers.all];
-  yield* mapInSteps(open, (info) => add(info, info.fetchedPartitions), budget);
-  yield* mapInSteps(closed, (consumer) => add(consumer, []), budget);
+  for (const { info } of listeners.connections()) add(info, info.fetchedPartitions);
+  for (const consumer of listeners.closedConsumers.all) add(consumer, []);
   return found;
 }
 

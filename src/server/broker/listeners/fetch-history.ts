@@ -95,6 +95,10 @@ export class FetchHistories {
     return this.#byTopic.get(topicId)?.get(partition);
   }
 
+  topicIds(): Iterable<Uuid> {
+    return this.#byTopic.keys();
+  }
+
   ofTopic(topicId: Uuid): Iterable<readonly [number, FetchHistory]> {
     return this.#byTopic.get(topicId) ?? [];
   }

@@ -66,11 +66,15 @@ function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'st
   return { stuck: isStuck ? label : null, verdict: { kind, severity, label, sentence, lagMs } };
 }
 
-function blocksConsumers({ clients }: Application, { kind, topic }: Edge, { groups }: LagSnapshot): true | undefined {
+function blocksConsumers(
+  { clients }: Application,
+  { kind, topic }: Edge,
+  blocked: readonly MonitoredGroup[],
+): true | undefined {
   const isOwn = (id: string | null): boolean =>
     id !== null && clients.some(({ transactionalId }) => transactionalId === id);
   const isBlocking =
-    kind === 'write' && groups.some(({ status }) => status?.topics.includes(topic) && isOwn(status.transactionalId));
+    kind === 'write' && blocked.some(({ status }) => status?.topics.includes(topic) && isOwn(status.transactionalId));
   return isBlocking || undefined;
 }
 
@@ -161,6 +165,7 @@ function* graphOf(
     .filter((groupId) => !claimedGroups.has(groupId))
     .map((groupId): Application => ({ id: `group:${groupId}`, name: groupId, groups: [groupId], clients: [] }));
   const names = new Set(lagSnapshot.topics.map(({ name }) => name));
+  const blockedGroups = lagSnapshot.groups.filter(({ status }) => typeof status?.transactionalId === 'string');
   const applications: FlowApplication[] = [];
   const edges: FlowEdge[] = [];
   for (const application of [...observed, ...groupOnlyApplications].sort((a, b) => (a.id < b.id ? -1 : 1))) {
@@ -173,7 +178,7 @@ function* graphOf(
         ...edge,
         application: application.id,
         recordsPerSecond: roundRate(edge.recordsPerSecond),
-        holdsReaders: blocksConsumers(application, edge, lagSnapshot),
+        holdsReaders: blocksConsumers(application, edge, blockedGroups),
         faults: faultIds,
       });
     }
