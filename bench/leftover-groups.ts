@@ -47,7 +47,11 @@ function viewsOf(
     const text = await response.text();
     if (!response.ok) throw new Error(`${path}: ${text}`);
   };
-  const live = async <T>(path: string, name: string, isComplete = (event: T) => event !== null): Promise<void> => {
+  const live = async <T>(
+    path: string,
+    name: string,
+    isComplete = (event: T): boolean => event !== null,
+  ): Promise<void> => {
     const events = await EventReader.open(`http://${bootstrap}/_/${path}/live`);
     while (!isComplete(await events.next<T>(name)));
     await events.close();

@@ -13,15 +13,15 @@ import { ManualClock } from '../../../support/clock.ts';
 function slowUpdates(cpuMs: number, otherLoad = 0) {
   const clock = new ManualClock(0);
   const startsMs: number[] = [];
-  const spy = vi
-    .spyOn(process, 'cpuUsage')
-    .mockImplementation(() => ({
-      user: 1000 * (startsMs.length * cpuMs + clock.monotonicMs() * otherLoad),
-      system: 0,
-    }));
+  const spy = vi.spyOn(process, 'cpuUsage').mockImplementation(() => ({
+    user: 1000 * (startsMs.length * cpuMs + clock.monotonicMs() * otherLoad),
+    system: 0,
+  }));
   onTestFinished(() => spy.mockRestore());
   const update = async (): Promise<number> => {
     startsMs.push(clock.monotonicMs());
+    // The clock cannot advance inside one of its timers.
+    await Promise.resolve();
     clock.advance(5000);
     return startsMs.length;
   };
@@ -66,8 +66,10 @@ test('a new viewer gets a value during a long pause', async () => {
   const { clock, update } = slowUpdates(5000);
   const cache = new RefreshingCache(clock, update);
   await cache.warmUp();
+  await nextTurn();
   clock.advance(40_000);
   await cache.warmUp();
+  await nextTurn();
   expect(await cache.get()).toBe(2);
 });
 
