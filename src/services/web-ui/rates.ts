@@ -3,7 +3,7 @@ import type { RecordCounter } from '../../admin/inspect/record-counter.ts';
 import { partitionName } from '../../common/base/topic-partition.ts';
 
 /** In a large cluster, updates are further apart than a window. The last sample then counts up to this age. */
-const MAX_SAMPLE_AGE_MS = 60_000;
+const MAX_SAMPLE_AGE_MS = 120_000;
 
 /** Measures the rates of counters, such as the records of a topic or those that a group has committed. */
 export class RateTracker {

@@ -9,7 +9,7 @@ import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../../support/seeds.ts';
 import { skipTime } from '../../../support/skip-time.ts';
 import { NEVER_MS } from '../../../support/wait.ts';
-import { PROFILES, type Stage } from './history.ts';
+import { PROFILES, profileOf, type Stage } from './history.ts';
 import { CLASSES } from './ledger.ts';
 import { CONFIG, checkHistory } from './oracle.ts';
 import { DEFAULT_SEED_COUNT, REGRESSION_SEEDS } from './pinned-seeds.ts';
@@ -23,8 +23,10 @@ function chooseSeeds(): number[] {
 
 async function play(seed: number, hooks: Pick<Stage, 'onAnswer' | 'beforeCheck'> = {}): Promise<void> {
   const config = { ...CONFIG, 'broker.session.timeout.ms': NEVER_MS };
+  // Only a wild history restarts its broker. The others need no syncs.
+  const dataDir = profileOf(seed) === 'wild' ? createTempDir() : undefined;
   // A history opens hundreds of connections, and a host name would be resolved for each.
-  const options = { host: '127.0.0.1', page: true, config, dataDir: createTempDir() };
+  const options = { host: '127.0.0.1', page: true, config, ...(dataDir && { dataDir }) };
   const stage = {
     kafka: await startBroker(options),
     isCluster: false,
@@ -36,7 +38,7 @@ async function play(seed: number, hooks: Pick<Stage, 'onAnswer' | 'beforeCheck'>
   };
   onTestFinished(async () => {
     await stage.kafka.close();
-    removeTempDir(options.dataDir);
+    if (dataDir !== undefined) removeTempDir(dataDir);
   });
   await checkHistory(stage, seed);
 }

@@ -15,6 +15,7 @@ import { isPinned } from './pinned-seeds.ts';
 /** A `healthy` history has no trouble. A `plain` one has troubles, but no twin and no broker that forgets. A `wild` one has all. */
 export const PROFILES = ['healthy', 'plain', 'wild'] as const;
 export type Profile = (typeof PROFILES)[number];
+export const profileOf = (seed: number): Profile => PROFILES[seed % PROFILES.length] ?? 'wild';
 
 /** A broker or a cluster. */
 export interface Stage {
@@ -54,7 +55,7 @@ export class History {
   constructor(stage: Stage, seed: number) {
     this.stage = stage;
     this.random = seededRandom(seed);
-    this.profile = PROFILES[seed % PROFILES.length] ?? 'wild';
+    this.profile = profileOf(seed);
     this.groupId = `group${seed}`;
     this.topics = [`orders${seed}`, `prices${seed}`];
     this.protocol = this.pick(['classic', 'classic', 'consumer', 'consumer', 'assign'] as const);

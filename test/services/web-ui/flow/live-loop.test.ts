@@ -75,7 +75,7 @@ test('a new viewer gets a value during a long pause', async () => {
 
 test.each([
   [20_000, 50],
-  [100_000, 0],
+  [200_000, 0],
 ])('after a pause of %i ms, the rate of 1,000 records is %i', (pauseMs, rate) => {
   const rates = new RateTracker(5000);
   rates.sample('orders', 0, 0);
