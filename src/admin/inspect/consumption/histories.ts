@@ -122,7 +122,13 @@ export class PartitionHistories {
   of({ groupId, members }: GroupInfo): (entry: GroupPartitionInfo) => PartitionHistory | undefined {
     const group = this.#groups.get(groupId);
     if (group === undefined) return () => undefined;
-    const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
+    const clientIds = new Map([...group.sessions, ...members].map(({ memberId, clientId }) => [memberId, clientId]));
+    // Until a restored member's first heartbeat, its commit in a transaction is recorded with the producer's client id.
+    const withOwnClientId = (series: CommitSeries): CommitSeries =>
+      series.connectedMs === 0 ? { ...series, clientId: clientIds.get(series.memberId) || series.clientId } : series;
+    const commits = new Map(
+      group.commits.map((commit) => [nameOfPartition(commit), commit.series?.map(withOwnClientId)]),
+    );
     const sessions = new Map(group.sessions.map((session) => [session.memberId, session]));
     const standalone = members.length === 0 ? standaloneConsumer(group, this.#deliveriesByClientId) : undefined;
     const restoredMembers = group.sessions.filter(({ joinedMs }) => joinedMs === null);

@@ -47,3 +47,28 @@ test.each([
   const { possible } = matchChains(session, runStepsSync(fetchChainsOf(deliveries, [])));
   expect(possible.map(({ first }) => first.firstOffset)).toEqual(firstOffsets);
 });
+
+test.each([1, 2, 3])('%i members match only as many concurrent connections', (memberCount) => {
+  const owners = Array.from({ length: memberCount }, (_, at) => ({
+    groupId: `g${at}`,
+    clientId: 'app',
+    connectedMs: 1,
+    assignedMs: 1,
+  }));
+  const deliveries = [0, 1, 2, 3].map((at) => deliveryOf([10 + at, null, 100 * at, 100 * at], at));
+  const chains = runStepsSync(fetchChainsOf(deliveries, owners));
+  expect(chains.filter(({ members }) => members.length > 0)).toHaveLength(memberCount);
+});
+
+test('a member is free while other members can have each of its open connections', () => {
+  const owner = (groupId: string, assignedMs: number, endMs: number) => ({
+    groupId,
+    clientId: 'app',
+    connectedMs: 1,
+    assignedMs,
+    endMs,
+  });
+  const deliveries = [10, 20, 30].map((ms, at) => deliveryOf([ms, null, ms, ms], at));
+  const chains = runStepsSync(fetchChainsOf(deliveries, [owner('a', 1, 99), owner('b', 1, 10), owner('c', 15, 25)]));
+  expect(chains.map(({ groupIds }) => [...groupIds].join())).toEqual(['a,b', 'a,c', 'a']);
+});

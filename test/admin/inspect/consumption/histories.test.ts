@@ -55,6 +55,7 @@ test.each([
   ['records that a restored member has processed do not count as deleted', 930100142],
   ["a producer's commit does not hide a consumer with assign()", 930100195],
   ['after a restart, an uncommitted start of a consumer with assign() is lag', 820300166],
+  ['a restored member keeps its client id when a producer commits for it', 941000243],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */
