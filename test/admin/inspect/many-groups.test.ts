@@ -128,3 +128,13 @@ test.each([
   const history = histories.of(group)({ topic: 'topic-0', partition: 0, committed: 1 });
   expect(history?.chains[0]?.groupIds).toEqual(new Set(groupIds));
 });
+
+test('a group without offsets gets the topic of its past member, also when another group has named it', async () => {
+  const [first = expect.unreachable()] = groups;
+  const both = [
+    { ...first, partitions: [] },
+    { ...first, groupId: 'other' },
+  ];
+  const [observed] = await new GroupObserver(source, PREFIX).withConsumption(client, both, LONG_TIMEOUT);
+  expect(observed?.partitions).toMatchObject([{ topic: first.partitions[0]?.topic, committed: null }]);
+});

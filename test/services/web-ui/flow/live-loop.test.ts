@@ -5,6 +5,7 @@ import type { EventStream } from '../../../../src/http/route.ts';
 import { RefreshingCache } from '../../../../src/services/web-ui/clients/refreshing-cache.ts';
 import type { WebUiContext } from '../../../../src/services/web-ui/context.ts';
 import { LiveLoop } from '../../../../src/services/web-ui/live-loop.ts';
+import { LoadLimit } from '../../../../src/services/web-ui/load-limit.ts';
 import { RateTracker } from '../../../../src/services/web-ui/rates.ts';
 import { TopicGroups } from '../../../../src/services/web-ui/topics/topic-groups.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -80,4 +81,13 @@ test.each([
   const rates = new RateTracker(5000);
   rates.sample('orders', 0, 0);
   expect(rates.sample('orders', 1000, pauseMs)).toBe(rate);
+});
+
+test('a busy moment before an update is not taken for the load of clients', () => {
+  const { clock } = slowUpdates(0, 1);
+  const limit = new LoadLimit(clock);
+  clock.advance(10);
+  limit.startUpdate();
+  clock.advance(1000);
+  expect(limit.endUpdate()).toBe(10_000);
 });
