@@ -161,8 +161,12 @@ export class LogManager {
       const isClean = directory.hadCleanShutdown && recoveredName === undefined;
       const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
       if (log.isTopicIdLostBeforeSync) {
-        this.#setAsideUnidentified(log);
-        continue;
+        if (!directory.hasLostRecoveryPoints()) {
+          this.#setAsideUnidentified(log);
+          continue;
+        }
+        // It may have been flushed, so the operator decides. The next checkpoint must not show it as unflushed.
+        log.flush();
       }
       log.updateHighWatermark(directory.initialHighWatermark(log));
       const other = this.#logs.get(log.topicPartition);

@@ -17,6 +17,7 @@ const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
 const OTHER_ID = 'nKK84nrPS5uyX13XK4QTZg';
 const METADATA = '/data/t-0/partition.metadata';
 const EPOCHS = '/data/t-0/leader-epoch-checkpoint';
+const RECOVERY_POINTS = '/data/recovery-point-offset-checkpoint';
 const SEGMENT = '/data/t-0/00000000000000000000.log';
 const SEEDS = seedsOf(1, 6);
 
@@ -229,14 +230,25 @@ describe.each([
     expect(it.manager.lostLogs.endOffsetOf('t-0')).toBe(1);
   });
 
-  test('stay for the operator if they were flushed', () => {
-    const it = damaged(({ log, manager }) => {
-      log().flush();
-      manager.checkpoint();
-    });
-    expect(it.log).toThrowError('holds records');
-    expect(it.strays()).toEqual([]);
-  });
+  test.each([
+    ['intact', () => {}],
+    ['missing', (disk) => disk.remove(RECOVERY_POINTS)],
+    ['empty', (disk) => disk.writeFileAtomically(RECOVERY_POINTS, '')],
+    ['torn', (disk) => disk.writeFileAtomically(RECOVERY_POINTS, '0\n1\nt 0')],
+  ] satisfies [string, (disk: SimulatedFileSystem) => void][])(
+    'stay for the operator if they were flushed, and the checkpoint is %s',
+    (_, damage) => {
+      const it = damaged(({ log, manager, disk }) => {
+        log().flush();
+        manager.checkpoint();
+        damage(disk);
+      });
+      it.manager.checkpoint();
+      it.restart('kill');
+      expect(it.log).toThrowError('holds records');
+      expect(it.strays()).toEqual([]);
+    },
+  );
 });
 
 describe('a new epoch of a compacted log', () => {

@@ -149,6 +149,15 @@ export class DataDirectory {
     return Math.min(highWatermark, tornRange?.firstOffset ?? highWatermark);
   }
 
+  /** True when the recovery points are damaged, or missing although the checkpoint that is written after them exists. */
+  hasLostRecoveryPoints(): boolean {
+    const { fileSystem } = this.#environment;
+    const { path } = this.#recoveryPoints.file;
+    if (!fileSystem.exists(path)) return fileSystem.exists(this.#logStartOffsets.file.path);
+    const text = fileSystem.readFile(path).toString();
+    return text === '' || parseCheckpointRows(text, 3) === undefined;
+  }
+
   /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
   hadRecords(name: string): boolean {
     return Object.values(this.initialOffsets).some((offsets: CheckpointEntries) => offsets.has(name));

@@ -188,6 +188,20 @@ test('a loss stays reported when the cleaner passes it', async () => {
   expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 2 to 3.') }]);
 });
 
+test('a single broker serves a partition again whose topic id a power failure took before the first flush', async () => {
+  const it = await CorruptibleBroker.start(['t']);
+  await produce(it, 'a');
+  await it.restart('kill', () => {
+    writeFileSync(it.path('t-0', 'partition.metadata'), '');
+    writeFileSync(it.path('recovery-point-offset-checkpoint'), '0\n1\nt 0 0\n');
+    writeFileSync(it.path('replication-offset-checkpoint'), '0\n1\nt 0 1\n');
+  });
+  await produce(it, 'b');
+  expect((await it.read('t')).values).toEqual(['b']);
+  expect(it.files('.', /-stray$/)).toHaveLength(1);
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('t-0') }]);
+});
+
 test('retention leaves a log alone whose topic is unknown', async () => {
   const config = { 'log.retention.check.interval.ms': '10', 'log.initial.task.delay.ms': '0' };
   const it = await CorruptibleBroker.start(['t', 'other'], config);
