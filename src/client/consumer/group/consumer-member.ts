@@ -62,6 +62,9 @@ export class ConsumerMember implements Membership {
   #targetAssignment: TargetAssignment | undefined;
   #sentTopics = '';
   #heartbeatIntervalMs = 0;
+  #nextHeartbeatMs = 0;
+  /** True between two heartbeats. At other times, a wake-up would skip the backoff after an error. */
+  #isIdle = false;
   #isLeaving = false;
   #refreshedAtMs = 0;
   #running: Promise<void> = Promise.resolve();
@@ -90,6 +93,12 @@ export class ConsumerMember implements Membership {
   }
 
   start(): void {
+    // An ottla coordinator takes a member that stays disconnected for dead.
+    this.#coordinator.onDisconnect = () => {
+      const retryMs = this.#client.environment.clock.monotonicMs() + this.#client.config.retryBackoffMs;
+      this.#nextHeartbeatMs = Math.min(this.#nextHeartbeatMs, retryMs);
+      if (this.#isIdle) this.#sleeper.wake();
+    };
     this.#running = this.#run();
   }
 
@@ -155,14 +164,17 @@ export class ConsumerMember implements Membership {
   // Waits until the next heartbeat. Topics that do not exist yet are looked up in the meantime.
   async #wait(): Promise<void> {
     const { clock } = this.#client.environment;
-    const endMs = clock.monotonicMs() + this.#heartbeatIntervalMs;
-    const isDue = () => this.#isLeaving || clock.monotonicMs() >= endMs || this.#isSubscriptionChanged();
+    this.#nextHeartbeatMs = clock.monotonicMs() + this.#heartbeatIntervalMs;
+    const isDue = () =>
+      this.#isLeaving || clock.monotonicMs() >= this.#nextHeartbeatMs || this.#isSubscriptionChanged();
     while (!isDue()) {
       const refreshMs = this.#subscription.hasMissingTopics
         ? MISSING_TOPIC_REFRESH_MS
         : this.#settings.metadataMaxAgeMs;
-      const nextMs = Math.min(endMs, this.#refreshedAtMs + refreshMs);
+      const nextMs = Math.min(this.#nextHeartbeatMs, this.#refreshedAtMs + refreshMs);
+      this.#isIdle = true;
       await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
+      this.#isIdle = false;
       if (!this.#isLeaving && clock.monotonicMs() >= this.#refreshedAtMs + refreshMs) await this.#refreshMetadata();
     }
   }

@@ -19,6 +19,10 @@ import { joinGroupRequest, joinGroupResponse } from '../../../../src/common/prot
 import { heartbeatRequest, heartbeatResponse } from '../../../../src/common/protocol/messages/12-heartbeat.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../../../src/common/protocol/messages/13-leave-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../../../src/common/protocol/messages/14-sync-group.ts';
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { Writer } from '../../../../src/common/protocol/writer.ts';
 import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import { NEVER_MS, untilTrue } from '../../../support/wait.ts';
@@ -175,6 +179,26 @@ async function read(consumer: GroupConsumer, count: number): Promise<string[]> {
   return values;
 }
 
+test('a KIP-848 member does not wait for its heartbeat interval after it has lost its connection', async () => {
+  const group = await FakeGroup.start();
+  const broker = group.cluster.broker(1);
+  const epochs: number[] = [];
+  broker.on(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, ({ memberEpoch }) => {
+    epochs.push(memberEpoch);
+    const topicPartitions = [{ topicId: TOPIC_ID, partitions: [0] }];
+    return {
+      memberEpoch: 1,
+      heartbeatIntervalMs: 3_600_000,
+      assignment: memberEpoch === 0 ? { topicPartitions } : null,
+    };
+  });
+  await read(await group.consumer({ 'group.protocol': 'consumer' }), 1);
+  expect(epochs).toEqual([0, 1]);
+  broker.dropConnections();
+  await untilTrue(() => epochs.length > 2);
+  expect(epochs).toEqual([0, 1, 1]);
+});
+
 describe('a member of a classic group', () => {
   test('reads from the committed offset, commits its new position and leaves', async () => {
     const group = await FakeGroup.start();
@@ -238,6 +262,28 @@ describe('a member of a classic group', () => {
     group.heartbeatError = ErrorCode.UNKNOWN_MEMBER_ID;
     await untilTrue(() => group.generationId === 2 && consumer.isAssigned);
     expect(await read(consumer, 1)).toEqual([next]);
+  });
+
+  test('with automatic commits, reads uncommitted records again after a lost session', async () => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer();
+    await read(consumer, 2);
+    group.heartbeatError = ErrorCode.UNKNOWN_MEMBER_ID;
+    await untilTrue(() => group.generationId === 2 && consumer.isAssigned);
+    expect(await read(consumer, 1)).toEqual(['a']);
+  });
+
+  test('uses the position of a lost session only for the next assignment', async () => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer({ 'enable.auto.commit': 'false' });
+    const values = await read(consumer, 1);
+    for (const error of [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.REBALANCE_IN_PROGRESS]) {
+      const { generationId } = group;
+      group.heartbeatError = error;
+      await untilTrue(() => group.generationId > generationId && consumer.isAssigned);
+      values.push(...(await read(consumer, 1)));
+    }
+    expect(values).toEqual(['a', 'b', 'a']);
   });
 
   test('does not wait for its heartbeat interval after it has lost its connection', async () => {
