@@ -50,6 +50,8 @@ interface TrackedGroup {
   readonly checkTimer: TimerSlot;
   /** The last monotonic time at which a member was joining or waiting for others. A later disconnect delays nobody. */
   lastWaitMs: number;
+  /** The monotonic end of the broker's last pause during a wait. No member could come back before it. */
+  resumedMs: number;
 }
 
 function hasMember(group: AnyGroup | undefined, memberId: string): boolean {
@@ -130,6 +132,7 @@ export class DisconnectedMembers {
       connections: new Map(),
       checkTimer: new TimerSlot(),
       lastWaitMs: 0,
+      resumedMs: 0,
     }));
   }
 
@@ -141,9 +144,13 @@ export class DisconnectedMembers {
 
   #scheduleCheck(groupId: string, tracked: TrackedGroup): void {
     const { clock, timers } = this.#ctx;
+    const dueMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
     const check = (): void => {
-      const isWaiting = tracked.connections.size > 1 && REBALANCING_STATES.has(this.#group(groupId)?.state ?? '');
-      if (isWaiting) tracked.lastWaitMs = clock.monotonicMs();
+      const nowMs = clock.monotonicMs();
+      const hasSeveralMembers = tracked.connections.size > 1;
+      if (hasSeveralMembers && nowMs - dueMs >= MIN_GRACE_MS) tracked.resumedMs = nowMs;
+      const isWaiting = hasSeveralMembers && REBALANCING_STATES.has(this.#group(groupId)?.state ?? '');
+      if (isWaiting) tracked.lastWaitMs = nowMs;
       if (this.#removeDisconnected(groupId, tracked) || isWaiting) this.#scheduleCheck(groupId, tracked);
       this.#prune(groupId, tracked);
     };
@@ -157,7 +164,7 @@ export class DisconnectedMembers {
       const [connection] = connections;
       const disconnectedMs = connections.reduce((lastMs, each) => Math.max(lastMs, each.closedByPeerMs ?? Infinity), 0);
       if (connection === undefined || disconnectedMs > tracked.lastWaitMs) continue;
-      const awayMs = this.#ctx.clock.monotonicMs() - disconnectedMs;
+      const awayMs = this.#ctx.clock.monotonicMs() - Math.max(disconnectedMs, tracked.resumedMs);
       if (awayMs >= MIN_GRACE_MS && this.#tryRemove({ groupId, memberId }, connection, awayMs))
         tracked.connections.delete(memberId);
       else isAnyInGrace = true;

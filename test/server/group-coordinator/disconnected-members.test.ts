@@ -99,6 +99,14 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     expect([isMemberAfter(graceMs - 1), isMemberAfter(1)]).toEqual([true, false]);
   });
 
+  test('gets a new grace period when the broker has slept', () => {
+    const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
+    close();
+    joinSecond();
+    harness.clock.freeze(2000);
+    expect([isMemberAfter(1199), isMemberAfter(1)]).toEqual([true, false]);
+  });
+
   test('stays when it comes back', () => {
     const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
     close();
@@ -238,4 +246,50 @@ test('a stable group, and a shard that has moved away, are not checked', () => {
   joinSecond();
   harness.coordinator.runtime.shutdown();
   expect(harness.clock.timerCount).toBe(0);
+});
+
+test('a classic member of a KIP-848 group has the grace period of its own session', () => {
+  const { harness, joinSecond } = withMember('consumer');
+  const close = harness.connect();
+  joinWithId(harness, { sessionTimeoutMs: 6000 });
+  close();
+  joinSecond();
+  harness.clock.advance(500);
+  expect(harness.removedMembers).toMatchObject([{ sessionTimeoutMs: 6000 }]);
+});
+
+test('a leader that exits before its SyncGroup is removed', () => {
+  const { harness, close, joinSecond, isMemberAfter, memberId } = withMember('classic');
+  const { connection } = harness;
+  joinSecond();
+  harness.connection = connection;
+  harness.join(9, joinRequest({ ...SESSION, memberId }));
+  harness.clock.advance(300);
+  expect(stateOf(harness)).toBe('CompletingRebalance');
+  close();
+  expect(isMemberAfter(1200)).toBe(false);
+});
+
+test('a rebalance that waits only for a disconnected pending member completes', () => {
+  const { harness, memberId } = withMember('classic');
+  const close = harness.connect();
+  harness.join(9, joinRequest());
+  close();
+  harness.connect();
+  const joined = harness.join(9, joinRequest({ ...SESSION, memberId }));
+  expect(joined.response).toBeUndefined();
+  harness.clock.advance(500);
+  expect(joined.now().members).toHaveLength(1);
+});
+
+test('a rejected member is forgotten, and does not count as waiting', () => {
+  const harness = new Harness();
+  const close = harness.connect();
+  joinWithId(harness);
+  harness.connect();
+  expect(harness.join(9, joinRequest({ memberId: 'unknown' })).now().errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID);
+  harness.clock.advance(300);
+  close();
+  harness.clock.advance(5000);
+  expect(harness.removedMembers).toEqual([]);
 });
