@@ -1,5 +1,5 @@
 /** Goal: only a connection that the client closed of its own accord ends a session early, and the doctor notes it. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
@@ -8,6 +8,7 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
+import { ServerConnection } from '../../../src/server/broker/listeners/connection.ts';
 import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
 import { skipTime } from '../../support/skip-time.ts';
 import { until } from '../../support/wait.ts';
@@ -66,6 +67,17 @@ test.each([
     expect(await isReplaced()).toBe(expected);
   },
 );
+
+test('a client with the same id that fetches from another address does not extend the grace period', async () => {
+  const { broker, isReplaced } = await withMember();
+  const reads = vi.spyOn(ServerConnection.prototype, 'onBytesRead');
+  onTestFinished(() => reads.mockRestore());
+  const fetching = await connect(broker);
+  await readAll(fetching, 't', 0);
+  for (const { info } of reads.mock.contexts as ServerConnection[])
+    if (info.lastFetchMs >= 0) Object.assign(info, { remoteAddress: '127.0.0.2' });
+  expect(await isReplaced()).toBe(true);
+});
 
 test('the member keeps its session when the broker closes the connection', async () => {
   const { connection, isReplaced } = await withMember();

@@ -100,6 +100,7 @@ export interface QuorumOptions {
   /** The number of initial voters; their ids are 1 to `voters`. */
   readonly voters: number;
   readonly config?: Partial<RaftConfig>;
+  readonly isLeaderDead?: () => boolean;
   readonly kraftVersion?: 0 | 1;
   /** Returns the longest time that a sync takes on the disk of a node; 5 ms by default. */
   readonly maxSyncMs?: (nodeId: number) => number;
@@ -222,6 +223,7 @@ export class Quorum {
       localListeners: node.canBecomeVoter ? [this.endpointOf(id)] : [],
       listenerName: LISTENER,
       transport: this.#transport(node),
+      isLeaderDead: this.#options.isLeaderDead ?? (() => false),
       recoveryPoint: node.recoveryPoint,
       fileSystem: node.disk,
       clock: node.process,

@@ -26,3 +26,10 @@ test('it can be cancelled in a later step', () => {
   timer.cancel();
   expect(clock.timerCount).toBe(0);
 });
+
+test('the last step is shorter when the timeout is no multiple of the steps', () => {
+  const [clock, run] = [new ManualClock(), vi.fn()];
+  scheduleWhileAwake(clock, 11, run);
+  clock.advance(11);
+  expect(run).toHaveBeenCalledOnce();
+});

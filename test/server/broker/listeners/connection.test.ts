@@ -375,6 +375,28 @@ describe('limits', () => {
     await untilTrue(() => waiting.received.toString() === 'done');
   });
 
+  test('a connection is not closed as idle at the moment when the broker wakes up', async () => {
+    const clock = new ManualClock();
+    const { listener } = await listen(echo, { maxIdleMs: 10_000 }, 1e9, { clock });
+    new Peer(listener.port);
+    await untilTrue(() => listener.connections.size === 1);
+    clock.freeze(3_600_000);
+    const sizes = [0, 20_000].map((awakeMs) => {
+      clock.advance(awakeMs);
+      return listener.connections.size;
+    });
+    expect(sizes).toEqual([1, 0]);
+  });
+
+  test('a connection that the broker closes after its response does not count as closed by the client', () => {
+    const clock = new ManualClock();
+    const { connection, stream } = mockConnection(echo, new NetworkMemory(1e9, clock), clock);
+    connection.info.requestCount = 1;
+    connection.closeWhenSent();
+    stream.emit('close');
+    expect([connection.isConnected(), connection.info.closedByPeerMs]).toEqual([false, undefined]);
+  });
+
   test('a port that is in use gives a clear error', async () => {
     const { listener } = await listen(echo);
     const second = new Listener({
