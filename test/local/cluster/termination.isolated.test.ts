@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { CommandContext } from '../../../src/cli/framework/context.ts';
-import { showStopProgress } from '../../../src/cli/instances/stop-progress.ts';
+import { showOwnStopProgress, showStopProgress } from '../../../src/cli/instances/stop-progress.ts';
 import { STOP_TIMEOUT_MS, stopNode } from '../../../src/local/cluster/processes/termination.ts';
 import { temporaryFolder } from '../../server/log/harness.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -96,4 +96,15 @@ test('nodes share one bar, until the last one has stopped', async () => {
   }
   expect(await stopped).toEqual([true, true]);
   expect(bar.stop).toHaveBeenCalledOnce();
+});
+
+test('a node in the foreground shows its own progress', async () => {
+  const [clock, dataDir] = [new ManualClock(), temporaryFolder()];
+  const stopped = showOwnStopProgress({ clock } as unknown as CommandContext, dataDir, Promise.resolve());
+  clock.advance(1000);
+  writeFileSync(join(dataDir, '.shutdown-progress'), JSON.stringify({ steps: 1, flushedLogs: 3, totalLogs: 10 }));
+  clock.advance(1000);
+  expect(bar.advanceTo).toHaveBeenLastCalledWith(3, 10);
+  await stopped;
+  expect([bar.stop.mock.calls.length, clock.timerCount]).toEqual([1, 0]);
 });

@@ -20,6 +20,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { messageWithHint } from '../../framework/render.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { showOwnStopProgress } from '../../instances/stop-progress.ts';
 import { BrokerLog } from './broker-log.ts';
 import { brokerError, causeText } from './failure.ts';
 import { watchNetworkPartitionFile } from './network-partition-file.ts';
@@ -174,7 +175,7 @@ async function runBroker(
     // The launcher shows the warnings up to the ready event, so that comes last.
     if (options.launched === true) await io.stderr.drained().then(() => announceReady(node));
     await finished;
-    await node.close();
+    await showOwnStopProgress(io, node.broker.node.metadataLogDir, node.close());
     if (fatal !== undefined) return fatal;
     registration.onStop();
     // A new line is needed, because the terminal shows ^C on the present one.
