@@ -1,5 +1,6 @@
 /** Goal: only a connection that the client closed of its own accord ends a session early, and the doctor notes it. */
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { offsetCommitRequest, offsetCommitResponse } from '../../../src/common/protocol/messages/08-offset-commit.ts';
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
@@ -50,6 +51,31 @@ test('the doctor notes for a while that the application did not leave, and how l
   ]);
   skipTime(3_600_000);
   expect(await notes()).toEqual([]);
+});
+
+test.each([
+  ['before the restarts', true],
+  ['after the restarts', false],
+  ['never', false],
+])('when a record is written %s, restarts without leaving are a crash loop: %s', async (written, isCrashLoop) => {
+  let { broker, connection } = await withMember();
+  await connection.send(offsetCommitRequest, offsetCommitResponse, 9, {
+    groupId: 'g',
+    memberId: 'first',
+    generationIdOrMemberEpoch: 2,
+    topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 0 }] }],
+  });
+  if (written === 'before the restarts') await broker.produce('t', ['a']);
+  for (const memberId of ['second', 'third', 'fourth']) {
+    connection.socket.end();
+    await connection.closed;
+    connection = await connect(broker);
+    await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+    skipTime(5000);
+    await join(connection, memberId);
+  }
+  if (written === 'after the restarts') await broker.produce('t', ['a']);
+  expect((await broker.doctor()).some(({ rule }) => rule === 'member-crashes')).toBe(isCrashLoop);
 });
 
 test('with likeKafka, the member keeps its session', async () => {

@@ -14,7 +14,7 @@ import { aclFor, grantCommand } from './permissions.ts';
 
 const CONTAINER_HINT =
   'In a container or on another machine, that address leads elsewhere. Restart ottla with --containers (serve, cluster start, exec or compose up), and give such clients the address that it prints.';
-const LENIENCY_HINT = "With --like-kafka (likeKafka: true in the library), ottla gives Kafka's response.";
+const LENIENCY_HINT = 'With --like-kafka (likeKafka: true in the library), ottla behaves like Kafka.';
 
 /** The rule for one kind of the client problems that a broker records. */
 function clientRule(kind: ClientProblemKind, checkName: string): Rule {

@@ -97,6 +97,16 @@ function isCrashLoop(partition: LaggingPartition, restarts: readonly ConsumerRun
   );
 }
 
+/** True for a restart such as a file watcher's: its successor did not wait for its session, and it left no record behind. */
+function isHarmlessRestart(
+  { session, endMs }: ConsumerRun,
+  lagging: readonly LaggingPartition[],
+  nowMs: number,
+): boolean {
+  const isReplaced = session?.end?.text.includes('disconnected without leaving') === true;
+  return isReplaced && lagging.every((partition) => oldestLagArrival(partition, nowMs).fromMs > endMs);
+}
+
 /** Assesses an application in a crash loop. The status names the record at which it exits, if there is one. */
 export function crashLoopStatus(
   evidence: GroupEvidence,
@@ -113,7 +123,9 @@ export function crashLoopStatus(
     // reached the others.
     .sort((a, b) => b.restarts.length - a.restarts.length || lastCommitMs(b.partition) - lastCommitMs(a.partition));
   const [loop] = loops;
-  const restarts = loop?.restarts ?? consecutiveRuns(runs.filter(({ isUncleanExit }) => isUncleanExit));
+  const restarts =
+    loop?.restarts ??
+    consecutiveRuns(runs.filter((run) => run.isUncleanExit && !isHarmlessRestart(run, lagging, nowMs)));
   const [first, last] = [restarts[0], restarts.at(-1)];
   if (first === undefined || last === undefined) return undefined;
   const times = `${formatCount(restarts.length)} times in ${durationText(nowMs - first.endMs)}`;
