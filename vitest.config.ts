@@ -4,7 +4,7 @@ import type { ProjectConfig } from 'vitest/node';
 import { compiledSources } from './test/runner/compiled-sources.ts';
 import ProgressReporter from './test/runner/reporter.ts';
 import { LongestFirst } from './test/runner/sequencer.ts';
-import { OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
+import { LESS_OPTIMIZATION, OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
 import { filesOfTier } from './test/runner/tiers.ts';
 
 /** Gives each file new modules of the tests. Those of the compiled sources last as long as the worker. */
@@ -65,7 +65,10 @@ export default defineConfig(() => {
       ],
       // Loading the broker takes longer than most test files run, so a worker runs many files. Each file in the
       // pool of threads gets a new thread, and runs beside the others.
-      poolOptions: { forks: { isolate: false }, threads: { minThreads: 1, maxThreads: 1 } },
+      poolOptions: {
+        forks: { isolate: false, execArgv: LESS_OPTIMIZATION },
+        threads: { minThreads: 1, maxThreads: 1 },
+      },
       // With fewer workers than the maximum, vitest 3 ends a shared worker twice, and the run fails.
       minWorkers: WORKERS,
       maxWorkers: WORKERS,
