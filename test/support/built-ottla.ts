@@ -1,73 +1,51 @@
-/** Runs the setup and checking commands of process tests. Most of their cost would be the start of Node. */
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { PARTIAL_BUNDLES } from '../../scripts/build/partial-bundles.mjs';
-import type { ProcessIo } from '../../src/cli/framework/context.ts';
-import { systemClock } from '../../src/common/base/clock.ts';
-import { systemRandom } from '../../src/common/base/random.ts';
-import { CapturedOutput } from './captured-output.ts';
+/** Runs the commands of process tests in this process where that is possible. Most of their cost would be the start of Node. */
+import { isMainThread } from 'node:worker_threads';
 import { IS_FULL_RUN } from './full-run.ts';
-import { type ProcessResult, type RunOptions, repository, ottla as spawnOttla } from './processes.ts';
+import { type CommandOptions, enterShell, runInProcess } from './in-process.ts';
+import { type ProcessResult, ottla as spawnOttla } from './processes.ts';
 
-/** The commands that neither start nor signal a process. */
-const CLIENT_COMMAND =
-  /^(?:kafka-(?!server-|run-class)|ottla (?:topics|produce|consume|groups|configs|acls|users|schemas|brokers|doctor|ready|ps|status|cluster status|wait|seed|clear|force|fault|requests) )/;
+/** The commands that start or signal nodes. Those inherit the variables and the working directory of the process. */
+const LIFECYCLE =
+  /^(?:\w+-server-|ottla (?:-\S+ (?:\S+ )?)*(?:serve|start|restart|stop|purge|compose|cluster(?! status)|\S*server-\w+) )/;
+/** Unless they detach, the nodes of these commands end with the process. */
+const FOREGROUND = /server-start | serve | (?:cluster|compose) (?:.* )?up | cluster (?:.* )?start /;
+const DETACHED = / (?:-d|--detach|-daemon) /;
+/** The `.sh` launchers, and the commands that pass their streams on to another program. */
+const OWN_PROCESS = /^\S+\.sh |^kafka-run-class |^ottla (?:(?:compose|cluster) (?:.* )?)?(?:exec|run) /;
 /** These act on a whole process. */
 const PROCESS_VARIABLES = ['NODE_OPTIONS', 'NODE_EXTRA_CA_CERTS', 'KAFKA_OPTS', 'TZ', 'FORCE_COLOR'];
 
-/** Loads the bundle that the launcher would load. */
-function bundleOf(command: string): typeof import('../../src/cli/main.ts') {
-  const [name = 'commands'] = Object.entries(PARTIAL_BUNDLES).find(([, commands]) => commands.includes(command)) ?? [];
-  return createRequire(import.meta.url)(join(repository, `dist/${name}-bundle.js`));
+/** A thread cannot change the working directory, and benchmarks time real processes. */
+const CAN_ENTER_SHELL = isMainThread && process.env['VITEST'] !== undefined;
+let runningLifecycleCommands = 0;
+
+interface Options extends CommandOptions {
+  /** Gives each lifecycle command a process. Concurrent tests need this, because they would see each other's variables. */
+  readonly spawnsLifecycle?: boolean;
 }
 
-/** Runs a command of the built package in this process, with pipes as its streams. */
-export async function runInProcess(tool: string, args: readonly string[], options: RunOptions) {
-  const { input = '', cwd = repository, timeoutMs = 60_000 } = options;
-  const [stdout, stderr] = [new CapturedOutput(), new CapturedOutput()];
-  let interrupt: Parameters<ProcessIo['onInterrupt']>[0] | undefined;
-  const io: ProcessIo = {
-    stdin: Readable.from([Buffer.from(input)], { objectMode: false }),
-    stdout,
-    stderr,
-    env: Object.fromEntries(Object.entries({ ...process.env, ...options.env }).filter(([, it]) => it !== undefined)),
-    cwd,
-    terminal: { stdin: false, stdout: false, stderr: false },
-    calledAs: tool === 'ottla' ? `ottla ${args[0]}` : tool,
-    columns: 80,
-    clock: systemClock,
-    random: systemRandom,
-    progress: {},
-    onResize: () => () => {},
-    onInterrupt(run) {
-      interrupt = run;
-      return () => {};
-    },
+/** Like `ottla` of processes.ts, but only the full run gives every command a process. Nodes are always processes. */
+export async function ottla(tool: string, args: readonly string[], options: Options = {}): Promise<ProcessResult> {
+  const { spawnsLifecycle = !CAN_ENTER_SHELL } = options;
+  const [line, env] = [`${tool} ${args.join(' ')} `, { ...process.env, ...options.env }];
+  const spawn = (): Promise<ProcessResult> => spawnOttla(tool, args, options, options.root);
+  const call = async (): Promise<ProcessResult> => {
+    const { code, stdout, stderr } = await runInProcess(tool, args, options);
+    return { code, stdout: stdout.text, stderr: stderr.text };
   };
-  const { runByName } = bundleOf(io.calledAs.replace(' ', '-'));
-  const code = await new Promise<number>((resolve, reject) => {
-    const timer = setTimeout(() => {
-      const output = `${stdout.text}\n${stderr.text}`.slice(-4000);
-      reject(new Error(`${tool} ${args.join(' ')} took longer than ${timeoutMs} ms; its output: ${output}`));
-      interrupt?.('SIGTERM');
-    }, timeoutMs);
-    runByName(tool, args, io)
-      .finally(() => clearTimeout(timer))
-      .then(resolve, reject);
-  });
-  return { code, stdout, stderr };
-}
+  if (IS_FULL_RUN || OWN_PROCESS.test(line) || PROCESS_VARIABLES.some((name) => env[name] !== process.env[name]))
+    return spawn();
+  if (!LIFECYCLE.test(line)) return call();
+  if (spawnsLifecycle || (FOREGROUND.test(line) && !DETACHED.test(line))) return spawn();
 
-/** Like `ottla` of processes.ts, but a client command gets a process of its own only in the full run. */
-export async function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
-  const env = { ...process.env, ...options.env };
-  const needsProcess =
-    IS_FULL_RUN ||
-    tool.endsWith('.sh') ||
-    !CLIENT_COMMAND.test(`${tool} ${args.join(' ')} `) ||
-    PROCESS_VARIABLES.some((name) => env[name] !== process.env[name]);
-  if (needsProcess) return spawnOttla(tool, args, options);
-  const { code, stdout, stderr } = await runInProcess(tool, args, options);
-  return { code, stdout: stdout.text, stderr: stderr.text };
+  runningLifecycleCommands++;
+  try {
+    // Commands that a test starts together must race as equals, so each of them gets a process.
+    await Promise.resolve();
+    if (runningLifecycleCommands > 1) return await spawn();
+    const leaveShell = enterShell(options);
+    return await call().finally(leaveShell);
+  } finally {
+    runningLifecycleCommands--;
+  }
 }

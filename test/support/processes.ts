@@ -76,9 +76,14 @@ export function packageRegistryEnv(): NodeJS.ProcessEnv {
   return { NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] };
 }
 
-/** Runs one of ottla's own tools as a process. */
-export function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
-  return run(process.execPath, [join(repository, 'bin', tool), ...args], withoutExtraCertificates(options));
+/** Runs one of ottla's own tools as a process, from the package in `root`. */
+export function ottla(
+  tool: string,
+  args: readonly string[],
+  options: RunOptions = {},
+  root = repository,
+): Promise<ProcessResult> {
+  return run(process.execPath, [join(root, 'bin', tool), ...args], withoutExtraCertificates(options));
 }
 
 /** All background processes that still run. */

@@ -1,7 +1,10 @@
 /** A user's machine for the programs of releases: a home folder of its own, and one build of ottla at a time. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { runByName } from '../../../src/cli/main.ts';
+import { ottla } from '../../support/built-ottla.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
+import { type CommandOptions, type Server, serveInProcess } from '../../support/in-process.ts';
 import {
   BackgroundProcess,
   type ProcessResult as Finished,
@@ -9,8 +12,7 @@ import {
   run,
   createTempDir as temporaryFolder,
 } from '../../support/processes.ts';
-import { type Build, cacheHomeOf, releasesUpTo } from './builds.ts';
-import { needsProcess, runInProcess, type Server, serveInProcess } from './in-process.ts';
+import { type Build, CHECKOUT, cacheHomeOf, releasesUpTo } from './builds.ts';
 import { fieldsOf, Surface } from './surface.ts';
 
 export interface LineOptions {
@@ -36,6 +38,8 @@ export class Machine {
   readonly seen = new Surface();
   /** Lets `serve` run today's broker in this process. No other machine may be in use meanwhile. */
   servesInProcess = false;
+  /** Lets today's lifecycle commands run in this process. No other machine may be in use meanwhile. */
+  launchesInProcess = false;
   readonly #background: Server[] = [];
   /** The builds that have started a broker in the background. */
   readonly #detachedBy = new Set<Build>();
@@ -99,12 +103,18 @@ export class Machine {
     return this.build.name === 'today' && !IS_FULL_RUN;
   }
 
+  /** The checkout runs its sources, whose clock a test can set. */
+  get #program(): CommandOptions {
+    return this.build === CHECKOUT ? { main: runByName } : { root: this.build.root };
+  }
+
   /** Runs a command line of the installed build, whatever its exit code is. */
   attempt(line: string, { input = '', cwd = this.cwd, env }: LineOptions = {}): Promise<Finished> {
     if (DETACHES.test(line)) this.#detachedBy.add(this.build);
-    const [words, options] = [this.#wordsOf(line), { cwd, env: { ...this.env, ...env }, input }];
-    if (this.#mayRunInProcess && !needsProcess(words, options.env)) return runInProcess(words, options);
-    return run(process.execPath, this.#argumentsOf(line), options);
+    const options = { cwd, env: { ...this.env, ...env }, input };
+    if (!this.#mayRunInProcess) return run(process.execPath, this.#argumentsOf(line), options);
+    const [tool = '', ...args] = this.#wordsOf(line);
+    return ottla(tool, args, { ...options, ...this.#program, spawnsLifecycle: !this.launchesInProcess });
   }
 
   /** Runs a command line and returns its stdout. Throws Error for an unexpected exit code. */
@@ -143,7 +153,7 @@ export class Machine {
 
   #startBroker(line: string): Server {
     if (!this.servesInProcess || !this.#mayRunInProcess) return this.start(line);
-    const broker = serveInProcess(this.#wordsOf(line), { cwd: this.cwd, env: this.env });
+    const broker = serveInProcess(this.#wordsOf(line).slice(1), { ...this.#program, cwd: this.cwd, env: this.env });
     this.#background.push(broker);
     return broker;
   }

@@ -19,6 +19,7 @@ export async function surfaceOf(build: Build): Promise<Surface> {
 export function runCommands(version: string, build: Build): Promise<Surface> {
   return onMachine(build, async (machine) => {
     const { commands }: { commands(machine: Machine): Promise<void> } = await import(`./${version}/commands.ts`);
+    machine.launchesInProcess = true;
     await commands(machine);
     return machine.seen;
   });

@@ -1,5 +1,5 @@
 /** Goal: today's commands keep the exit codes, JSON and piped output that were recorded from a release, also when they fail. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../../support/processes.ts';
 import type { Build } from '../../releases/builds.ts';
 import { nameOf, playScenario, scenariosOf } from '../../releases/outputs/recorder.ts';
@@ -21,7 +21,9 @@ for (const version of RECORDED_RELEASES) {
   });
 
   for (const scenario of scenarios) {
-    test.concurrent(`${version}: ${nameOf(scenario)}`, { timeout: 900_000 }, async () => {
+    test(`${version}: ${nameOf(scenario)}`, { timeout: 900_000 }, async () => {
+      // The scenarios have this time zone, and their commands can run in this process only if it has the same.
+      vi.stubEnv('TZ', 'UTC');
       const recorded = recordings.get(nameOf(scenario)) ?? [];
       const results = await playScenario(scenario, today, recorded);
       expect(results.map(({ command }) => command)).toEqual(recorded.map(({ command }) => command));

@@ -36,7 +36,7 @@ test("the library programs of all releases type-check with today's package", SLO
 describe.each(RELEASES)('%s', (version) => {
   const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(version), 'surface.txt'), 'utf8'));
 
-  test.concurrent("its surface is part of today's, but for the known contradictions", SLOW, async () => {
+  test("its surface is part of today's, but for the known contradictions", SLOW, async () => {
     todaysSurface ??= surfaceOf(today);
     const missing = recorded().missingIn(await todaysSurface);
     const known = Object.keys(CONTRADICTIONS[version] ?? {});
@@ -45,7 +45,7 @@ describe.each(RELEASES)('%s', (version) => {
     expect(known.filter((name) => !missing.some((part) => isOf(part, name)))).toEqual([]);
   });
 
-  test.concurrent("its library program runs with today's package", SLOW, async () => {
+  test("its library program runs with today's package", SLOW, async () => {
     expect(await runLibraryProgram(version, today)).toBe('done\n');
   });
 

@@ -3,8 +3,15 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../../../src/common/base/errors.ts';
 import type { Random } from '../../../../src/common/base/random.ts';
+import { ottla as builtOttla } from '../../../support/built-ottla.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { createTempDir, type ProcessResult, removeTempDir, repository, run } from '../../../support/processes.ts';
+import {
+  createTempDir,
+  type ProcessResult,
+  removeTempDir,
+  repository,
+  ottla as spawnOttla,
+} from '../../../support/processes.ts';
 import { tempDirEnv } from '../../../support/system.ts';
 import { buildRelease, CHECKOUT, cacheHomeOf } from '../../releases/builds.ts';
 import type { Command } from './setups.ts';
@@ -34,6 +41,8 @@ export class Machine {
   readonly dataHome = join(this.root, 'data', 'ottla');
   /** The steps and their commands so far, for the message of a failure. */
   readonly history: string[] = [];
+  /** False lets today's commands run in this process where they can. */
+  spawnsCommands = true;
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -75,9 +84,10 @@ export class Machine {
     return result;
   }
 
-  /** Runs commands as processes, as if joined by `&&`. */
+  /** Runs commands of the built package, as if joined by `&&`. */
   async run(commands: readonly Command[], { cwd = this.root, env, release }: Shell = {}): Promise<ProcessResult> {
     const build = release === undefined ? CHECKOUT : await buildRelease(release, { hasTypes: false });
+    const spawns = this.spawnsCommands || build !== CHECKOUT;
     let result: ProcessResult = { code: 0, stdout: '', stderr: '' };
     for (const [tool = '', ...args] of commands) {
       const options = {
@@ -87,7 +97,7 @@ export class Machine {
       };
       result = this.#record(
         [tool, ...args],
-        await run(process.execPath, [join(build.root, 'bin', tool), ...args], options),
+        await (spawns ? spawnOttla(tool, args, options, build.root) : builtOttla(tool, args, options)),
       );
       if (result.code !== 0) break;
     }

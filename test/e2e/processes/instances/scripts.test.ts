@@ -16,6 +16,7 @@ async function play(lines: readonly string[]): Promise<void> {
   await using run = await Run.create(0, (options) =>
     options.includes(choices[0] ?? '') ? options.indexOf(choices.shift() ?? '') : 0,
   );
+  run.machine.spawnsCommands = false;
   for (const line of lines) {
     const [label, name = '', ...given] = line.split(/[:,] /);
     const setup = SETUPS.find((it) => it.label === label) ?? expect.unreachable(`unknown setup in "${line}"`);

@@ -16,6 +16,7 @@ function open(kind: DataKind, archived: ArchivedMachine): Promise<void> {
   if (!kind.usesTls) setClock(archived.recordedAtMs);
   return onMachine(CHECKOUT, async (machine) => {
     machine.servesInProcess = true;
+    machine.launchesInProcess = true;
     await kind.check(machine, await unpack(archived, machine.folder), false);
   });
 }

@@ -119,6 +119,7 @@ export function playScenario(
   recorded: readonly Recording[] = [],
 ): Promise<(Result & Finished)[]> {
   return onMachine(build, async (machine) => {
+    machine.launchesInProcess = true;
     machine.values['UNREACHABLE'] = `localhost:${await freePort()}`;
     Object.assign(machine.env, { TZ: 'UTC', LC_ALL: 'C.UTF-8', FORCE_COLOR: undefined, COLUMNS: undefined });
     const recorder = new Recorder(machine, format, recorded);

@@ -56,7 +56,7 @@ test(
     expect(nodes.map(({ id }) => id)).toEqual([2181, 0, 1, 1001]);
 
     await run(`kafka-topics.sh ${bootstrap} --create --topic orders --replication-factor 3`);
-    const describe = async () => (await run(`kafka-topics.sh ${bootstrap} --describe --topic orders`)).stdout;
+    const describe = async () => (await run(`kafka-topics ${bootstrap} --describe --topic orders`)).stdout;
     const untilInSync = () =>
       until(
         'all replicas are in sync',

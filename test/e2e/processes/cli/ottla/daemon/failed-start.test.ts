@@ -1,9 +1,10 @@
 /** Goal: a start with security options that fails leaves the broker as it was, neither locked nor open. */
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
 import { User } from './harness.ts';
 
-const user = new User();
+const user = new User(builtOttla);
 
 /** Options with which a start fails before the broker serves clients, and after that. */
 async function failures(): Promise<Record<'early' | 'late', string>> {

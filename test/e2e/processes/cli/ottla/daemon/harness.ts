@@ -28,8 +28,11 @@ const inProcess = ottlaWith({ calledAs: 'ottla', columns: 100 });
 export class User {
   folder = '';
   env: NodeJS.ProcessEnv = {};
+  readonly #ottla: typeof ottla;
 
-  constructor() {
+  /** @param runCommand runs the commands of `spawn` and `detach`; by default each is a process */
+  constructor(runCommand = ottla) {
+    this.#ottla = runCommand;
     beforeEach(() => {
       const folder = createTempDir();
       this.folder = folder;
@@ -62,7 +65,7 @@ export class User {
   }
 
   spawn(words: readonly string[], input = '', tool = 'ottla'): Promise<ProcessResult> {
-    return ottla(tool, words, { env: this.env, cwd: this.folder, input });
+    return this.#ottla(tool, words, { env: this.env, cwd: this.folder, input });
   }
 
   /** Starts a broker in the background, and returns its ready line. */

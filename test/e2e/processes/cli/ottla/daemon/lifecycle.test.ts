@@ -2,13 +2,14 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
 import { ottla } from '../../../../../support/ottla.ts';
 import { freePort, serve } from '../../../../../support/processes.ts';
 import { answerPrompts } from '../../../../../support/prompts.ts';
 import { InteractiveIo } from '../../../../../support/tool-io.ts';
 import { User } from './harness.ts';
 
-const user = new User();
+const user = new User(builtOttla);
 beforeEach(() => {
   user.env = { ...user.env, XDG_CONFIG_HOME: user.path('config'), APPDATA: user.path('config') };
 });

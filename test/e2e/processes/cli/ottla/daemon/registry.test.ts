@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runtimeDirectories } from '../../../../../../src/common/base/system/files/runtime-directory.ts';
 import { userTemporaryDirectory } from '../../../../../../src/common/base/system/files/user-directories.ts';
+import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
 import { repository } from '../../../../../support/processes.ts';
 import { IS_WINDOWS, tempDirEnv } from '../../../../../support/system.ts';
 import { User } from './harness.ts';
 
-const user = new User();
+const user = new User(builtOttla);
 
 const states = async (): Promise<string[]> => (await user.rows()).map(({ name, state }) => `${name} ${state}`);
 const topics = async (): Promise<string> => (await user.run('topics', '--list')).stdout;

@@ -3,11 +3,12 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { CAN_PAUSE } from '../../../../../../src/common/base/system/processes/signals.ts';
 import { isPortFree } from '../../../../../../src/local/cluster/spec/ports.ts';
+import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
 import { freePort } from '../../../../../support/processes.ts';
 import { until } from '../../../../../support/wait.ts';
 import { User } from './harness.ts';
 
-const user = new User();
+const user = new User(builtOttla);
 
 async function succeed(line: string): Promise<{ stdout: string; stderr: string }> {
   const result = await user.spawn(line.split(' '));
