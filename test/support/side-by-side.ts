@@ -2,6 +2,7 @@
 
 import { expect } from 'vitest';
 import { apis } from '../../src/common/protocol/messages/all.ts';
+import type { KafkaRecording } from './kafka-recording.ts';
 import { connectTo } from './raw-client.ts';
 import { until } from './wait.ts';
 
@@ -11,7 +12,17 @@ export type RawRequest = readonly [apiKey: number, version: number, body: Body];
 /** The addresses of an ottla broker (`ours`) and an Apache Kafka broker (`theirs`) with the same configs. */
 export interface BrokerPair {
   readonly ours: string;
+  /** Empty while `recording` stands in for the broker. */
   readonly theirs: string;
+  readonly recording?: KafkaRecording;
+}
+
+export function runningBrokersOf({ ours, theirs }: BrokerPair): string[] {
+  return theirs === '' ? [ours] : [ours, theirs];
+}
+
+export function askKafka<T>({ theirs, recording }: BrokerPair, ask: (bootstrap: string) => Promise<T>): Promise<T> {
+  return recording === undefined ? ask(theirs) : recording(() => ask(theirs));
 }
 
 /** Fields that differ between any two clusters. */
@@ -72,7 +83,7 @@ export type ResponseRecorder = <T>(label: string, response: T) => T;
 
 /** Runs a script against each broker, and expects it to record the same responses. */
 export async function expectSameRecording(
-  { ours, theirs }: BrokerPair,
+  pair: BrokerPair,
   script: (bootstrap: string, record: ResponseRecorder) => Promise<void>,
   ignoredFields: readonly string[] = [],
 ): Promise<void> {
@@ -84,7 +95,7 @@ export async function expectSameRecording(
     });
     return recording;
   };
-  const [ourRecording, theirRecording] = await Promise.all([recordingOf(ours), recordingOf(theirs)]);
+  const [ourRecording, theirRecording] = await Promise.all([recordingOf(pair.ours), askKafka(pair, recordingOf)]);
   for (const [i, { label, response }] of theirRecording.entries())
     expect.soft(ourRecording[i]?.response, label).toEqual(response);
   expect(ourRecording.length).toBe(theirRecording.length);

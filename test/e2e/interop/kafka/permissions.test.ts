@@ -8,6 +8,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { KafkaNode } from '../../../support/kafka-node.ts';
+import { IS_KAFKA_LIVE, kafkaRecording } from '../../../support/kafka-recording.ts';
 import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir } from '../../../support/processes.ts';
 import { scriptOf } from './permissions/api-case.ts';
 import { CLUSTER_CASES, TOKEN_CASES } from './permissions/cluster-cases.ts';
@@ -21,20 +22,22 @@ import { TOPIC_CASES } from './permissions/topic-cases.ts';
 const CASES = [...TOPIC_CASES, ...GROUP_CASES, ...TRANSACTION_CASES, ...TOKEN_CASES, ...CLUSTER_CASES];
 const NAMED_CASES = CASES.map((apiCase) => [apiOf(apiCase.apiKey).request.name, apiCase] as const);
 
-describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka 4.4', () => {
+describe.skipIf(IS_KAFKA_LIVE && isMissing(apacheKafka))('permissions equal those of Apache Kafka 4.4', () => {
   let ottla: Broker | undefined;
   let kafka: KafkaNode | undefined;
   let firstState: unknown;
-  const sides = { ours: new Side(0), theirs: new Side(0) };
+  const recording = kafkaRecording(new URL('permissions/kafka.json.br', import.meta.url));
+  const sides = { ours: new Side(0), theirs: new Side(0), recording };
   const directory = createTempDir();
 
   beforeAll(async () => {
     const [ourPort, theirPort] = [await freePort(), await freePort()];
     ottla = await startBroker({ likeKafka: true, clusterId: CLUSTER_ID, config: propertiesOf(ourPort) });
     const properties = propertiesOf(theirPort);
-    kafka = await KafkaNode.start({ directory, clusterId: CLUSTER_ID, properties, format: ['--standalone'] });
+    if (IS_KAFKA_LIVE)
+      kafka = await KafkaNode.start({ directory, clusterId: CLUSTER_ID, properties, format: ['--standalone'] });
     Object.assign(sides, { ours: new Side(ourPort), theirs: new Side(theirPort) });
-    await Promise.all([createWorld(sides.ours), createWorld(sides.theirs)]);
+    await Promise.all([createWorld(sides.ours), IS_KAFKA_LIVE && createWorld(sides.theirs)]);
     firstState = await stateOf(sides.ours);
   }, 400_000);
 
@@ -54,7 +57,7 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
   test('every API that a listener advertises has a case', async () => {
     for (const listener of LISTENER_TYPES) {
       const versions = await sides.ours.versions(listener);
-      expect(versions).toEqual(await sides.theirs.versions(listener));
+      expect(versions).toEqual(new Map(await recording(async () => [...(await sides.theirs.versions(listener))])));
       expect([...versions.keys()].filter((key) => !CASES.some(({ apiKey }) => apiKey === key))).toEqual([]);
     }
   });

@@ -1,12 +1,13 @@
 /**
  * Goal: a client cannot tell ottla from Apache Kafka 4.4. Both get the same valid and invalid requests over the raw
- * protocol, and the decoded responses are compared field by field. The requests are in the folder `answers`.
+ * protocol, and the decoded responses are compared field by field. The requests are in the directory `responses`.
  * OTTLA_KAFKA=HOST:PORT uses a running Apache Kafka that has the configs of this file.
  */
 
 import { afterAll, beforeAll, describe } from 'vitest';
 import { IN_MEMORY_DESCRIPTION_PLUGIN } from '../../../../src/common/configs/group-configs.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
+import { IS_KAFKA_LIVE, kafkaRecording } from '../../../support/kafka-recording.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -38,16 +39,17 @@ const CONFIG = {
   'share.coordinator.state.topic.num.partitions': 3,
 };
 
-describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4.4', () => {
+describe.skipIf(IS_KAFKA_LIVE && isMissing(apacheKafka))('responses equal those of Apache Kafka 4.4', () => {
   let ours: Broker;
   let kafka: BackgroundProcess | undefined;
-  const pair = { ours: '', theirs: process.env['OTTLA_KAFKA'] ?? '' };
+  const recording = kafkaRecording(new URL('responses/kafka.json.br', import.meta.url));
+  const pair = { ours: '', theirs: process.env['OTTLA_KAFKA'] ?? '', recording };
   const folder = createTempDir();
 
   beforeAll(async () => {
     ours = await startBroker({ likeKafka: true, config: CONFIG });
     pair.ours = ours.bootstrapServers;
-    if (pair.theirs !== '') return;
+    if (!IS_KAFKA_LIVE || pair.theirs !== '') return;
     const port = await freePort();
     pair.theirs = `localhost:${port}`;
     const properties = Object.entries(CONFIG).map(([name, value]) => `${name}=${value}`);

@@ -21,6 +21,7 @@ import {
 } from '../../../../../src/common/protocol/messages/36-sasl-authenticate.ts';
 import { apis } from '../../../../../src/common/protocol/messages/all.ts';
 import type { Fields } from '../../../../../src/common/protocol/schema.ts';
+import type { KafkaRecording } from '../../../../support/kafka-recording.ts';
 import { connectTo, type KafkaConnection } from '../../../../support/raw-client.ts';
 import type { Body, RawRequest } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
@@ -266,6 +267,7 @@ export interface Leeway {
 export interface Sides {
   readonly ours: Side;
   readonly theirs: Side;
+  readonly recording: KafkaRecording;
 }
 
 /** Notes a response for the comparison, and returns it. */
@@ -282,8 +284,8 @@ async function notesOf(side: Side, script: Script): Promise<[what: string, respo
 }
 
 /** Runs a script against both nodes, and expects that it notes the same responses. */
-export async function expectSame({ ours, theirs }: Sides, script: Script): Promise<void> {
-  const [ourNotes, theirNotes] = await Promise.all([notesOf(ours, script), notesOf(theirs, script)]);
+export async function expectSame({ ours, theirs, recording }: Sides, script: Script): Promise<void> {
+  const [ourNotes, theirNotes] = await Promise.all([notesOf(ours, script), recording(() => notesOf(theirs, script))]);
   expect(theirNotes.length).toBeGreaterThan(0);
   for (const [i, [what, response]] of theirNotes.entries()) expect.soft(ourNotes[i]?.[1], what).toEqual(response);
   expect(ourNotes.length).toBe(theirNotes.length);

@@ -1,6 +1,6 @@
 /** Requests about configs, loggers, quotas, data folders and the metrics of clients, and the list of APIs itself. */
 
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { ZERO_UUID } from '../../../../../src/common/base/uuid.ts';
 import { BROKER_TABLE } from '../../../../../src/common/configs/config-tables.ts';
@@ -20,6 +20,7 @@ import { batchOf } from '../../../../support/batches.ts';
 import { freePort } from '../../../../support/processes.ts';
 import { connectTo } from '../../../../support/raw-client.ts';
 import {
+  askKafka,
   type Body,
   type BrokerPair,
   expectSameRecording,
@@ -29,8 +30,9 @@ import {
   sendUntilSuccess,
 } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
+import { RUN as RUN_ID } from './names.ts';
 
-const RUN = `admin-${randomBytes(4).toString('hex')}`;
+const RUN = `admin-${RUN_ID}`;
 const [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP] = [2, 4, 8, 16, 32];
 const [SET, DELETE, APPEND] = [0, 1, 2];
 
@@ -56,20 +58,20 @@ async function createTopic(bootstrap: string, name: string, configs: Body[] = []
 }
 
 /** Runs a comparison on controller listeners. That of Apache Kafka has the port after the broker's. */
-async function onControllers({ theirs }: BrokerPair, compare: (pair: BrokerPair) => Promise<void>): Promise<void> {
+async function onControllers(pair: BrokerPair, compare: (pair: BrokerPair) => Promise<void>): Promise<void> {
   const ours = `localhost:${await freePort()}`;
   const broker = await startBroker({
     likeKafka: true,
     config: { listeners: `PLAINTEXT://localhost:0,CONTROLLER://${ours}`, 'controller.listener.names': 'CONTROLLER' },
   });
   try {
-    await compare({ ours, theirs: theirs.replace(/\d+$/, (port) => String(Number(port) + 1)) });
+    await compare({ ...pair, ours, theirs: pair.theirs.replace(/\d+$/, (port) => String(Number(port) + 1)) });
   } finally {
     await broker.close();
   }
 }
 
-async function compareApiVersions({ ours, theirs }: BrokerPair): Promise<void> {
+async function compareApiVersions(pair: BrokerPair): Promise<void> {
   for (const version of [0, 3, 5]) {
     const ask = async (bootstrap: string) => {
       const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
@@ -77,7 +79,7 @@ async function compareApiVersions({ ours, theirs }: BrokerPair): Promise<void> {
       response.finalizedFeatures.sort((a, b) => a.name.localeCompare(b.name));
       return { ...response, finalizedFeaturesEpoch: 0 };
     };
-    expect(await ask(ours)).toEqual(await ask(theirs));
+    expect(await ask(pair.ours)).toEqual(await askKafka(pair, ask));
   }
 }
 
@@ -219,7 +221,10 @@ function compareTelemetry(pair: BrokerPair): Promise<void> {
     [{ metrics: Buffer.alloc(1_048_577) }],
     [{ clientInstanceId: ZERO_UUID }],
   ];
-  const clients = pushes.map((changes) => ({ changes, clientInstanceId: randomBytes(16).toString('base64url') }));
+  const clients = pushes.map((changes, i) => ({
+    changes,
+    clientInstanceId: createHash('md5').update(`${RUN} ${i}`).digest('base64url'),
+  }));
   const subscription = (configOperation: number): RawRequest => {
     const values = { metrics: 'org.apache.kafka.producer., b, a', 'interval.ms': '200000', match: 'client_id=r.w' };
     const configs = Object.entries(values).map(([name, value]) => ({ name, value, configOperation }));

@@ -10,14 +10,13 @@ import {
   expectSameRecording,
   expectSameResponses,
   type RawRequest,
+  runningBrokersOf,
   sendRawRequest,
   sendUntilSuccess,
   untilTopicsKnown,
 } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
-
-/** Names are unique, because the Apache Kafka of OTTLA_KAFKA may have seen an earlier run. */
-const RUN = Date.now();
+import { RUN } from './names.ts';
 
 const FIRST_REQUESTS: readonly RawRequest[] = [
   [22, 4, { transactionalId: null, transactionTimeoutMs: 1000 }],
@@ -29,7 +28,7 @@ const FIRST_REQUESTS: readonly RawRequest[] = [
 export function firstAnswers(pair: BrokerPair): void {
   test('the first producer id and the first coordinator of each kind', async () => {
     await expectSameResponses(pair, FIRST_REQUESTS);
-    for (const bootstrap of [pair.ours, pair.theirs]) {
+    for (const bootstrap of runningBrokersOf(pair)) {
       for (const request of FIRST_REQUESTS) await sendUntilSuccess(bootstrap, request);
     }
   });
@@ -56,7 +55,7 @@ export function leniencyAnswers(pair: BrokerPair): void {
   );
 
   test("kafkajs's subscribe to a new topic throws", async () => {
-    for (const bootstrap of [pair.ours, pair.theirs]) {
+    for (const bootstrap of runningBrokersOf(pair)) {
       const consumer = createKafka(bootstrap).consumer({ groupId: 'early', ...DEFAULT_FETCH_WAIT });
       await consumer.connect();
       const subscribed = consumer.subscribe({ topic: `early-${RUN}` }).finally(() => consumer.disconnect());

@@ -13,8 +13,8 @@ import {
   sendUntilSuccess,
 } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
+import { RUN } from './names.ts';
 
-const RUN = Date.now();
 /** With an old timestamp, the batch after it would start a new segment. */
 const BATCH = batchOf(['x'.repeat(30)], {}, RUN);
 const SIZE = BATCH.length;

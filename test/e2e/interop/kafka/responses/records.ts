@@ -8,6 +8,7 @@ import {
   type BrokerPair,
   expectSameResponses,
   type RawRequest,
+  runningBrokersOf,
   sendUntilSuccess,
 } from '../../../../support/side-by-side.ts';
 
@@ -192,7 +193,7 @@ export function recordAnswers(pair: BrokerPair): void {
       { name: 'dc', numPartitions: 1, replicationFactor: 1, configs: [{ name: 'cleanup.policy', value: 'compact' }] },
     ];
     const create: RawRequest = [19, 7, { topics, timeoutMs: 60_000 }];
-    for (const bootstrap of [pair.ours, pair.theirs]) {
+    for (const bootstrap of runningBrokersOf(pair)) {
       await sendUntilSuccess(bootstrap, create);
       // Kafka answers CreateTopics before its broker leads the partitions.
       await sendUntilSuccess(bootstrap, fetch({ topic: 'd1', partition: { partition: 1 } }));

@@ -17,6 +17,7 @@ import {
   sendUntilSuccess,
 } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
+import { nameOfTest } from './names.ts';
 
 const { gap, accept, release, reject, renew } = AcknowledgeType;
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
@@ -232,7 +233,7 @@ const deadLetters =
 
 export function shareDeliveryAnswers(pair: BrokerPair): void {
   const compare = (script: Script): Promise<void> => {
-    const name = `queue-${Date.now()}`;
+    const name = nameOfTest('queue');
     return expectSameRecording(pair, (bootstrap, note) => {
       const queue = new ShareQueue(bootstrap, name);
       return script(queue, note).finally(() => queue.close());

@@ -1,6 +1,5 @@
 /** Requests to the coordinators of share groups and of share state. */
 
-import { randomUUID } from 'node:crypto';
 import { test } from 'vitest';
 import {
   createTopicsRequest,
@@ -16,6 +15,7 @@ import {
   sendUntilSuccess,
 } from '../../../../support/side-by-side.ts';
 import { until } from '../../../../support/wait.ts';
+import { nameOfTest } from './names.ts';
 
 interface Scene {
   /** The name of the group, and of a topic with two partitions. */
@@ -31,7 +31,7 @@ const OTHER_TOPIC_ID = `${'x'.repeat(21)}A`;
 const GROUP_RESOURCE = 32;
 
 function compare(pair: BrokerPair, script: (scene: Scene) => Promise<void>, hidden: string[] = []): Promise<void> {
-  const name = `share-${randomUUID()}`;
+  const name = nameOfTest('share');
   return expectSameRecording(
     pair,
     async (bootstrap, note) => {

@@ -13,6 +13,7 @@ import {
   expectSameResponses,
   type RawRequest,
   type ResponseRecorder,
+  runningBrokersOf,
   sendRawRequest,
   sendUntilSuccess,
   untilTopicsKnown,
@@ -27,9 +28,9 @@ import {
   wordCount,
 } from '../../../../support/streams.ts';
 import { until } from '../../../../support/wait.ts';
+import { RUN as RUN_ID } from './names.ts';
 
-/** Names are unique, because the Apache Kafka of OTTLA_KAFKA may have seen an earlier run. */
-const RUN = `streams${Date.now()}`;
+const RUN = `streams${RUN_ID}`;
 const [TWO, FOUR, LOG] = [`${RUN}-two`, `${RUN}-four`, `${RUN}-log`];
 const STATEFUL = topologyOf(
   { sourceTopics: [TWO] },
@@ -354,7 +355,7 @@ export function streamsAnswers(pair: BrokerPair): void {
       numPartitions: name === TWO ? 2 : 4,
       replicationFactor: 1,
     }));
-    for (const bootstrap of [pair.ours, pair.theirs]) {
+    for (const bootstrap of runningBrokersOf(pair)) {
       await sendRawRequest(bootstrap, [19, 7, { topics, timeoutMs: 30_000 }]);
       await sendUntilSuccess(bootstrap, [10, 3, { key: RUN }]);
       await sendUntilSuccess(bootstrap, [15, 5, { groups: ['0', '1', '2'] }]);

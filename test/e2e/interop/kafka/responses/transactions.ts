@@ -1,6 +1,5 @@
 /** The requests of transactions: each of them in each state, from the right producer and from wrong ones. */
 
-import { randomUUID } from 'node:crypto';
 import { test } from 'vitest';
 import type { MetadataResponse } from '../../../../../src/common/protocol/messages/03-metadata.ts';
 import type { JoinGroupResponse } from '../../../../../src/common/protocol/messages/11-join-group.ts';
@@ -13,6 +12,7 @@ import {
   type ResponseRecorder,
   sendRawRequest,
 } from '../../../../support/side-by-side.ts';
+import { nameOfTest } from './names.ts';
 
 /** A script has a producer, and a topic and a group with the name of its transactional id. */
 type Script = (producer: RawProducer, name: string, note: ResponseRecorder) => Promise<void>;
@@ -233,7 +233,7 @@ export function transactionAnswers(pair: BrokerPair): void {
     ['for markers', markers],
     ['for lists', lists],
   ])('%s', (_what, script) => {
-    const name = `txn-${randomUUID()}`;
+    const name = nameOfTest('txn');
     const run = async (bootstrap: string, note: ResponseRecorder): Promise<void> => {
       await createTopicAndGroup(bootstrap, name);
       await script(await RawProducer.start(bootstrap, name), name, note);
