@@ -1,5 +1,5 @@
 import { ottla } from './built-ottla.ts';
-import { createTempDir, removeTempDir } from './processes.ts';
+import { createTempDir, freePort, removeTempDir } from './processes.ts';
 
 /** The output of `ottla cluster start --output json`. */
 export interface StartedCluster {
@@ -40,7 +40,7 @@ export class TestCluster {
 
   static async start(args: readonly string[] = []): Promise<TestCluster> {
     const directory = createTempDir();
-    const port = args.includes('--port') ? [] : ['--port', '0'];
+    const port = args.includes('--port') ? [] : ['--port', `${await freePort()}`];
     const all = ['cluster', 'start', '--detach', '--output', 'json', '--data-dir', directory, ...port, ...args];
     const { stdout, stderr, code } = await ottla('ottla', all, { timeoutMs: 90_000 });
     if (code !== 0) throw new Error(`ottla cluster start ended with ${code}: ${stderr}`);

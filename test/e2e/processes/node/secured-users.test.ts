@@ -8,7 +8,14 @@ import { produceRequest, produceResponse } from '../../../../src/common/protocol
 import { batchOf } from '../../../support/batches.ts';
 import { ottla } from '../../../support/built-ottla.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
-import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../../support/processes.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  removeTempDir,
+  repository,
+  serve,
+} from '../../../support/processes.ts';
 import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../../support/sasl-clients.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -74,7 +81,9 @@ test('a cluster keeps a changed password until --user is given again', { timeout
     return stderr;
   };
   try {
-    expect(await cluster('start', '--detach', '--brokers', '2', '--port', '0', ...USERS)).not.toContain('another pass');
+    expect(
+      await cluster('start', '--detach', '--brokers', '2', '--port', `${await freePort()}`, ...USERS),
+    ).not.toContain('another pass');
     if (process.platform !== 'win32') expect(isPrivate(folder)).toBe(true);
     await changePassword();
     await cluster('stop');

@@ -10,6 +10,7 @@ import { ottla } from '../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
+  freePort,
   HAS_PTY,
   removeTempDir,
   repository,
@@ -158,7 +159,18 @@ test('a cluster keeps its protection for all commands, until start changes it', 
   const start = async (...args: string[]) =>
     clientOfFolder(JSON.parse(await cluster('start', '--detach', '--output', 'json', ...args)).bootstrapServers);
   try {
-    await start('--brokers', '1', '--port', '0', '--user', 'alice:hunter2', '--user', 'bob:b', '--tls', '--acls');
+    await start(
+      '--brokers',
+      '1',
+      '--port',
+      `${await freePort()}`,
+      '--user',
+      'alice:hunter2',
+      '--user',
+      'bob:b',
+      '--tls',
+      '--acls',
+    );
     await cluster('add-broker', '--port', '0');
     expect(JSON.parse(await cluster('status', '--output', 'json'))).toMatchObject({ problem: null, unaware: [] });
     await cluster('remove-broker', '2');

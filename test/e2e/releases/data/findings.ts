@@ -43,7 +43,7 @@ export const FINDING_KINDS = [
       const cluster = join(machine.cwd, 'cluster');
       machine.write('seed.json', JSON.stringify({ topics: [{ name: 'orders', records: ['kept'] }] }));
       const { bootstrapServers } = await machine.json<{ bootstrapServers: string }>(
-        'ottla cluster start --brokers 2 --port 0 --like-kafka --seed seed.json --data-dir cluster --detach --output json',
+        `ottla cluster start --brokers 2 --port ${await freePort()} --like-kafka --seed seed.json --data-dir cluster --detach --output json`,
       );
       await control(machine, 'stop');
       removeTempDir(join(cluster, 'node-1/data/orders-0'));

@@ -1,13 +1,20 @@
 /** Goal: after routine operations on a healthy cluster the doctor prints one line, and a dead node is one finding. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '../../../../../src/index.ts';
 import { createKafka, OVER_IPV4 } from '../../../../support/kafkajs.ts';
 import { ottla } from '../../../../support/ottla.ts';
+import { freePort } from '../../../../support/processes.ts';
 import { until } from '../../../../support/wait.ts';
 
 test('console consumers, a pause, a failover and a restart', { timeout: 240_000 }, async () => {
   const topics = [{ name: 'orders', partitions: 3, records: ['a', 'b', 'c'] }];
-  const cluster = await startCluster({ brokers: 3, topics, config: { 'offsets.topic.num.partitions': 1 } });
+  const cluster = await startCluster({
+    port: await freePort(),
+    brokers: 3,
+    topics,
+    config: { 'offsets.topic.num.partitions': 1 },
+  });
   const { bootstrapServers } = cluster;
   const kafka = createKafka(bootstrapServers, { ...OVER_IPV4 });
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, heartbeatInterval: 100 });

@@ -103,7 +103,7 @@ test('all clusters of a user are listed, and a port conflict names the cluster t
 });
 
 test('the error for a node that ends quotes the decisive log line, not older ones', async () => {
-  await start('--brokers', '1', '--port', '0');
+  await start('--brokers', '1', '--port', `${await freePort()}`);
   await verb('stop');
   const path = join(folder, 'node-1', 'node.log');
   expect(readFileSync(path, 'utf8')).toMatch(/^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\] ---- node 1 starts ----\n/);
@@ -115,7 +115,7 @@ test('the error for a node that ends quotes the decisive log line, not older one
 });
 
 test('a network cut ends with stop, and when all nodes are dead', async () => {
-  await start('--brokers', '2', '--controllers', '1', '--port', '0');
+  await start('--brokers', '2', '--controllers', '1', '--port', `${await freePort()}`);
   await verb('partition', '1,2', '/', '3');
   expect((await verb('stop')).code).toBe(0);
   await start();
@@ -125,7 +125,7 @@ test('a network cut ends with stop, and when all nodes are dead', async () => {
 });
 
 test('start does not wait for nodes that are cut off or paused, and says how to bring them back', async () => {
-  await start('--brokers', '3', '--port', '0');
+  await start('--brokers', '3', '--port', `${await freePort()}`);
   await verb('partition', '1', '/', '2,3');
   await verb('kill', '1');
   const cut = await verb('start', '--detach');
@@ -149,14 +149,14 @@ test('start does not wait for nodes that are cut off or paused, and says how to 
 });
 
 test('purge without a terminal needs --yes', async () => {
-  await start('--brokers', '1', '--port', '0');
+  await start('--brokers', '1', '--port', `${await freePort()}`);
   const { code, stderr } = await verb('purge');
   expect([code, stderr]).toEqual([1, expect.stringContaining('--yes')]);
   expect(await states()).toEqual(['running']);
 });
 
 test.skipIf(!isInstalled('script'))('Ctrl-C at the question of purge removes nothing', async () => {
-  await start('--brokers', '1', '--port', '0');
+  await start('--brokers', '1', '--port', `${await freePort()}`);
   const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'purge', '--data-dir', folder];
   const terminal = new BackgroundProcess('script', ['-qfec', line.join(' '), '/dev/null'], { env: { TERM: 'xterm' } });
   await terminal.untilPrinted(/\(y\/N\)/);
@@ -183,7 +183,7 @@ test.skipIf(!isInstalled('script'))('kill asks for its node on a terminal, and n
 });
 
 test('ports and properties can be changed while the cluster is stopped, and the changes are printed', async () => {
-  await start('--brokers', '3', '--port', '0', '--override', 'num.partitions=3');
+  await start('--brokers', '3', '--port', `${await freePort()}`, '--override', 'num.partitions=3');
   const port = await freePort();
   const change = ['--detach', '--port', String(port), '--override', 'num.partitions=6'];
   const refused = await verb('start', ...change);
@@ -206,7 +206,7 @@ test('ports and properties can be changed while the cluster is stopped, and the 
 });
 
 test('the page can be turned off for a whole cluster, until it is turned on again', async () => {
-  const started = await start('--brokers', '1', '--port', '0', '--no-page');
+  const started = await start('--brokers', '1', '--port', `${await freePort()}`, '--no-page');
   const page = `http://${started.bootstrapServers}/`;
   await expect(fetch(page)).rejects.toThrow();
   const restart = async (...args: string[]) => {
@@ -224,7 +224,7 @@ test('the page can be turned off for a whole cluster, until it is turned on agai
 });
 
 test('a copy of a running cluster’s folder is a separate, stopped cluster; a moved folder still finds its nodes', async () => {
-  await start('--brokers', '1', '--port', '0');
+  await start('--brokers', '1', '--port', `${await freePort()}`);
   const { pid } = JSON.parse(readFileSync(join(folder, 'node-1', 'process.json'), 'utf8')) as { pid: number };
   const copy = join(parent, 'copy');
   cpSync(folder, copy, { recursive: true });
@@ -264,7 +264,7 @@ test('the records of a removed broker move to the other brokers', async () => {
 });
 
 test('status --watch shows at once that a node was killed, before the cluster has fenced it', async () => {
-  await start('--brokers', '2', '--controllers', '1', '--port', '0');
+  await start('--brokers', '2', '--controllers', '1', '--port', `${await freePort()}`);
   const watch = ['cluster', 'status', '--watch', '--output', 'json', '--data-dir', folder];
   const watcher = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), ...watch]);
   await watcher.untilPrinted(/"state":"running"/);

@@ -22,7 +22,12 @@ async function rebalanceDelayOf(bootstrap: string): Promise<string | undefined> 
 
 test('every broker of startCluster answers like Kafka, and the first records are written', async () => {
   const topics = [{ name: 'seeded', records: [{ value: 'a' }] }];
-  await using cluster = await startCluster({ likeKafka: true, topics, config: { 'replica.fetch.max.bytes': 135 } });
+  await using cluster = await startCluster({
+    port: await freePort(),
+    likeKafka: true,
+    topics,
+    config: { 'replica.fetch.max.bytes': 135 },
+  });
   for (const { id, host, port } of cluster.nodes) {
     const response = (await sendRawRequest(`${host}:${port}`, [
       3,

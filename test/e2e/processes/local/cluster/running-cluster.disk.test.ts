@@ -9,7 +9,7 @@ import { describeTopics } from '../../../../../src/client/admin/topics/describe-
 import { KafkaClient } from '../../../../../src/client/index.ts';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../../../../src/index.ts';
-import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { untilMetadataPropagated } from '../../../../support/settled.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { LONG_TIMEOUT, until } from '../../../../support/wait.ts';
@@ -35,6 +35,7 @@ describe('a cluster of two brokers and a controller', () => {
   let cluster: RunningCluster;
   beforeAll(async () => {
     cluster = await startCluster({
+      port: await freePort(),
       brokers: 2,
       controllers: 1,
       topics: [
@@ -122,7 +123,7 @@ describe('a cluster of two brokers and a controller', () => {
 
 test('a cluster with its own folder is found there again, and another number of brokers is refused', async () => {
   const folder = createTempDir();
-  const first = await startCluster({ brokers: 1, dataDir: folder, topics: ['kept'] });
+  const first = await startCluster({ port: await freePort(), brokers: 1, dataDir: folder, topics: ['kept'] });
   await first.close();
   await expect(startCluster({ brokers: 2, dataDir: folder })).rejects.toThrow('has brokers 1, asked for 2');
   const second = await startCluster({ brokers: 1, dataDir: folder, topics: ['kept'] });
@@ -149,7 +150,13 @@ test('a second start in the same folder is refused, and the first cluster keeps 
 test('a record that is written while a dead follower is still in sync is stored once', async () => {
   // The write waits for the follower, and so outlasts a request's time limit.
   const config = { 'broker.session.timeout.ms': 4000 };
-  await using cluster = await startCluster({ brokers: 3, controllers: 1, config, topics: ['orders'] });
+  await using cluster = await startCluster({
+    port: await freePort(),
+    brokers: 3,
+    controllers: 1,
+    config,
+    topics: ['orders'],
+  });
   const { leader, isr = [] } = await partitionOf(cluster, 'orders');
   await cluster.kill(isr.find((id) => id !== leader) ?? 0);
   await cluster.produce('orders', ['once']);
@@ -191,7 +198,7 @@ test('when a test process is killed, its nodes end too', async () => {
   writeFileSync(
     script,
     `import { startCluster } from ${JSON.stringify(pathToFileURL(library))};
-     const cluster = await startCluster({ brokers: 1, dataDir: ${JSON.stringify(dataDir)} });
+     const cluster = await startCluster({ port: await freePort(), brokers: 1, dataDir: ${JSON.stringify(dataDir)} });
      process.stdout.write(String(cluster.nodes[0].pid));
      setInterval(() => {}, 1000);`,
   );

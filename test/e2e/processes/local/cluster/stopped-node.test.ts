@@ -12,7 +12,14 @@ import { nodeOnPort } from '../../../../../src/instances/running-nodes.ts';
 import { ottla as spawnOttla } from '../../../../support/built-ottla.ts';
 import type { StartedCluster } from '../../../../support/clusters.ts';
 import { ottla } from '../../../../support/ottla.ts';
-import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../../../support/processes.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  removeTempDir,
+  repository,
+  serve,
+} from '../../../../support/processes.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
 import { TestIo } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
@@ -26,7 +33,7 @@ let reader: ReturnType<typeof start>;
 const cluster = (...args: string[]) => spawnOttla('ottla', ['cluster', ...args], { env, timeoutMs: 120_000 });
 
 beforeAll(async () => {
-  const { stdout } = await cluster('start', '--detach', '--port', '0', '--output', 'json');
+  const { stdout } = await cluster('start', '--detach', '--port', `${await freePort()}`, '--output', 'json');
   addresses = (JSON.parse(stdout) as StartedCluster).bootstrapServers.split(',');
   await start(`kafka-topics --create --topic lonely --replica-assignment 1 --bootstrap-server ${addresses[0]}`).ended;
   await until('node 1 leads', async () => (await askNodeOne('consume lonely --exit')).includes('0 records\n'));

@@ -5,12 +5,21 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import type { StartedCluster } from '../../../../support/clusters.ts';
-import { BackgroundProcess, createTempDir, HAS_PTY, removeTempDir, repository } from '../../../../support/processes.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  HAS_PTY,
+  removeTempDir,
+  repository,
+} from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
 let folder: string;
-beforeEach(() => {
+let firstPort: string;
+beforeEach(async () => {
+  firstPort = String(await freePort());
   folder = join(createTempDir(), 'cluster');
 });
 afterEach(async () => {
@@ -23,7 +32,7 @@ const verb = (name: string, ...args: string[]) =>
 
 /** Runs `start --detach`, which must succeed, and returns its description of the cluster. */
 async function start(...args: string[]): Promise<StartedCluster> {
-  const { stdout, stderr, code } = await verb('start', '--detach', '--port', '0', '--output', 'json', ...args);
+  const { stdout, stderr, code } = await verb('start', '--detach', '--port', firstPort, '--output', 'json', ...args);
   expect([code, stderr]).toEqual([0, '']);
   return JSON.parse(stdout) as StartedCluster;
 }
@@ -165,9 +174,9 @@ test.skipIf(IS_WINDOWS)(
 );
 
 describe('in the foreground', () => {
-  const command = [join(repository, 'bin/ottla'), 'cluster', 'start', '--port', '0', '--brokers', '1'];
+  const command = [join(repository, 'bin/ottla'), 'cluster', 'start', '--brokers', '1'];
   const launch = (...args: string[]) =>
-    new BackgroundProcess(process.execPath, [...command, ...args, '--data-dir', folder]);
+    new BackgroundProcess(process.execPath, [...command, '--port', firstPort, ...args, '--data-dir', folder]);
 
   test.skipIf(IS_WINDOWS)(
     'the last log lines of a node that ends are shown, and SIGTERM stops the other nodes',

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
-import { BackgroundProcess, createTempDir, removeTempDir } from '../../../../support/processes.ts';
+import { BackgroundProcess, createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
@@ -57,7 +57,9 @@ describe.skipIf(IS_WINDOWS).each([
 
   /** Starts the node, and makes its notes look like those of releases before 0.3.0 on macOS and Windows. */
   async function startWithOldNotes(): Promise<{ pid: number; noteFile: string }> {
-    expect(await cluster('start', '--detach', '--brokers', '1', '--port', '0')).toMatchObject({ code: 0 });
+    expect(await cluster('start', '--detach', '--brokers', '1', '--port', `${await freePort()}`)).toMatchObject({
+      code: 0,
+    });
     const pid = Number(readJson(processFile)['pid']);
     const noteFile = await until('the node has written its note', () => {
       const notes = readdirSync(temporary).find((entry) => entry.startsWith('ottla-running-')) ?? '';

@@ -2,11 +2,13 @@
  * Goal: when controllers die, the page and `ottla doctor` say so, and claim nothing that they do not know.
  * `rejected-changes.test.ts` checks how long a person waits for a refusal.
  */
+
 import { afterEach, expect, test } from 'vitest';
 import { command as tool } from '../../../../../src/cli/ottla/doctor/command.ts';
 import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
 import type { ClusterOverview, Diagnosis } from '../../../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../../../services/web-ui/event-reader.ts';
+import { freePort } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
 
@@ -35,7 +37,7 @@ async function viewOf(address: string): Promise<ClusterOverview> {
 const rulesOf = ({ findings }: Diagnosis): string[] => findings.map(({ rule }) => rule);
 
 test('one controller dies, then the majority, then one comes back', { timeout: 180_000 }, async () => {
-  cluster = await startCluster({ brokers: 3, topics: ['orders'] });
+  cluster = await startCluster({ port: await freePort(), brokers: 3, topics: ['orders'] });
   const started = cluster;
   const { activeController: first } = await viewOf(placeOf(started, 1));
   const [second = 0, last = 0] = [1, 2, 3].filter((id) => id !== first);

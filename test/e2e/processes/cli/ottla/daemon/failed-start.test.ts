@@ -1,7 +1,9 @@
 /** Goal: a start with security options that fails leaves the broker as it was, neither locked nor open. */
+
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
+import { freePort } from '../../../../../support/processes.ts';
 import { User } from './harness.ts';
 
 const user = new User(builtOttla);
@@ -21,7 +23,14 @@ async function expectExitCode(code: number, line: string) {
 }
 
 test('a plain start works after each failed start with --user, and needs no credentials', async () => {
-  const { bootstrapServers } = await user.detach('--name', 'shop', '--port', '0', '--topic', 'orders');
+  const { bootstrapServers } = await user.detach(
+    '--name',
+    'shop',
+    '--port',
+    `${await freePort()}`,
+    '--topic',
+    'orders',
+  );
   for (const failure of Object.values(await failures())) {
     await user.run('stop', 'shop');
     await expectExitCode(1, `start shop --user alice:secret --tls --acls ${failure}`);
@@ -38,7 +47,7 @@ test('a plain start works after each failed start with --user, and needs no cred
 });
 
 test('a failed start neither changes a password nor removes the protection', async () => {
-  await user.detach('--name', 'shop', '--port', '0', '--topic', 'orders', '--user', 'alice:secret');
+  await user.detach('--name', 'shop', '--port', `${await freePort()}`, '--topic', 'orders', '--user', 'alice:secret');
   const { late } = await failures();
   for (const options of ['--user alice:other', '--user bob:other']) {
     await user.run('stop', 'shop');

@@ -32,7 +32,7 @@ async function composeFile(folder: string): Promise<string> {
 test('each kind is listed, and is stopped, read and removed by its name', async () => {
   const started = await Promise.all([
     user.spawn(['serve', '-d', '--port', '0']),
-    user.spawn(['cluster', 'start', '-d', '--brokers', '1', '--port', '0', '--data-dir', 'mine']),
+    user.spawn(['cluster', 'start', '-d', '--brokers', '1', '--port', `${await freePort()}`, '--data-dir', 'mine']),
     user.spawn(['compose', '-f', await composeFile('shop'), 'up', '-d']),
   ]);
   expect(started.map(({ code }) => code)).toEqual([0, 0, 0]);

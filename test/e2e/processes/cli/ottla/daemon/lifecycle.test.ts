@@ -58,7 +58,7 @@ test('clusters and compose projects start, restart and stop by their names', asy
   const services = `services: {kafka: {image: apache/kafka, ports: ["${await freePort()}:9092"]}}`;
   writeFileSync(user.path('shop', 'compose.yaml'), services);
   await succeeds('compose -f shop/compose.yaml up --no-start');
-  await succeeds('cluster up -n 1 -d --name lab --port 0 --override num.partitions=4');
+  await succeeds(`cluster up -n 1 -d --name lab --port ${await freePort()} --override num.partitions=4`);
   expect(await jsonOf('start shop')).toMatchObject({ kind: 'compose', nodes: [{ name: 'kafka', state: 'running' }] });
   const before = await jsonOf('status lab');
   expect(before).toMatchObject({ kind: 'cluster', dataDirs: [user.path('ottla', 'clusters', 'lab')] });
@@ -76,7 +76,7 @@ test('clusters and compose projects start, restart and stop by their names', asy
 test('a restart that would lose data or fail leaves the broker running', async () => {
   const { pid, bootstrapServers } = await user.detach('--name', 'tmp', '--ephemeral', '--port', '0', '--topic', 'kept');
   writeFileSync(user.path('server.properties'), 'num.partitions=2');
-  const shop = await user.detach('--name', 'shop', '--port', '0', '--config', 'server.properties');
+  const shop = await user.detach('--name', 'shop', '--port', `${await freePort()}`, '--config', 'server.properties');
   rmSync(user.path('server.properties'));
   expect(await run('restart tmp')).toMatchObject({ code: 1, stderr: expect.stringMatching(/deletes its data.*--yes/) });
   expect(await run('restart shop')).toMatchObject({ code: 1, stderr: expect.stringContaining('server.properties') });
@@ -88,7 +88,7 @@ test('a restart that would lose data or fail leaves the broker running', async (
 });
 
 test('on a terminal, both status commands suggest how to bring a node back', async () => {
-  await succeeds('cluster up -n 3 -d --port 0');
+  await succeeds(`cluster up -n 3 -d --port ${await freePort()}`);
   expect((await user.runAtTerminal('cluster', 'status')).stdout).not.toContain('To bring');
   await succeeds('cluster stop 2');
   for (const line of ['status', 'cluster status'])
@@ -104,7 +104,9 @@ test('a deletion beside a stopped broker names the default cluster as its target
 });
 
 test('a line without a name says which instance it means, and never deletes one beside the selected one', async () => {
-  await Promise.all(['', ' --name lab'].map((name) => succeeds(`cluster up -n 1 -d --port 0${name}`)));
+  await Promise.all(
+    ['', ' --name lab'].map(async (name) => succeeds(`cluster up -n 1 -d --port ${await freePort()}${name}`)),
+  );
   await succeeds('profile use lab');
   for (const line of ['cluster purge --yes', 'cluster down -v']) {
     const refusal = expect.stringMatching(/"lab" is selected .* --name lab/);
@@ -151,7 +153,7 @@ test.each([
 });
 
 test('the advice for going from one broker to three, and back, works when it is pasted', async () => {
-  const { bootstrapServers } = await jsonOf('start --port 0');
+  const { bootstrapServers } = await jsonOf(`start --port ${await freePort()}`);
   await succeeds('topics create orders');
   const { stderr } = await run('topics create r3 -r 3');
   expect(stderr).toMatch(/\. To run 3 brokers instead of broker "default", which keeps its topics: ottla stop /);
@@ -182,7 +184,7 @@ test('a restart warns when the user of client.properties was deleted', async () 
 
 test('a cluster that is started in a new directory keeps its users, and forgets a rejected override', async () => {
   const [first, second] = ['first', 'second'].map((name) => join(user.env.XDG_DATA_HOME ?? '', name));
-  await succeeds(`start lab --brokers 1 --port 0 --user alice:secret --data-dir ${first}`);
+  await succeeds(`start lab --brokers 1 --port ${await freePort()} --user alice:secret --data-dir ${first}`);
   await succeeds('stop lab');
   expect((await user.run('start', 'lab', '--override', 'num.partitions=x')).code).toBe(1);
   expect(await states()).toEqual(['lab stopped']);

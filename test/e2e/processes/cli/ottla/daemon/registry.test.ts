@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { runtimeDirectories } from '../../../../../../src/common/base/system/files/runtime-directory.ts';
 import { userTemporaryDirectory } from '../../../../../../src/common/base/system/files/user-directories.ts';
 import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
-import { repository } from '../../../../../support/processes.ts';
+import { freePort, repository } from '../../../../../support/processes.ts';
 import { IS_WINDOWS, tempDirEnv } from '../../../../../support/system.ts';
 import { User } from './harness.ts';
 
@@ -26,7 +26,7 @@ function changeTemporaryDirectory(name: string): void {
 }
 
 async function startCluster(): Promise<string> {
-  const line = 'cluster start -d --brokers 1 --port 0 --data-dir disk/kafka';
+  const line = `cluster start -d --brokers 1 --port ${await freePort()} --data-dir disk/kafka`;
   expect(await user.spawn(line.split(' '))).toMatchObject({ code: 0 });
   expect(await user.run('topics', 'create', 'orders')).toMatchObject({ code: 0 });
   return (await user.rows())[0]?.name ?? '';

@@ -115,7 +115,7 @@ test('a plain start says which options it drops, suggests first commands only wi
 });
 
 test('a restart spreads the leaders again, and the start of one node does not', async () => {
-  const ready = JSON.parse((await succeed('cluster start -d --port 0 --output json')).stdout);
+  const ready = JSON.parse((await succeed(`cluster start -d --port ${await freePort()} --output json`)).stdout);
   await succeed(`topics create orders -p 3 -b ${ready.bootstrapServers}`);
   const leaders = async (): Promise<string[]> => {
     const { stdout } = await user.run('topics', '--describe', '--topic', 'orders', '-b', ready.bootstrapServers);

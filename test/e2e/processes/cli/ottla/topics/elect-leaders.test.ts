@@ -1,7 +1,9 @@
 /** Goal: `ottla topics elect-leaders` returns partitions to their preferred replicas, and reports each of them. */
+
 import { expect, test } from 'vitest';
 import { command as topics } from '../../../../../../src/cli/ottla/topics/command.ts';
 import { startCluster } from '../../../../../../src/index.ts';
+import { freePort } from '../../../../../support/processes.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 import { until } from '../../../../../support/wait.ts';
 
@@ -15,6 +17,7 @@ interface Row {
 test('a partition is refused while its preferred replica is offline, and returns to it afterwards', async () => {
   const config = { 'auto.leader.rebalance.enable': 'false' };
   await using cluster = await startCluster({
+    port: await freePort(),
     brokers: 3,
     config,
     topics: [{ name: 'orders', partitions: 3, replicationFactor: 3 }],

@@ -1,9 +1,11 @@
 /** Goal: in a cluster a rule is one rule, it spares the nodes, and it outlives each of them; the commands work as documented. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../../../src/index.ts';
 import { beat } from '../../../../../services/test-api/faults/harness.ts';
 import { ottla } from '../../../../../support/built-ottla.ts';
+import { freePort } from '../../../../../support/processes.ts';
 import { connectTo } from '../../../../../support/raw-client.ts';
 
 const error = 'FENCED_INSTANCE_ID';
@@ -11,7 +13,11 @@ const error = 'FENCED_INSTANCE_ID';
 describe('three brokers', () => {
   let cluster: RunningCluster;
   beforeAll(async () => {
-    cluster = await startCluster({ brokers: 3, topics: [{ name: 'orders', replicationFactor: 3 }] });
+    cluster = await startCluster({
+      port: await freePort(),
+      brokers: 3,
+      topics: [{ name: 'orders', replicationFactor: 3 }],
+    });
   }, 180_000);
   afterAll(() => cluster?.close(), 180_000);
 

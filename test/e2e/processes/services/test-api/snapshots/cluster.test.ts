@@ -1,10 +1,12 @@
 /** Goal: `restore` gives back the nodes, the network and the leaders of a cluster, and `clear` lasts through the death of all nodes. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeTopics } from '../../../../../../src/client/admin/topics/describe-topics.ts';
 import { unwrapResults } from '../../../../../../src/client/results.ts';
 import { type RunningCluster, startCluster } from '../../../../../../src/index.ts';
 import { call } from '../../../../../services/test-api/harness.ts';
 import { valuesOf, withAdmin } from '../../../../../services/test-api/seeds/harness.ts';
+import { freePort } from '../../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../../support/system.ts';
 import { LONG_TIMEOUT } from '../../../../../support/wait.ts';
 
@@ -15,7 +17,12 @@ const seed = {
 };
 
 beforeAll(async () => {
-  cluster = await startCluster({ topics: ['orders:3'], seed, config: { 'broker.session.timeout.ms': 6000 } });
+  cluster = await startCluster({
+    port: await freePort(),
+    topics: ['orders:3'],
+    seed,
+    config: { 'broker.session.timeout.ms': 6000 },
+  });
   whole = await cluster.remember();
 });
 afterAll(() => cluster.close());
