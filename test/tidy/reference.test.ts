@@ -1,15 +1,26 @@
 /** Goal: the generated regions of the reference are current, and cover the library. `npm run reference -- --regions` updates them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { ENTRY_POINTS, libraryExports } from '../../scripts/reference/library.ts';
 import { pagesWithRegions } from '../../scripts/reference/regions.ts';
+import { loadTypeScript } from '../../scripts/reference/typescript.ts';
 import { optionsAcceptedBy } from '../../src/node/options/table.ts';
 
 const root = join(import.meta.dirname, '../..');
-const EXPORTS = libraryExports(root);
 
-test.each([...pagesWithRegions(root)])('%s has no stale region', (path, text) => {
+/** Each step blocks for seconds. In between, vitest must read the replies to its messages, or it takes them for lost. */
+async function afterPendingIo<T>(step: () => T): Promise<T> {
+  await setImmediate();
+  return step();
+}
+
+await afterPendingIo(() => loadTypeScript(root));
+const EXPORTS = await afterPendingIo(() => libraryExports(root));
+const PAGES = await afterPendingIo(() => pagesWithRegions(root));
+
+test.each([...PAGES])('%s has no stale region', (path, text) => {
   expect(readFileSync(join(root, path), 'utf8')).toBe(text);
 });
 

@@ -2,14 +2,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { REFERENCE_DIRECTORY, referencePages } from '../../../../scripts/reference/pages.ts';
-import { repository } from '../../../support/processes.ts';
-import { TestIo } from '../../../support/tool-io.ts';
+import { REFERENCE_DIRECTORY } from '../../../../scripts/reference/pages.ts';
+import { repository, run } from '../../../support/processes.ts';
 
 const directory = join(repository, REFERENCE_DIRECTORY);
 let pages: Map<string, string>;
 beforeAll(async () => {
-  pages = await referencePages(repository, new TestIo());
+  const args = ['scripts/run-ts.mjs', 'test/e2e/processes/tidy/print-reference.ts'];
+  const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 590_000 });
+  expect(code, stderr).toBe(0);
+  pages = new Map(JSON.parse(stdout));
 }, 600_000);
 
 test('no page is stale, missing or left over', () => {
