@@ -26,10 +26,28 @@ const OFFLINE_FLAGS = [
   '--no-first-run',
 ];
 
+/** Chromium takes only the last such list, so this one replaces Playwright's. */
+const DISABLED_FEATURES = [
+  // Each window would load these hidden pages of the address bar, for more CPU time than most tests need.
+  ...['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup'],
+  // These use the network.
+  ...[
+    'AimEnabled',
+    'LensOverlay',
+    'MediaRouter',
+    'NetworkTimeServiceQuerying',
+    'OptimizationHints',
+    'PreconnectToSearch',
+  ],
+  // Playwright depends on their absence.
+  ...['AvoidCorsURLLoaderRestartOnRedirect', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose'],
+  ...['HttpsFirstBalancedModeAutoEnable', 'HttpsUpgrades', 'PaintHolding', 'ThirdPartyStoragePartitioning'],
+];
+
 export function startBrowser(): Promise<Browser> {
   const executablePath = findChromium();
   if (executablePath === undefined) throw new Error('Chromium is not installed');
-  return chromium.launch({ executablePath, args: OFFLINE_FLAGS });
+  return chromium.launch({ executablePath, args: [...OFFLINE_FLAGS, `--disable-features=${DISABLED_FEATURES}`] });
 }
 
 /** Opens a page and collects the errors of its scripts. */

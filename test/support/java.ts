@@ -24,5 +24,5 @@ let libraries: Promise<unknown> | undefined;
 export async function runJava(path: string, ...args: string[]): Promise<string[]> {
   libraries ??= linesOf(apacheKafka, ['install']);
   await libraries;
-  return linesOf('java', [...WITH_KAFKA_LIBRARIES, path, ...args]);
+  return linesOf(apacheKafka, ['run-class', '-Dkafka.log.level=OFF', path, ...args]);
 }
