@@ -2,9 +2,11 @@
  * Shell idioms around Kafka's scripts, with the output that Apache Kafka 4.4 gives. The same table runs against ottla's
  * scripts and against Apache Kafka's classes.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { describe, test } from 'vitest';
+import { IS_FULL_RUN } from './full-run.ts';
 import { createTempDir, freePort, removeTempDir, repository, run, type ServedBroker, serve } from './processes.ts';
 import { sharedSetup } from './shared-setup.ts';
 
@@ -114,6 +116,12 @@ const IDIOMS: Readonly<Record<string, Idiom>> = {
   },
 };
 
+/** Outside the full run, the server and one client get all idioms. The other tools get those with stdin, and one signal. */
+function idiomsOf(tool: ToolName): [string, Idiom][] {
+  const hasAll = IS_FULL_RUN || tool === 'kafka-server-start' || tool === 'kafka-console-consumer';
+  return Object.entries(IDIOMS).filter(([name]) => hasAll || /stdin|while read|SIGINT/.test(name));
+}
+
 /** Declares a test for each tool and idiom. `bin` is the directory of the scripts. */
 export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string): void {
   let root: string;
@@ -128,7 +136,7 @@ export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string):
   });
 
   describe.each(Object.keys(TOOLS) as ToolName[])('%s', (tool) => {
-    test.for(Object.entries(IDIOMS))('%s', { timeout: 150_000 }, async ([, idiom], { expect }) => {
+    test.for(idiomsOf(tool))('%s', { timeout: 150_000 }, async ([, idiom], { expect }) => {
       const port = await freePort();
       const cwd = join(root, String(port));
       mkdirSync(cwd);

@@ -148,7 +148,9 @@ async function expectClientsToWork(start: Start, machine: Machine): Promise<void
 }
 
 describe.skipIf(isMissing('kcat'))('clients produce and consume', { timeout: TIMEOUT_MS }, () => {
-  test.each(Object.entries(STARTS))('with %s', (_, start) => expectClientsToWork(start, newMachine()));
+  const variants = ['one file with --override', 'ottla cluster up'];
+  const starts = Object.entries(STARTS).filter(([name]) => IS_FULL_RUN || !variants.includes(name));
+  test.each(starts)('with %s', (_, start) => expectClientsToWork(start, newMachine()));
 
   if (IS_FULL_RUN)
     test.each(Object.entries(FROM_FILES))('with %s, where the host name does not resolve', (_, start) => {

@@ -9,6 +9,7 @@ import type { Kafka, Producer } from 'kafkajs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ottla } from '../../../support/built-ottla.ts';
 import { TestCluster, valuesOf } from '../../../support/clusters.ts';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing, run } from '../../../support/processes.ts';
 import { untilInSync, untilMetadataPropagated } from '../../../support/settled.ts';
@@ -214,6 +215,8 @@ describe('a cluster of three', () => {
     await until('the group has read all', () => load.acknowledged.every((value) => seen.has(value)), 60_000);
     await group.disconnect();
   }, 300_000);
+
+  if (!IS_FULL_RUN) return;
 
   test.skipIf(isMissing(apacheKafka, 'java'))(
     "Kafka's verifiable producer loses nothing when a leader is killed",

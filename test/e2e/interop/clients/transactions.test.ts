@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Producer } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../../support/clusters.ts';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { linesOf, runJava } from '../../../support/java.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { apacheKafka, isMissing, repository, serve } from '../../../support/processes.ts';
@@ -71,7 +72,7 @@ async function startCluster() {
 describe.each([
   ['one broker', () => serve()],
   ['three brokers', startCluster],
-])('on %s', (_where, start) => {
+])('on %s', (where, start) => {
   let running: { readonly bootstrap: string; stop(): Promise<unknown> };
   beforeAll(async () => {
     running = await start();
@@ -93,6 +94,7 @@ describe.each([
   }
 
   test('kafkajs', () => expectExactlyOnce('kafkajs', withKafkajs));
+  if (where === 'one broker' && !IS_FULL_RUN) return;
   test.skipIf(isMissing(python))('confluent-kafka', () => expectExactlyOnce('python', withPython));
   test.skipIf(isMissing(apacheKafka, 'javac'))('the Java client', () => expectExactlyOnce('java', withJava));
 });

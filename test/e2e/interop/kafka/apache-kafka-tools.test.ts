@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { INVALID_ADDRESSES, VALID_ADDRESSES } from '../../../cli/connection/command-lines.ts';
 import { ottla } from '../../../support/built-ottla.ts';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { ottla as inProcess } from '../../../support/ottla.ts';
 import {
   apacheKafka,
@@ -144,6 +145,8 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
     expect(await members()).toMatch(hasAll);
     await reader.stop('SIGTERM');
   }, 170_000);
+
+  if (!IS_FULL_RUN) return;
 
   test('the producer and consumer perf tests finish', async () => {
     await kafka('kafka-topics', ['--create', '--topic', 'perf', '--partitions', '1']);

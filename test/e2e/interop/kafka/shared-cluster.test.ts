@@ -1,6 +1,6 @@
 /**
  * Goal: ottla's commands work on a secured cluster of Apache Kafka 4.4, and of 2.8 with ZooKeeper. Apache's tools of the same release
- * confirm each change.
+ * confirm each change. Only the full run has 2.8.
  */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { testModels } from '../../../admin/operations/named/models.ts';
@@ -14,7 +14,9 @@ import { RELEASES } from './shared-cluster/releases.ts';
 import { testRequestCounts, testTunnels } from './shared-cluster/remote-access.ts';
 import { testRestrictedUser } from './shared-cluster/restricted-user.ts';
 
-describe.skipIf(isMissing(apacheKafka)).each(RELEASES)('Apache Kafka $version', { timeout: 240_000 }, (release) => {
+const releases = IS_FULL_RUN ? RELEASES : RELEASES.slice(0, 1);
+
+describe.skipIf(isMissing(apacheKafka)).each(releases)('Apache Kafka $version', { timeout: 240_000 }, (release) => {
   const cleanUp: (() => unknown)[] = [];
   let cluster: SharedCluster;
   beforeAll(async () => {

@@ -1,7 +1,9 @@
 /** Goal: every command of the package starts under Kafka's name, with and without `.sh`, and as `ottla <name>`. */
+
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { createTempDir, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
 
@@ -33,11 +35,19 @@ test('every bin of the package is built', () => {
 });
 
 test.skipIf(IS_WINDOWS)(
-  'sh and bash run every script through a link, as an install has it',
+  'sh and bash run the scripts through a link, as an install has it',
   async () => {
     const cwd = createTempDir();
     onTestFinished(() => removeTempDir(cwd));
-    const names = Object.keys(manifest.bin).filter((name) => /\.sh$|^ottla$|^kafka-topics$/.test(name));
+    const all = Object.keys(manifest.bin).filter((name) => /\.sh$|^ottla$|^kafka-topics$/.test(name));
+    // A shell reads only the first two lines, so a few scripts can stand for all.
+    const heads = all.map((name) =>
+      readFileSync(join(repository, 'bin', name), 'utf8')
+        .split('\n', 2)
+        .join(),
+    );
+    expect(new Set(heads).size).toBe(1);
+    const names = all.filter((name) => IS_FULL_RUN || /^ottla$|-topics?\b|-server-start/.test(name));
     for (const [i, name] of names.entries()) {
       symlinkSync(join(repository, 'bin', name), join(cwd, name));
       const byShell = await run(i % 2 === 0 ? 'sh' : 'bash', [name, '--help'], { cwd });

@@ -12,9 +12,6 @@ import { kafkaHome, runKraftQuickstart, runZooKeeperQuickstart, useTopic } from 
 const CONFIG = join(repository, 'config');
 const FORMAT = 'bin/kafka-storage.sh format -t AAAAAAAAAAAAAAAAAAABAA';
 
-test('Kafka 4', async () => runKraftQuickstart(await kafkaHome(repository)));
-test('Kafka 2', async () => runZooKeeperQuickstart(await kafkaHome(repository)));
-
 test.each(IS_FULL_RUN ? ['kraft/server', 'server'] : ['kraft/server'])('three copies of %s', async (file) => {
   const home = await kafkaHome(repository);
   const voters = 'controller.quorum.voters=1@localhost:9093,2@localhost:9095,3@localhost:9097';
@@ -67,6 +64,9 @@ test('a copy for ZooKeeper names the missing controller, and a log.dir that has 
 });
 
 if (IS_FULL_RUN) {
+  // tarball.test.ts always runs these two, with the installed package.
+  test('Kafka 4', async () => runKraftQuickstart(await kafkaHome(repository)));
+  test('Kafka 2', async () => runZooKeeperQuickstart(await kafkaHome(repository)));
   test('Kafka 3', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
   test('Kafka 3.9', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));
 

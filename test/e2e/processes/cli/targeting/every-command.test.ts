@@ -1,12 +1,14 @@
 /**
  * Goal: every command that connects reaches the Kafka that the user has named, and no other. The commands come from the product's
  * table and their lines from their help. Each runs with every way to name a cluster, and with every pair of ways that disagree.
+ * Outside the full run, Kafka's tools share the pairs among them.
  */
 
 import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../../../../src/cli/commands.ts';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
 import { commandsOf } from '../../../../../src/local/compose/shell/shell.ts';
+import { IS_FULL_RUN } from '../../../../support/full-run.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { seedOf } from '../../../../support/seeds.ts';
 import { sharedSetup } from '../../../../support/shared-setup.ts';
@@ -165,10 +167,20 @@ function* casesOf(seed: number): Generator<Use[]> {
   }
 }
 
+/** The first stands for all of Kafka's tools, and the second has a precedence of its own. */
+const TOOLS_WITH_ALL_PAIRS = ['kafka-topics', 'kafka-verifiable-producer'];
+const SHARES = 6;
+
+function casesOfCommand(name: string): Use[][] {
+  const seed = SEED + CONNECTING.indexOf(name);
+  const hasAllPairs = IS_FULL_RUN || !name.startsWith('kafka-') || TOOLS_WITH_ALL_PAIRS.includes(name);
+  return [...casesOf(seed)].filter((uses, i) => hasAllPairs || uses.length === 1 || (seed + i) % SHARES === 0);
+}
+
 describe(`with the seed ${SEED}`, () => {
   test.each(CONNECTING)('%s reaches only the right broker, and names it', async (name) => {
     const wrong: string[] = [];
-    for (const uses of casesOf(SEED + CONNECTING.indexOf(name))) {
+    for (const uses of casesOfCommand(name)) {
       const namings = uses.map(({ naming }) => naming);
       // A command that overlooks the first way gets the other broker.
       const usual = { ...machines.get(otherThan(uses[0]?.side ?? 'left')), XDG_CONFIG_HOME: settings.get(undefined) };
