@@ -198,7 +198,7 @@ test('when a test process is killed, its nodes end too', async () => {
   writeFileSync(
     script,
     `import { startCluster } from ${JSON.stringify(pathToFileURL(library))};
-     const cluster = await startCluster({ port: await freePort(), brokers: 1, dataDir: ${JSON.stringify(dataDir)} });
+     const cluster = await startCluster({ brokers: 1, dataDir: ${JSON.stringify(dataDir)} });
      process.stdout.write(String(cluster.nodes[0].pid));
      setInterval(() => {}, 1000);`,
   );
