@@ -151,7 +151,10 @@ export class DisconnectedMembers {
       if (hasSeveralMembers && nowMs - dueMs >= MIN_GRACE_MS) tracked.resumedMs = nowMs;
       const isWaiting = hasSeveralMembers && REBALANCING_STATES.has(this.#group(groupId)?.state ?? '');
       if (isWaiting) tracked.lastWaitMs = nowMs;
-      if (this.#removeDisconnected(groupId, tracked) || isWaiting) this.#scheduleCheck(groupId, tracked);
+      // Without a connected member, nobody gains from a removal.
+      const isAnyConnected = [...tracked.connections.values()].flat().some(({ closedMs }) => closedMs === undefined);
+      const isAnyInGrace = isAnyConnected && this.#removeDisconnected(groupId, tracked);
+      if (isAnyInGrace || isWaiting) this.#scheduleCheck(groupId, tracked);
       this.#prune(groupId, tracked);
     };
     tracked.checkTimer.set(timers, CHECK_INTERVAL_MS, check);

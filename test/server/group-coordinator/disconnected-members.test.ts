@@ -186,6 +186,15 @@ test.each([
   expect(joined.now().members).toHaveLength(1);
 });
 
+test('a rebalance in which all members are disconnected removes none', () => {
+  const { harness, close, isMemberAfter } = withMember('consumer');
+  const closeSecond = harness.connect();
+  PROTOCOLS.consumer(harness, 'second');
+  close();
+  closeSecond();
+  expect([isMemberAfter(20_000), harness.has('second')]).toEqual([true, true]);
+});
+
 test('a classic member replaces a disconnected KIP-848 member', () => {
   const { close, joinSecond, isMemberAfter } = withMember('consumer');
   close();
