@@ -51,7 +51,9 @@ export async function sendRawRequest(bootstrap: string, [apiKey, version, body]:
   } catch (error) {
     return String(error);
   } finally {
-    connection.close();
+    // ottla would take a group member without a connection for dead. This one ends with the broker.
+    if (/^(JoinGroup|(Consumer|Share|Streams)GroupHeartbeat)/.test(api.request.name)) connection.socket.unref();
+    else connection.close();
   }
 }
 

@@ -33,7 +33,17 @@ let reader: ReturnType<typeof start>;
 const cluster = (...args: string[]) => spawnOttla('ottla', ['cluster', ...args], { env, timeoutMs: 120_000 });
 
 beforeAll(async () => {
-  const { stdout } = await cluster('start', '--detach', '--port', `${await freePort()}`, '--output', 'json');
+  // With its own timeout the killed node stays in the metadata for a while, so the reader tries to reconnect to it.
+  const session = ['--override', 'broker.session.timeout.ms=3000'];
+  const { stdout } = await cluster(
+    'start',
+    '--detach',
+    ...session,
+    '--port',
+    `${await freePort()}`,
+    '--output',
+    'json',
+  );
   addresses = (JSON.parse(stdout) as StartedCluster).bootstrapServers.split(',');
   await start(`kafka-topics --create --topic lonely --replica-assignment 1 --bootstrap-server ${addresses[0]}`).ended;
   await until('node 1 leads', async () => (await askNodeOne('consume lonely --exit')).includes('0 records\n'));

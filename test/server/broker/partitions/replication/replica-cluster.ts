@@ -177,6 +177,8 @@ export class SimulatedBroker {
         }
         this.#cluster.network.send(this.id, target.id, () => {
           target.serve(request, sent, (answer) => {
+            // The microtasks of a killed broker still run.
+            if (!target.isAlive) return;
             const received = roundTrip(response, version, answer as InputFields<P>);
             this.#cluster.network.send(target.id, this.id, () => finish({ response: received }));
           });
