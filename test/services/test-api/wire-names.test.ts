@@ -5,13 +5,17 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../../../src/common/protocol/messages/76-share-group-heartbeat.ts';
 import type { Broker } from '../../../src/index.ts';
 import { BROKER_HANDLE, remoteBroker } from '../../../src/services/test-api/remote.ts';
 import type { BrokerHandle } from '../../../src/services/test-api/test-cluster.ts';
 import { fromWire } from '../../../src/services/test-api/wire-names.ts';
 import { fieldsOf, Surface } from '../../e2e/releases/surface.ts';
+import { connectTo } from '../../support/raw-client.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
-import { sendRawRequest } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import { brokerWith, consumerOf, kafkaOf } from './snapshots/harness.ts';
 
@@ -34,9 +38,14 @@ async function busyBroker(): Promise<Broker> {
   onTestFinished(() => queue.close());
   await queue.produce([1]);
   const join = { groupId: 'jobs', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['jobs'] };
+  const connection = await connectTo(bootstrapServers);
   await until('the member has the topic', async () =>
-    JSON.stringify(await sendRawRequest(bootstrapServers, [76, 1, join])).includes(queue.topicId),
+    JSON.stringify(await connection.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, join)).includes(
+      queue.topicId,
+    ),
   );
+  // Its next connection is reported as a reconnection.
+  connection.close();
   await (await queue.member('a')).acquire();
 
   const producer = kafkaOf(broker).producer({ transactionalId: 'payments' });
