@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 
 /** A keyboard shortcut: one key, or a sequence of two (`g t`). */
 export interface KeyBinding {
@@ -20,7 +20,7 @@ let firstKeyMs = 0;
 export function useKeys(componentBindings: readonly KeyBinding[]): void {
   const latest = useRef(componentBindings);
   latest.current = componentBindings;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const stable = componentBindings.map(({ keys, description }) => ({
       keys,
       description,
@@ -38,6 +38,12 @@ export function moveFocus(selector: string, delta: number): void {
   const elements = [...document.querySelectorAll<HTMLElement>(selector)];
   const index = document.activeElement instanceof HTMLElement ? elements.indexOf(document.activeElement) : -1;
   elements[index < 0 ? 0 : index + delta]?.focus();
+}
+
+/** Focuses an element that a change of state has just scheduled for rendering, before the next key can arrive. */
+export function focusAfterRender(find: () => HTMLElement | null, options?: FocusOptions): void {
+  // Preact renders in a microtask, which is already queued.
+  queueMicrotask(() => find()?.focus(options));
 }
 
 function isTyping(target: EventTarget | null): boolean {

@@ -257,8 +257,6 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     const page = await open('/');
     await rows(page).first().waitFor();
     await page.keyboard.press('j');
-    // The selected row gets the focus with the next frame.
-    await expect.poll(() => page.evaluate("document.activeElement.matches('.list-row')")).toBe(true);
     await page.keyboard.press('Enter');
     await page.getByRole('article').waitFor();
     await page.keyboard.press('Tab');
@@ -277,6 +275,31 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.keyboard.press('Control+Enter');
     await page.getByRole('article').getByText('half a thought').waitFor();
     expect((await broker.records('orders')).at(-1)).toMatchObject({ key: 'k9', headers: {} });
+  });
+
+  test.for([
+    ['w focuses the value, not the topic', ['w'], '#record-Value:focus'],
+    ['w opens the form again after it has closed', ['w', 'close', 'w'], 'dialog[open]'],
+    ['? opens the help again after it has closed', ['?', 'close', '?'], 'dialog[open]'],
+    ['j focuses the first row', ['j'], '.list-row:focus'],
+    ['a screen has its shortcuts as soon as it is shown', ['g', 't', 'g', 'r', 'w'], 'dialog[open]'],
+  ] as const)('with no frame between the keys, %s', async ([, steps, selector]) => {
+    await broker.produce('orders', ['first']);
+    const page = await open('/');
+    await rows(page).first().waitFor();
+    // Rendering needs only microtasks. `close` does what the browser does for Escape.
+    const matches = await page.evaluate(`(async () => {
+      const frames = () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+      await frames();
+      for (const key of ${JSON.stringify(steps)}) {
+        if (key === 'close') document.querySelector('dialog').close();
+        else dispatchEvent(new KeyboardEvent('keydown', { key }));
+        for (let i = 0; i < 20; i++) await undefined;
+      }
+      const matches = () => document.querySelector('${selector}') !== null;
+      return { atOnce: matches(), later: await frames().then(matches) };
+    })()`);
+    expect(matches).toEqual({ atOnce: true, later: true });
   });
 
   test('a link to a record works on a phone, and a missing record has a reason', async () => {

@@ -105,8 +105,6 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       expect(await names()).toEqual(['plums']);
       await page.keyboard.press('Escape');
       await page.keyboard.press('j');
-      // The row gets the focus with the next frame.
-      await page.locator('a.list-row:focus').waitFor();
       await page.keyboard.press('Enter');
       await page.getByRole('heading', { name: 'plums' }).waitFor();
       await page.goBack();

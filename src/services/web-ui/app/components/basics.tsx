@@ -39,6 +39,8 @@ export function Dialog(props: {
   readonly children: ComponentChildren;
 }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
+  const onClose = useRef(props.onClose);
+  onClose.current = props.onClose;
   // Before the next frame, so that fast typing arrives in the field.
   useLayoutEffect(() => {
     element.current?.showModal();
@@ -47,8 +49,14 @@ export function Dialog(props: {
     field?.focus();
     if (field instanceof HTMLInputElement) field.select();
   }, []);
+  // The `close` event comes only with the next frame, and would undo a key that has opened the dialog again.
+  useLayoutEffect(() => {
+    const observer = new MutationObserver(() => onClose.current());
+    if (element.current !== null) observer.observe(element.current, { attributeFilter: ['open'] });
+    return () => observer.disconnect();
+  }, []);
   return (
-    <dialog ref={element} onClose={props.onClose} aria-label={props.title}>
+    <dialog ref={element} aria-label={props.title}>
       <header>
         <h2>{props.title}</h2>
         <button type="button" class="quiet" onClick={() => element.current?.close()}>

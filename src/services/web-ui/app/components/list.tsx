@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { useKeys } from '../keys.ts';
+import { focusAfterRender, useKeys } from '../keys.ts';
 
 /** One end of a list that holds only a part of its items. */
 export interface ListEnd {
@@ -146,7 +146,7 @@ export function List<T>({
       element.scrollTop = top + rowPx.value - element.clientHeight;
     }
     measure();
-    requestAnimationFrame(() => element.querySelector<HTMLElement>('[aria-current]')?.focus({ preventScroll: true }));
+    focusAfterRender(() => element.querySelector('[aria-current]'), { preventScroll: true });
   };
   useKeys([
     { keys: 'j', description: 'Next row', run: () => move(1) },

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
 import { TruncatedName } from '../../components/name.tsx';
+import { focusAfterRender } from '../../keys.ts';
 import { navigate, pathTo } from '../../route.ts';
 import { type FlowArrow, type FlowBox, hasProblem, type Subgraph, trimSubgraph } from './graph.ts';
 import {
@@ -57,7 +58,7 @@ function expand(id: string): void {
   navigate(next.href, true);
   // The button is gone, so the focus goes to the first of its boxes.
   const selector = `[data-box="${CSS.escape(id.slice('fold:'.length))}"]`;
-  requestAnimationFrame(() => document.querySelector<HTMLElement>(selector)?.focus());
+  focusAfterRender(() => document.querySelector(selector));
 }
 
 function BoxView(props: {

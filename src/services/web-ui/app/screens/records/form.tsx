@@ -1,6 +1,6 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { sizeText } from '../../../../../common/base/text/sizes.ts';
 import type { NewContent, NewRecord, RecordContent, RecordDetail, RecordLocation, SchemaSample } from '../../../api.ts';
 import { Dialog } from '../../components/basics.tsx';
@@ -147,7 +147,7 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
   const name = fields.topic.value.trim();
   const schemas = useFetch(name === '' ? null : name, { load: () => schemasOf(name), debounceMs: SCHEMA_DEBOUNCE_MS });
   // The dialog would give the focus to its first button.
-  useEffect(() => document.getElementById('record-Value')?.focus(), []);
+  useLayoutEffect(() => document.getElementById('record-Value')?.focus(), []);
   const send = (event: Event): void => {
     event.preventDefault();
     if (isBusy) return;
