@@ -37,7 +37,9 @@ const OWN = [
   'meta.properties',
   'replication-offset-checkpoint',
   'recovery-point-offset-checkpoint.tmp',
+  'recovery-point-offset-checkpoint.next.tmp',
   'data-loss-checkpoint',
+  '.shutdown-progress',
   'ottla-rejected-writes.json',
   '.kafka_cleanshutdown',
   '.lock',
@@ -48,6 +50,7 @@ const OWN = [
   `a-topic-0/${SEGMENT}.timeindex.deleted`,
   `a-topic-0/${SEGMENT}.log.cleaned`,
   'a-topic-0/partition.metadata',
+  'a-topic-0/leader-epoch-checkpoint.next.tmp',
   `a-topic-1.${HEX}-delete/${SEGMENT}.index`,
   `a-topic-2.${HEX}-stray/leader-epoch-checkpoint`,
 ];
@@ -58,6 +61,20 @@ describe('a data dir', () => {
     expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
     expect(readdirSync(root)).toEqual([]);
     expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+  });
+
+  test.each([
+    '.shutdown-progress.bak',
+    'my.shutdown-progress',
+    'a-topic-0/.shutdown-progress',
+    'notes.next.tmp',
+    'recovery-point-offset-checkpoint.next',
+    'a-topic-0/notes.next.tmp',
+    'a-topic-0/leader-epoch-checkpoint.next',
+  ])('keeps %s, which only resembles a temporary file of a broker', (name) => {
+    write(...OWN, name);
+    expect(removeDataDir(nodeFileSystem, folder).map(withSlashes)).toEqual([name]);
+    expect(existsSync(join(folder, name))).toBe(true);
   });
 
   test('is kept with every file whose name or folder is not that of a broker file', () => {
