@@ -13,7 +13,7 @@ import { CLIENT, GROUP, type Scene, TOPIC } from './scenario.ts';
 /** A session that outlasts a scene, also on a slow machine. */
 export const LONG_SESSION_MS = 300_000;
 
-type Setting = Pick<Scene, 'library' | 'protocol' | 'brokers' | 'partitions' | 'poison'>;
+type Setting = Pick<Scene, 'library' | 'protocol' | 'brokers' | 'partitions' | 'likeKafka' | 'poison'>;
 
 export class Stage {
   readonly kafka: Ottla.Broker | Ottla.RunningCluster;
@@ -43,9 +43,10 @@ export class Stage {
       'group.consumer.session.timeout.ms': LONG_SESSION_MS,
       'group.consumer.max.session.timeout.ms': LONG_SESSION_MS,
     };
+    const { likeKafka = false } = setting;
     const kafka = await (setting.brokers === 1
-      ? startBroker({ topics, config, page: true, keepAlive: true })
-      : startCluster({ topics, config: { ...config, 'broker.session.timeout.ms': 30_000 } }));
+      ? startBroker({ topics, likeKafka, config, page: true, keepAlive: true })
+      : startCluster({ topics, likeKafka, config: { ...config, 'broker.session.timeout.ms': 30_000 } }));
     return new Stage(setting, kafka, command);
   }
 

@@ -233,9 +233,19 @@ const CRASHING: Scene[] = [
     // The first dead member keeps its partition for the whole session, and its successors wait.
     name: 'crashes-with-a-long-session',
     ...on('librdkafka', 'consumer', 1, 1),
+    likeKafka: true,
     poison: LATER,
     trouble: { kinds: ['dead'], client: CLIENT },
     seconds: 40,
+    script: crashes({ onPoison: 'kill' }),
+  },
+  {
+    // Each successor replaces the dead member, and reads the same record.
+    name: 'crashes-and-is-replaced',
+    ...on('librdkafka', 'consumer', 1, 1),
+    poison: LATER,
+    trouble: { kinds: ['crashing'], passing: ['dead'], client: CLIENT, place: LATER },
+    seconds: 30,
     script: crashes({ onPoison: 'kill' }),
   },
 ];

@@ -38,6 +38,7 @@ export interface Scene {
   readonly protocol: Protocol;
   readonly brokers: 1 | 3;
   readonly partitions: number;
+  readonly likeKafka?: true;
   /** The place of the poison record. The trouble begins when an application meets it. */
   readonly poison?: Place;
   /** Undefined for a healthy scene. */
