@@ -73,3 +73,15 @@ test.each([
   };
   expect(statusAt({ ...moment, evidence }).summary).toContain(cause);
 });
+
+test.each(['hangs-past-its-session', 'exceeds-poll-interval-java', 'bursts'])(
+  'in %s, a group is not stopped when its member joins between the reads of the members and of the history',
+  (name) => {
+    const moment = readRecording(sceneNamed(name)).find(({ evidence }) => evidence.members.length > 0) as Moment;
+    const partitions = moment.evidence.partitions.map((partition) => ({ ...partition, memberId: null }));
+    const evidence = { ...moment.evidence, state: 'Empty', members: [], partitions };
+    expect(statusAt({ ...moment, evidence })).toMatchObject({ kind: 'unknown', severity: 'note' });
+    // An old session without an end is no such join.
+    expect(statusAt({ ...moment, evidence: { ...evidence, nowMs: evidence.nowMs + 60_000 } }).kind).toBe('stopped');
+  },
+);

@@ -93,6 +93,11 @@ function notReady(evidence: GroupEvidence): Assessment {
     : { ...base, kind: 'unknown', severity: 'note' };
 }
 
+/** The members are read before the history, so the newest one may not be listed yet. */
+function hasJustJoined({ history, nowMs }: GroupEvidence): boolean {
+  return (history?.sessions ?? []).some(({ end, joinedMs }) => end === null && nowMs - (joinedMs ?? 0) < SLACK_MS);
+}
+
 /** Causes are checked before their effects: a crash also leaves a dead member, which causes lag. */
 function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], prefix: CommandPrefix): Assessment {
   const { nowMs, groupType, watchedSinceMs } = evidence;
@@ -128,6 +133,7 @@ function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], p
   if (problem !== undefined) return problem;
   if (transaction?.kind === 'held') return transaction;
   const blockedStatus = blocked.size === lagging.length ? transaction : undefined;
+  if (consumers.length === 0 && hasJustJoined(evidence)) return unknownStatus(evidence, 'a member is joining', null);
   if (consumers.length === 0 && blockedStatus !== undefined) return { ...blockedStatus, kind: 'held' };
   if (consumers.length === 0)
     return evictedWhileBusy(evidence, lagging, prefix) ?? emptyGroupStatus(evidence, lagging, prefix);
