@@ -197,7 +197,8 @@ test('two processes with one group.instance.id', async () => {
   const [finding] = await problemsOf(broker);
   expect(finding).toMatchObject({ rule: 'fenced-member', about: { group: 'g' } });
   expect(finding?.sentence).toBe(
-    'Client "raw" at 127.0.0.1 is fenced from group g: another process has the same group.instance.id, worker-1.',
+    'Client "raw" at 127.0.0.1 is fenced from group g: another process has the same group.instance.id, worker-1. ' +
+      'If that process was killed, it keeps the id until its session expires.',
   );
 });
 

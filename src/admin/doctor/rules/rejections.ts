@@ -83,6 +83,8 @@ function fencedMember(rejection: UnexpectedRejection, finding: Finding): Finding
   if (group === null || instanceId === null) return undefined;
   if (error !== 'FENCED_INSTANCE_ID' && error !== 'UNRELEASED_INSTANCE_ID') return undefined;
   const cause = `another process has the same group.instance.id, ${nameText(instanceId)}`;
-  const message = `${rejectedClientText(rejection)} is fenced from group ${nameText(group)}: ${cause}.`;
+  const afterKill =
+    error === 'UNRELEASED_INSTANCE_ID' ? ' If that process was killed, it keeps the id until its session expires.' : '';
+  const message = `${rejectedClientText(rejection)} is fenced from group ${nameText(group)}: ${cause}.${afterKill}`;
   return { ...finding, rule: 'fenced-member', sentence: message };
 }
