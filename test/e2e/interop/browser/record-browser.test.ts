@@ -45,7 +45,7 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
     let kafka: Broker | RunningCluster;
     const servePage = pageServers();
     beforeAll(async () => {
-      const topics = ['orders', 'paged', 'live', 'flood', 'million', 'typed'].map((name) => ({
+      const topics = ['orders', 'paged', 'tall', 'live', 'flood', 'million', 'typed'].map((name) => ({
         name,
         partitions: 6,
         replicationFactor: 1,
@@ -136,6 +136,17 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       await produce('paged', 2100, 100);
       await page.getByRole('button', { name: '100 new records' }).waitFor();
       expect(await walk(page, 'Newer')).toEqual({ seen: 2200, maxRows: 2000 });
+    });
+
+    test('a page turn skips no record while the first ones do not fill the window yet', async () => {
+      await produce('tall', 0, 400);
+      const page = await open('/?q=topic:tall', 3000);
+      const isTurned = page.waitForEvent('console', (message) => message.text() === 'turned');
+      await page.route('**/records/page', (route) => isTurned.then(() => route.continue()));
+      await page.reload();
+      await untilFirst(page, 399);
+      await page.evaluate("addEventListener('click', () => console.log('turned'), { once: true })");
+      expect(await walk(page, 'Older')).toEqual({ seen: 400, maxRows: 400 });
     });
 
     test('the live view lists a whole burst, and a pause loses nothing', async () => {

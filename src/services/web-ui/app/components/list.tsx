@@ -74,8 +74,8 @@ export function List<T>({
   const isAtTop = useSignal(true);
   const isAtBottom = useSignal(true);
   const previous = useRef({ items, scrollTop: 0 });
-  /** A page turn that waits for its items. */
-  const pendingTurn = useRef<-1 | 0 | 1>(0);
+  /** The rows of a page turn that waits for its items; negative towards the top. */
+  const pendingTurn = useRef(0);
 
   useLayoutEffect(() => {
     selected.value = current;
@@ -99,18 +99,22 @@ export function List<T>({
     else if (belowPx < APPROACH_ROWS * rowPx.value) paging?.bottom.onApproach();
     onScrolledChange?.(scrollTop > rowPx.value);
   };
-  /** Scrolls by the rows that are fully visible. */
-  const turnPage = (sign: -1 | 1, mayWait = true): void => {
+  const scrollByRows = (rows: number, mayWait: boolean): void => {
     const element = container.current;
     if (element === null) return;
-    const rows = Math.max(1, Math.floor(element.clientHeight / rowPx.value));
-    const target = (Math.round(element.scrollTop / rowPx.value) + sign * rows) * rowPx.value;
-    const end = sign < 0 ? paging?.top : paging?.bottom;
+    const target = (Math.round(element.scrollTop / rowPx.value) + rows) * rowPx.value;
+    const end = rows < 0 ? paging?.top : paging?.bottom;
     const isBeyond = target < 0 || target > element.scrollHeight - element.clientHeight;
     const mustWait = mayWait && isBeyond && end?.hasMore === true;
-    pendingTurn.current = mustWait ? sign : 0;
+    pendingTurn.current = mustWait ? rows : 0;
     if (mustWait) end.load();
     else element.scrollTop = target;
+  };
+  /** Scrolls by the rows that are fully visible. In a tall window, those may be fewer than fit. */
+  const turnPage = (sign: -1 | 1): void => {
+    const fitting = Math.max(1, Math.floor((container.current?.clientHeight ?? 0) / rowPx.value));
+    if (items.length > 0) scrollByRows(sign * Math.min(fitting, items.length), true);
+    else paging?.[sign < 0 ? 'top' : 'bottom'].load();
   };
   const shift = paging?.keepsPosition ? shiftOf(previous.current.items, items, keyOf) : 0;
   useLayoutEffect(() => {
@@ -121,7 +125,7 @@ export function List<T>({
     previous.current = { items, scrollTop: element.scrollTop };
     const hasChanged = before[0] !== items[0] || before.at(-1) !== items.at(-1);
     const isLast = !(pendingTurn.current < 0 ? paging.top : paging.bottom).hasMore;
-    if (pendingTurn.current !== 0 && (hasChanged || isLast)) turnPage(pendingTurn.current, false);
+    if (pendingTurn.current !== 0 && (hasChanged || isLast)) scrollByRows(pendingTurn.current, false);
     measure();
   }, [items]);
   useLayoutEffect(() => {
