@@ -217,9 +217,10 @@ export function cpuMs({ process: { exit }, ready }: ServedBroker): number {
   return (Number(user) + Number(system)) * TICK_MS;
 }
 
-const FIRST_PORT = 10_000;
+/** Above 10080, the highest port that `fetch` and browsers refuse. */
+const FIRST_PORT = 10_100;
 const FIRST_RESERVATION_PORT = 30_000;
-const PORT_GROUPS = 2500;
+const PORT_GROUPS = 2475;
 const PORTS_PER_GROUP = 4;
 /**
  * `ottla cluster` gives its controllers the ports this far above those of its brokers. These, too, are below the ports that
