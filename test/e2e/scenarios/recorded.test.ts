@@ -44,6 +44,21 @@ test('with auto-commit, the last record of a quiet partition in the last commit 
 });
 
 test.each([
+  [[4000, 9000], true],
+  [[5000], true],
+  [[4000], false],
+  [[5000, 8000], false],
+])('commits at %j ms after the connection to the coordinator look automatic: %s', (delaysMs, isAutomatic) => {
+  const [moment] = readRecording(sceneNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
+  const { evidence } = moment;
+  const connectedMs = evidence.history?.sessions[0]?.connectedMs ?? 0;
+  const commitHistory = delaysMs.map((ms, i) => [connectedMs + ms, 22 - delaysMs.length + i] as const);
+  const partitions = evidence.partitions.map((partition) => ({ ...partition, commitHistory }));
+  const { kind, sentence } = statusAt({ ...moment, evidence: { ...evidence, partitions } });
+  expect([kind, sentence.includes('check orders-0 offset 20 first')]).toEqual(['standing', isAutomatic]);
+});
+
+test.each([
   ['hangs-kafkajs', '--offset 20 --max 1', ['group-stands-still', 'member-does-not-fetch']],
   ['hangs-librdkafka', '--offset 20 --max 1', ['group-stands-still']],
   ['hangs-with-automatic-commits', '--offset 20 --max 2', ['group-stands-still']],

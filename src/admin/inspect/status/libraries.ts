@@ -34,7 +34,9 @@ export function autoCommittedInFlight(
     session.connectedMs,
     ...commitTimes.filter((timeMs) => timeMs > session.connectedMs).sort((a, b) => a - b),
   ];
-  const commits = times.filter((timeMs, i) => timeMs - (times[i - 1] ?? 0) > TICK_SLACK_MS).slice(-3);
+  const distinct = times.filter((timeMs, i) => timeMs - (times[i - 1] ?? 0) > TICK_SLACK_MS);
+  // The timer starts before the coordinator is found. So the time of the connection counts only until there are two commits.
+  const commits = distinct.slice(distinct.length > 2 ? 1 : 0).slice(-3);
   const ticks = commits.slice(1).map((timeMs, i) => (timeMs - (commits[i] ?? 0)) / AUTO_COMMIT_INTERVAL_MS);
   const isNearInteger = (tick: number): boolean =>
     Math.abs(tick - Math.round(tick)) * AUTO_COMMIT_INTERVAL_MS < TICK_SLACK_MS;
