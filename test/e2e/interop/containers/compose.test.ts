@@ -71,6 +71,8 @@ const ACCEPTED: Record<string, Project> = {
   COMPOSE_DISABLE_ENV_FILE: { ...one(USES_A, { '.env': 'A=1' }), env: { COMPOSE_DISABLE_ENV_FILE: 'true' } },
   'two default files': { files: { 'docker-compose.yaml': KAFKA, 'docker-compose.yml': USES_A } },
   'a switch of YAML 1.1': one(`${KAFKA}    volumes: [{ type: bind, source: a, target: /a, read_only: yes }]\n`),
+  'tmpfs in an override file': overridden('    tmpfs: /a\n', '    tmpfs: ["/b:size=1m"]\n'),
+  'the volumes of another container': one(`${KAFKA}    volumes_from: ["container:other"]\n`),
   'an obsolete version': one(`version: "3.8"\n${KAFKA}`),
   'quotes and brackets that close below their key': one(
     `${KAFKA}    command: "a\n    b\n"\n    entrypoint: [\n  'x]', # ]\n{}\n]\n`.replace('{}', '"y"'),

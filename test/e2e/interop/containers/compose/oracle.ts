@@ -25,7 +25,9 @@ interface DockerService {
   readonly image?: string;
   readonly environment?: Record<string, string | null>;
   readonly ports?: { target: number; published?: string; protocol: string }[];
-  readonly volumes?: { source?: string; target: string; read_only?: boolean }[];
+  readonly volumes?: { type: string; source?: string; target: string; read_only?: boolean }[];
+  readonly volumes_from?: string[];
+  readonly tmpfs?: string[];
   readonly secrets?: { source: string; target?: string }[];
   readonly configs?: { source: string; target?: string }[];
   readonly entrypoint: string[] | null;
@@ -62,6 +64,10 @@ function viewOfDocker(json: string): unknown {
     const volumes = (service.volumes ?? []).map(
       ({ source = '', target, read_only = false }) => `${source} at ${target} ${read_only}`,
     );
+    const tmpfsPaths = [
+      ...(service.tmpfs ?? []).map((entry) => entry.replace(/:.*/, '')),
+      ...(service.volumes ?? []).flatMap(({ type, target }) => (type === 'tmpfs' ? target : [])),
+    ];
     const aliases = Object.values(service.networks ?? {}).flatMap((network) => network?.aliases ?? []);
     const variables = Object.entries(service.environment ?? {}).filter(([key, value]) => key !== '' && value !== null);
     const ports = (service.ports ?? []).filter(({ protocol }) => protocol === 'tcp');
@@ -70,6 +76,8 @@ function viewOfDocker(json: string): unknown {
       environment: Object.fromEntries(variables),
       ports: sorted(ports.map(({ published = '0', target }) => `${Number.parseInt(published, 10)}:${target}`)),
       mounts: sorted([...volumes, ...files('secrets', '/run/secrets'), ...files('configs', '/')]),
+      tmpfsPaths: sorted(tmpfsPaths),
+      hasUnknownMounts: (service.volumes_from ?? []).some((source) => source.startsWith('container:')),
       command: [...(service.entrypoint ?? []), ...(service.command ?? [])],
       profiles: sorted(service.profiles ?? []),
       dependsOn: sorted(Object.keys(service.depends_on ?? {})),
@@ -84,12 +92,13 @@ function viewOfDocker(json: string): unknown {
 
 function viewOfOttla({ project, services, activeProfiles }: ComposeFile): unknown {
   const active = services.filter((service) => isActive(service, activeProfiles));
-  const views = active.map(({ name, ports, mounts, profiles, dependsOn, hostNames, ...rest }) => [
+  const views = active.map(({ name, ports, mounts, tmpfsPaths = [], profiles, dependsOn, hostNames, ...rest }) => [
     name,
     {
       ...rest,
       ports: sorted(ports.map(({ host, container }) => `${host}:${container}`)),
       mounts: sorted(mounts.map((one) => `${one.source}${one.content ?? ''} at ${one.target} ${one.isReadOnly}`)),
+      tmpfsPaths: sorted(tmpfsPaths),
       profiles: sorted(profiles),
       dependsOn: sorted(dependsOn),
       hostNames: sorted(hostNames),
