@@ -207,7 +207,11 @@ if (IS_FULL_RUN) {
     await vitest.close();`,
     );
     const node = version === '3' ? process.execPath : await program('newestNode');
-    const { stdout, stderr, code } = await run(node, ['watch.mjs'], { cwd: join(project, folder), timeoutMs: 400_000 });
+    const { stdout, stderr, code } = await run(node, ['watch.mjs'], {
+      cwd: join(project, folder),
+      env: { NO_COLOR: '1' },
+      timeoutMs: 400_000,
+    });
     expect(stdout).toContain(` v${version}.`);
     expect(stdout.match(/Tests .*10 passed/g), stdout + stderr).toHaveLength(2);
     expect([code, stderr]).toEqual([0, '']);
