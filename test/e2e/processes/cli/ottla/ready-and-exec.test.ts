@@ -130,7 +130,8 @@ describe('exec', () => {
 
   test('removes the folder that a killed one has left', async () => {
     const killer = [process.execPath, '-e', "process.kill(process.ppid, 'SIGKILL')"];
-    expect((await ottla('ottla', ['exec', '--', ...killer], { env })).code).toBe(IS_WINDOWS ? 1 : null);
+    const killed = await ottla('ottla', ['exec', '--', ...killer], { env });
+    expect(killed.code, killed.stderr).toBe(IS_WINDOWS ? 1 : null);
     const { pid } = JSON.parse(readFileSync(join(folder, ours()[0] ?? '', 'node-1', 'process.json'), 'utf8'));
     await until('its broker has stopped', () => identifyProcess(pid) === undefined);
     expect((await ottla('ottla', ['exec', '--', process.execPath, '--version'], { env })).code).toBe(0);
