@@ -15,6 +15,11 @@ interface Leniency {
 }
 
 const TABLE = {
+  'old-clients': {
+    here: 'a broker [serves the clients of Kafka 3.9](clients.md): old request versions, message formats 0 and 1, removed topic configs, and the SCRAM nonce of old librdkafka',
+    kafka: 'closes the connection, or rejects the config or the authentication',
+    affectedClients: "kafka-node, pykafka, Shopify's sarama, kafka-go 0.4.47, kafka-python with `api_version`",
+  },
   'new-topic': {
     here: 'Metadata waits for a topic that it creates, also for a deleted topic that is named again',
     kafka: 'answers UNKNOWN_TOPIC_OR_PARTITION, and creates the topic afterwards',
