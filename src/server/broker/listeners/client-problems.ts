@@ -76,8 +76,20 @@ export interface ClientProblem {
   readonly count: number;
 }
 
+/** Something that a client does, which Kafka 3.9 accepts and Kafka 4 rejects. */
+export interface RemovedFeature {
+  /** A client is reported once for each id. */
+  readonly id: 'request-version' | 'scram-nonce' | 'topic-config';
+  /** True when this broker rejects it too. */
+  readonly isRejected?: boolean;
+  /** Called once. Example: `sets the topic config x`, `rejects the config`, `Remove it`. */
+  describe(): { readonly action: string; readonly onKafka4: string; readonly advice: string };
+}
+
 /** Beyond this number, the oldest problem is evicted. */
 const MAX_PROBLEMS = 200;
+/** Further old clients are counted together. None is evicted, because its next request would be logged again. */
+const MAX_OLD_CLIENTS = 200;
 /** Clients choose their names, so long ones are truncated. */
 const MAX_NAME_LENGTH = 100;
 /** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
@@ -93,6 +105,8 @@ export class ClientProblems {
   /** The problem that happened last is the last entry. */
   readonly #problems = new Map<string, ClientProblem>();
   readonly #dropped = new Map<ClientProblemKind, ClientProblem>();
+  /** Old clients may be healthy and busy, so they are updated in place, and displace no other problem. */
+  readonly #oldClients = new Map<string, ClientProblem & { lastMs: number; count: number }>();
   readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
@@ -157,6 +171,35 @@ export class ClientProblems {
     return this.record('not-allowed', client, clientId, describe, { denied, request });
   }
 
+  /** Records that a client needs what Kafka 4 has removed, and logs it once. It is cheap enough for every request. */
+  reportRemovedFeature(logger: Logger, client: ClientIdentity, clientId: string, feature: RemovedFeature): void {
+    const { id, isRejected = false } = feature;
+    const { remoteAddress: address } = client;
+    const name = truncateName(clientId);
+    const ownKey = `${isRejected} ${id} ${address} ${name}`;
+    const isListed = this.#oldClients.size < MAX_OLD_CLIENTS || this.#oldClients.has(ownKey);
+    const key = isListed ? ownKey : `${isRejected}`;
+    const nowMs = this.#clock.nowMs();
+    const existing = this.#oldClients.get(key);
+    if (existing !== undefined) {
+      existing.lastMs = nowMs;
+      existing.count++;
+      return;
+    }
+    const problem: ClientProblem = {
+      kind: 'old-client',
+      ...(isListed
+        ? { clientId: name, address, message: `${formatClient(client, clientId)} ${formatRemoval(feature)}` }
+        : { clientId: '', address: '', message: 'more clients need what Kafka 4 has removed than a broker can list' }),
+      subject: isRejected ? {} : { leniency: 'old-clients' },
+      firstMs: nowMs,
+      lastMs: nowMs,
+      count: 1,
+    };
+    this.#oldClients.set(key, problem);
+    this.log(logger, problem);
+  }
+
   /** Logs a problem. Clients retry, so only its first time is a warning. */
   log(logger: Logger, { kind, message, count }: ClientProblem): void {
     const warningCount = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
@@ -184,11 +227,12 @@ export class ClientProblems {
   clear(): void {
     this.#problems.clear();
     this.#dropped.clear();
+    this.#oldClients.clear();
   }
 
-  /** The tracked problems, newest last. */
+  /** The tracked problems. Those of one kind have the newest last. */
   all(): ClientProblem[] {
-    return [...this.#dropped.values(), ...this.#problems.values()];
+    return [...this.#dropped.values(), ...this.#oldClients.values(), ...this.#problems.values()];
   }
 }
 
@@ -196,6 +240,12 @@ function keyOf(kind: ClientProblemKind, address: string, clientId: string, subje
   const { topic, group, reason, leniency, denied = {} } = subject;
   const names = [clientId, topic, group, reason, leniency, ...Object.values<string>(denied)];
   return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(truncateName)]);
+}
+
+function formatRemoval({ isRejected, describe }: RemovedFeature): string {
+  const { action, onKafka4, advice } = describe();
+  const outcome = isRejected ? `Like Kafka 4, this broker ${onKafka4}` : `That works here, but Kafka 4 ${onKafka4}`;
+  return `${action}. ${outcome}. ${advice}`;
 }
 
 function truncateName(name = ''): string {
