@@ -101,7 +101,10 @@ type ValueOf<D> = D extends TypedConfig<string, infer V> ? V : never;
  * The configs of a topic as typed fields for its log: `segment.bytes` is `segmentBytes`. Infinity means the largest
  * int64. -1 means "no limit" in the same configs as in Kafka.
  */
-export type LogConfig = { readonly [D in (typeof TOPIC_CONFIGS)[number] as CamelCase<D['name']>]: ValueOf<D> };
+export type LogConfig = { readonly [D in (typeof TOPIC_CONFIGS)[number] as CamelCase<D['name']>]: ValueOf<D> } & {
+  /** False when records may not be converted to message format 0 or 1 for a fetch. */
+  readonly isDownConversionEnabled: boolean;
+};
 
 function camelCase(name: string): string {
   return name.replace(/\.(\w)/g, (_, letter: string) => letter.toUpperCase());
@@ -121,9 +124,10 @@ export function logConfigFrom(texts: ReadonlyMap<string, string>, defaults: LogC
 }
 
 /** Apache Kafka's defaults. */
-export const DEFAULT_LOG_CONFIG = Object.fromEntries(
-  TOPIC_CONFIGS.map((definition) => [camelCase(definition.name), readConfig(definition, undefined)]),
-) as LogConfig;
+export const DEFAULT_LOG_CONFIG = Object.fromEntries([
+  ...TOPIC_CONFIGS.map((definition) => [camelCase(definition.name), readConfig(definition, undefined)]),
+  ['isDownConversionEnabled', true],
+]) as LogConfig;
 
 /** Compares a requested value with the normalized form that a broker returns. */
 export function isSameTopicConfig(name: string, expected: string, actual: string | null | undefined): boolean {
