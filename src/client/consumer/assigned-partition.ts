@@ -3,7 +3,7 @@ import { partitionName, type TopicPartition } from '../../common/base/topic-part
 import { type Uuid, ZERO_UUID } from '../../common/base/uuid.ts';
 import type { Node } from '../../common/network/connection.ts';
 import type { FetchTarget } from '../../common/network/fetch-session.ts';
-import { hasLegacyMessages, upConvertLegacyMessages } from '../../common/records/legacy-messages.ts';
+import { hasLegacyMessages, upConvertLegacyMessages } from '../../common/records/message-sets/fetched-messages.ts';
 import * as batch from '../../common/records/record-batch.ts';
 import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';

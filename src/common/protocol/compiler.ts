@@ -29,8 +29,8 @@ export function compileEncoder(schema: MessageSchema, version: number): Encoder 
 }
 
 function compilationOf(schema: MessageSchema, version: number): Compilation {
-  if (!includesVersion(schema.versions, version)) {
-    const { min, max } = schema.versions;
+  if (!includesVersion(schema.knownVersions, version)) {
+    const { min, max } = schema.knownVersions;
     const range = min > max ? 'none' : `${min} to ${max}`;
     throw new KafkaError('UNSUPPORTED_VERSION', `${schema.name} has the versions ${range}, received ${version}`);
   }
@@ -107,6 +107,7 @@ class Compilation {
     const lines: string[] = [];
     const members: string[] = [];
     for (const [name, field] of Object.entries(fields)) {
+      if (field.isRemoved && !this.#isPresent(field)) continue;
       const inline = this.#isPresent(field) && !this.#isTagged(field);
       lines.push(`let $${name} = ${inline ? this.#readExpression(field) : this.#defaultExpression(field)};`);
       members.push(`${name}: $${name}`);

@@ -18,6 +18,7 @@ import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { compileDecoder, compileEncoder, type Decoder, type Encoder } from './compiler.ts';
 import type { Reader } from './reader.ts';
+import { APIS_WITH_REMOVED_VERSIONS } from './removed-versions.ts';
 import { parseVersions, type VersionRange } from './versions.ts';
 import type { Writer } from './writer.ts';
 
@@ -53,6 +54,8 @@ export interface Field<out T = unknown, out I = unknown> {
   readonly ignorable: boolean;
   /** True for an int64 that keeps all its bits. */
   readonly isExact?: boolean;
+  /** True for a field that Kafka 4 no longer defines. */
+  readonly isRemoved?: boolean;
   /** The fields of a struct. */
   readonly fields: Fields | undefined;
   /** The element of an array. */
@@ -140,6 +143,11 @@ export const bytes = primitive<Buffer, Uint8Array>('bytes', EMPTY_BUFFER);
 /** Record batches; decoding returns a view of the frame, encoding accepts one or several chunks without copying. */
 export const records = primitive<Buffer, Uint8Array | readonly Uint8Array[]>('records', EMPTY_BUFFER);
 
+/** A field that only the versions removed by KIP-896 have. Messages of other versions are decoded without it. */
+export function removed<T, I>(field: Field<T, I>): Field<T | undefined, I> {
+  return { ...field, isRemoved: true };
+}
+
 /** A structure inside a message. */
 export function struct<F extends Fields>(
   versions: string,
@@ -187,7 +195,10 @@ export class MessageSchema<F extends Fields = Fields> {
   readonly type: MessageSchemaType;
   /** The number of the request type or record type; -1 when it has none. */
   readonly apiKey: number;
+  /** The versions of Kafka 4.4. ottla sends no others. */
   readonly versions: VersionRange;
+  /** The versions that can be encoded and decoded: also those that Kafka 4.0 has removed. */
+  readonly knownVersions: VersionRange;
   readonly flexibleVersions: VersionRange;
   readonly #makeFields: () => F;
   #fields: F | undefined;
@@ -206,6 +217,8 @@ export class MessageSchema<F extends Fields = Fields> {
     this.type = type;
     this.apiKey = apiKey;
     this.versions = parseVersions(versions);
+    const hasRemovedVersions = type !== 'data' && APIS_WITH_REMOVED_VERSIONS.has(apiKey);
+    this.knownVersions = hasRemovedVersions ? { min: 0, max: this.versions.max } : this.versions;
     this.flexibleVersions = parseVersions(flexible);
     this.#makeFields = fields;
   }

@@ -44,9 +44,15 @@ const MIN_DECOMPRESSED_LIMIT_BYTES = 64 * 1024 * 1024;
 const MAX_HEADERS = 4_000_000;
 // A batch can have millions of invalid records, and nobody reads a report on all of them.
 const MAX_RECORD_ERRORS = 10_000;
+/** Older versions of Produce may have any message format and codec. */
+export const FIRST_VERSION_WITH_BATCHES = 3;
 const FIRST_VERSION_WITH_ZSTD = 7;
 
 const cursor = new RecordCursor();
+
+export function maxDecompressedBytesOf({ maxMessageBytes }: Pick<ValidationRules, 'maxMessageBytes'>): number {
+  return Math.max(MIN_DECOMPRESSED_LIMIT_BYTES, maxMessageBytes);
+}
 
 /**
  * The size of the first batch in `records` in bytes; 0 when the batch is incomplete. Throws CORRUPT_MESSAGE when its size
@@ -73,7 +79,7 @@ export function firstBatchSize(records: Buffer, at = 0): number {
 /**
  * Returns the batch that a Produce request has for one partition. Checks, as Kafka's ProduceRequest does, that there is
  * exactly one batch and that it has magic 2; a partial batch behind it is cut off. Throws INVALID_RECORD,
- * CORRUPT_MESSAGE or UNSUPPORTED_COMPRESSION_TYPE (zstd before version 7).
+ * CORRUPT_MESSAGE or UNSUPPORTED_COMPRESSION_TYPE (zstd in versions 3 to 6).
  */
 export function onlyBatchOfProduceRequest(records: Buffer, apiVersion: number): Buffer {
   const sizeBytes = firstBatchSize(records);
@@ -93,7 +99,8 @@ export function onlyBatchOfProduceRequest(records: Buffer, apiVersion: number): 
   if (sizeBytes < batch.BATCH_HEADER_SIZE) {
     throw new KafkaError('CORRUPT_MESSAGE', `Record size ${sizeBytes} is less than a record batch header`);
   }
-  if (apiVersion < FIRST_VERSION_WITH_ZSTD && codecName(batch.codecId(records, 0)) === 'zstd') {
+  const forbidsZstd = apiVersion >= FIRST_VERSION_WITH_BATCHES && apiVersion < FIRST_VERSION_WITH_ZSTD;
+  if (forbidsZstd && codecName(batch.codecId(records, 0)) === 'zstd') {
     throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', `${prefix} not allowed to use ZStandard compression`);
   }
   if (firstBatchSize(records, sizeBytes) > 0) {
@@ -213,7 +220,7 @@ interface Scan {
 function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan {
   const earliest = nowMs - rules.timestampBeforeMaxMs;
   const latest = nowMs + rules.timestampAfterMaxMs;
-  cursor.open(bytes, 0, Math.max(MIN_DECOMPRESSED_LIMIT_BYTES, rules.maxMessageBytes));
+  cursor.open(bytes, 0, maxDecompressedBytesOf(rules));
   const baseTimestamp = batch.baseTimestamp(bytes, 0);
   if (
     !mayHaveTooLargeRecord(bytes, rules) &&
@@ -316,7 +323,7 @@ class RecordErrors {
 
 function rebuild(bytes: Buffer, codec: CodecName, rules: ValidationRules): Buffer {
   const builder = new BatchBuilder(bytes.length);
-  cursor.open(bytes, 0, Math.max(MIN_DECOMPRESSED_LIMIT_BYTES, rules.maxMessageBytes));
+  cursor.open(bytes, 0, maxDecompressedBytesOf(rules));
   while (cursor.next()) builder.appendRecord(cursor);
   cursor.release();
   const rebuilt = builder.finish({

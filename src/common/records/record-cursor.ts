@@ -14,7 +14,7 @@ export interface RecordHeader {
 }
 
 /** The limit for the decompressed records of one batch when the caller sets none. */
-const DEFAULT_MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
+export const DEFAULT_MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
 
 // The position after the varint that was read last. It is a second return value that needs no object.
 let readEnd = 0;

@@ -14,7 +14,7 @@ export function buildDispatcher(
 ): Dispatcher {
   const { nodeId, clusterId, node, config, loader, image, clock, random, loggers } = context;
   const { listeners } = components;
-  const table = new DispatchTable(handlers);
+  const table = new DispatchTable(handlers, context.leniencies);
   const dispatcher: Dispatcher = new Dispatcher(table, {
     nodeId,
     clusterId,

@@ -1,7 +1,7 @@
 import { collector } from '../../common/base/collector.ts';
 import { groupBy } from '../../common/base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
-import type { KafkaError } from '../../common/base/kafka-error.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
 import { memoize } from '../../common/base/once-per-key.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { ErrorCode, errorCodeOf } from '../../common/protocol/error-codes.ts';
@@ -258,6 +258,7 @@ export class GroupCoordinator {
       reply({ topics: responseBuilder.topics });
       return;
     }
+    if (apiVersion === 0) throw new KafkaError('UNSUPPORTED_VERSION', 'version 0 stores offsets in ZooKeeper');
     const fail = (errorCode: number): OffsetCommitResponseInput => {
       for (const { name, topicId, partitions } of topics)
         responseBuilder.addError(name, topicId, partitions, errorCode);

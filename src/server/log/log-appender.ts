@@ -141,6 +141,7 @@ export class LogAppender {
     let position = segment.sizeBytes;
     segment.preallocateIndexes(this.#core.config.segmentIndexBytes);
     segment.append(plan.chunks, plan.sizeBytes);
+    segment.lastModifiedMs = plan.nowMs;
     this.#core.logEndOffset = plan.lastOffset + 1;
     this.#core.flusher.onAppend(plan.nowMs);
     this.#core.isDirty = true;

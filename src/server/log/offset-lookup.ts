@@ -49,6 +49,20 @@ export function lookUpOffset(source: LookupSource, timestamp: number): Timestamp
   }
 }
 
+/**
+ * For ListOffsets v0, in descending order: the first offsets of the segments that were last written at or before the time.
+ * The log end offset counts as written now.
+ */
+export function segmentOffsetsBefore(source: LookupSource, timestamp: number, nowMs: number): number[] {
+  const { segments, logStartOffset, logEndOffset } = source;
+  const offsets = segments.map(({ baseOffset }) => Math.max(baseOffset, logStartOffset));
+  if (timestamp === EARLIEST_TIMESTAMP) return offsets.slice(0, 1);
+  if (segments.at(-1)?.sizeBytes !== 0) offsets.push(logEndOffset);
+  if (timestamp === LATEST_TIMESTAMP) return offsets.reverse();
+  const last = offsets.findLastIndex((_, i) => (segments[i]?.lastModifiedMs ?? nowMs) <= timestamp);
+  return offsets.slice(0, last + 1).reverse();
+}
+
 // Finds the first record whose timestamp and offset are both at or above the given values.
 function findByTimestamp(segment: LogSegment, timestamp: number, startOffset: number): TimestampAndOffset | undefined {
   const scanner = segment.seekTimestamp(timestamp, startOffset);

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
+import type { ValidationRules } from '../../common/records/batch-validator.ts';
 import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
 import { retentionDueMs } from './cleaning/retention.ts';
 import { removeLater, suffixedLogDirPath } from './directories/directory-removal.ts';
@@ -12,7 +13,7 @@ import type { LogCore } from './log-core.ts';
 import { CorruptRecordError, collectAbortedTransactions, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
-import { lookUpOffset } from './offset-lookup.ts';
+import { type LookupSource, lookUpOffset, segmentOffsetsBefore } from './offset-lookup.ts';
 import type {
   AbortedTransaction,
   ActiveProducer,
@@ -118,6 +119,10 @@ export class PartitionLog {
 
   get sizeBytes(): number {
     return this.#core.segments.sizeBytes;
+  }
+
+  get clientValidationRules(): ValidationRules {
+    return this.#core.clientValidationRules;
   }
 
   /** True when there are segments besides the active one. */
@@ -313,9 +318,21 @@ export class PartitionLog {
 
   /** Finds an offset for ListOffsets: by time in ms, or by a special timestamp. Undefined = nothing found. */
   offsetForTimestamp(timestamp: number): TimestampAndOffset | undefined {
+    return this.#lookUp((source) => lookUpOffset(source, timestamp));
+  }
+
+  /** Finds the offsets for ListOffsets v0. `maxOffset` replaces all that are higher. */
+  segmentOffsetsBefore(timestamp: number, maxCount: number, maxOffset: number): number[] {
+    const nowMs = this.#core.environment.clock.nowMs();
+    const offsets = this.#lookUp((source) => segmentOffsetsBefore(source, timestamp, nowMs)).slice(0, maxCount);
+    const visible = offsets.filter((offset) => offset <= maxOffset);
+    return visible.length < offsets.length ? [maxOffset, ...visible] : visible;
+  }
+
+  #lookUp<T>(find: (source: LookupSource) => T): T {
     const { segments, epochs, logStartOffset, logEndOffset } = this.#core;
     const source = { segments: segments.all, epochs, logStartOffset, logEndOffset };
-    return this.#core.withStorageErrors('looking up an offset', () => lookUpOffset(source, timestamp));
+    return this.#core.withStorageErrors('looking up an offset', () => find(source));
   }
 
   // ---- epochs ----

@@ -82,7 +82,7 @@ export class RequestMetrics {
     const startedMs = this.#clock.monotonicMs();
     const api = frame.length < 4 ? undefined : apis.get(frame.readInt16BE(0));
     const version = api === undefined ? -1 : frame.readInt16BE(2);
-    if (api === undefined || !includesVersion(api.request.versions, version)) return () => {};
+    if (api === undefined || !includesVersion(api.request.knownVersions, version)) return () => {};
     const all = this.#statisticsFor(api.request.name);
     all.recordRequest(version);
     // Kafka also counts the requests of consumers and those of followers separately.

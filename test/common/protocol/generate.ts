@@ -69,7 +69,7 @@ class Generator {
     const decoded: Record<string, unknown> = {};
     for (const [name, field] of Object.entries(fields)) {
       if (!includesVersion(field.versions, this.#version)) {
-        decoded[name] = defaultOf(field);
+        if (!field.isRemoved) decoded[name] = defaultOf(field);
         continue;
       }
       const value = this.#value(field, depth);

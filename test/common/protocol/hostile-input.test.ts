@@ -127,7 +127,7 @@ describe('a request with more elements than any client needs is refused', () => 
 // Goal: no message is decoded or encoded in a version that it does not have.
 test('a version that a schema does not have gives UNSUPPORTED_VERSION', () => {
   for (const schema of allSchemas) {
-    for (const version of [schema.versions.min - 1, schema.versions.max + 1, -1, 32767]) {
+    for (const version of [schema.knownVersions.min - 1, schema.versions.max + 1, -1, 32767]) {
       const unsupported = expect.objectContaining({ errorName: 'UNSUPPORTED_VERSION' });
       expect(() => schema.decode(new Reader(Buffer.alloc(100)), version)).toThrow(unsupported);
       expect(() => schema.encode(new Writer(), version, {})).toThrow(unsupported);

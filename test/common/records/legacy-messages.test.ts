@@ -2,7 +2,10 @@
 import CRC32 from 'crc-32';
 import { expect, test } from 'vitest';
 import { codecId, compress } from '../../../src/common/records/compression.ts';
-import { hasLegacyMessages, upConvertLegacyMessages } from '../../../src/common/records/legacy-messages.ts';
+import {
+  hasLegacyMessages,
+  upConvertLegacyMessages,
+} from '../../../src/common/records/message-sets/fetched-messages.ts';
 import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import { batchOf } from '../../support/batches.ts';
 

@@ -2,6 +2,7 @@
 
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
+import { lenienciesOf } from '../../../src/common/configs/leniencies.ts';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../src/common/protocol/messages/18-api-versions.ts';
 import { Writer } from '../../../src/common/protocol/writer.ts';
@@ -51,7 +52,7 @@ describe('ApiVersions', () => {
         clientSoftwareVersion: '1',
       });
       expect(response.errorCode).toBe(0);
-      const expected = new DispatchTable(ALL_HANDLERS).advertised('broker');
+      const expected = new DispatchTable(ALL_HANDLERS, lenienciesOf()).advertised('broker');
       expect(response.apiKeys.map(({ apiKey }) => apiKey)).toEqual(expected.map(({ apiKey }) => apiKey));
       expect(response.apiKeys[0]).toMatchObject({ apiKey: 0, minVersion: 0, maxVersion: 13 });
       const names = response.supportedFeatures.map(({ name }) => name);

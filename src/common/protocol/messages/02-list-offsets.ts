@@ -5,7 +5,7 @@
  * (KIP-405); 9 last tiered offset (KIP-1005); 10 timeout for remote lookups (KIP-1075); 11 earliest pending upload
  * (KIP-1023).
  */
-import { array, type Decoded, int8, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int8, int16, int32, int64, removed, request, response, string } from '../schema.ts';
 
 export const listOffsetsRequest = request('ListOffsets', 2, '1-11', '6+', () => ({
   replicaId: int32('0+'),
@@ -16,6 +16,7 @@ export const listOffsetsRequest = request('ListOffsets', 2, '1-11', '6+', () => 
       partitionIndex: int32('0+'),
       currentLeaderEpoch: int32('4+', { default: -1, ignorable: true }),
       timestamp: int64('0+'),
+      maxNumOffsets: removed(int32('0', { default: 1 })),
     }),
   }),
   timeoutMs: int32('10+', { ignorable: true }),
@@ -28,6 +29,7 @@ export const listOffsetsResponse = response('ListOffsets', 2, '1-11', '6+', () =
     partitions: array('0+', {
       partitionIndex: int32('0+'),
       errorCode: int16('0+'),
+      oldStyleOffsets: removed(array('0', int64('0'))),
       timestamp: int64('1+', { default: -1 }),
       offset: int64('1+', { default: -1 }),
       leaderEpoch: int32('4+', { default: -1 }),

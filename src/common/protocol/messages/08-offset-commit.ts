@@ -4,7 +4,20 @@
  * By version: 2-4 retention time, dropped in 5; 6 leader epoch; 7 group instance id (KIP-345); 9 members of new
  * consumer groups (KIP-848); 10 topic ids instead of names (KIP-848).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
+import {
+  array,
+  type Decoded,
+  exactInt64,
+  type Input,
+  int16,
+  int32,
+  int64,
+  removed,
+  request,
+  response,
+  string,
+  uuid,
+} from '../schema.ts';
 
 export const offsetCommitRequest = request('OffsetCommit', 8, '2-10', '8+', () => ({
   groupId: string('0+'),
@@ -19,6 +32,7 @@ export const offsetCommitRequest = request('OffsetCommit', 8, '2-10', '8+', () =
       partitionIndex: int32('0+'),
       committedOffset: int64('0+'),
       committedLeaderEpoch: int32('6+', { default: -1, ignorable: true }),
+      commitTimestamp: removed(exactInt64('1', { default: -1 })),
       committedMetadata: string('0+', { nullable: '0+' }),
     }),
   }),

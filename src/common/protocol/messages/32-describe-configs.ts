@@ -3,7 +3,7 @@
  * Returns the configs of topics, brokers, loggers, client metrics and groups (KIP-133).
  * By version: 1 sources and synonyms (KIP-226); 3 types and documentation (KIP-569).
  */
-import { array, boolean, type Decoded, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int8, int16, int32, removed, request, response, string } from '../schema.ts';
 
 export const describeConfigsRequest = request('DescribeConfigs', 32, '1-4', '4+', () => ({
   resources: array('0+', {
@@ -26,6 +26,7 @@ export const describeConfigsResponse = response('DescribeConfigs', 32, '1-4', '4
       name: string('0+'),
       value: string('0+', { nullable: '0+' }),
       readOnly: boolean('0+'),
+      isDefault: removed(boolean('0')),
       configSource: int8('1+', { default: -1, ignorable: true }),
       isSensitive: boolean('0+'),
       synonyms: array(

@@ -1,5 +1,6 @@
 /**
- * Produce, key 0. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response lists rejected
+ * Produce, key 0. v0-2: message sets; Kafka 4 advertises these versions, but rejects them (KAFKA-18659).
+ * v7: zstd. v8: the response lists rejected
  * records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
  * v12: a transactional batch adds its partition to the transaction (KIP-890). v13: topics by id.
  *
@@ -20,7 +21,12 @@ import {
   produceRequest,
   produceResponse,
 } from '../../../common/protocol/messages/00-produce.ts';
-import { firstBatchSize, onlyBatchOfProduceRequest } from '../../../common/records/batch-validator.ts';
+import {
+  FIRST_VERSION_WITH_BATCHES,
+  firstBatchSize,
+  onlyBatchOfProduceRequest,
+} from '../../../common/records/batch-validator.ts';
+import { isMessageSet, upConvert } from '../../../common/records/message-sets/up-conversion.ts';
 import * as recordBatch from '../../../common/records/record-batch.ts';
 import { RecordValidationError } from '../../../common/records/record-errors.ts';
 import type { TransactionProducer } from '../../coordinator-common/types.ts';
@@ -116,7 +122,7 @@ function transactionProducerOf(request: ProduceRequest, access: Access): Transac
   for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || firstBatchSize(records) < recordBatch.BATCH_HEADER_SIZE) continue;
-      if (!recordBatch.isTransactional(records, 0)) continue;
+      if (isMessageSet(records) || !recordBatch.isTransactional(records, 0)) continue;
       if (request.transactionalId === null) throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
       if (producer === undefined) access.require('WRITE', 'TRANSACTIONAL_ID', request.transactionalId);
       if (!isInTransaction(records)) continue;
@@ -144,7 +150,14 @@ function copyRecords({ topicData }: ProduceRequest): void {
 }
 
 function isInTransaction(batch: Buffer): boolean {
-  return recordBatch.hasProducerId(batch, 0) && recordBatch.isTransactional(batch, 0);
+  return !isMessageSet(batch) && recordBatch.hasProducerId(batch, 0) && recordBatch.isTransactional(batch, 0);
+}
+
+/** An empty message set succeeds without an offset, as in Kafka 3.9. */
+function appendMessageSet(partition: Partition, messageSet: Buffer, acks: number): AppendResult {
+  const batch = upConvert(messageSet, partition.localLogOrThrow(-1, true).clientValidationRules);
+  if (batch !== undefined) return partition.append([batch], acks, {});
+  return { ...partition.append([], acks, {}), baseOffset: -1, lastOffset: -1, logAppendTimeMs: -1 };
 }
 
 class ProduceCall {
@@ -261,7 +274,10 @@ class ProduceCall {
     if (!replicaManager.exists(topic, data.index)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
     if (this.#seenPartitions?.has(topic, data.index)) throw new KafkaError('INVALID_REQUEST');
     this.#seenPartitions?.add(topic, data.index);
-    const batch = onlyBatchOfProduceRequest(data.records ?? EMPTY_BUFFER, this.#context.apiVersion);
+    const { apiVersion } = this.#context;
+    const records = data.records ?? EMPTY_BUFFER;
+    const needsConversion = apiVersion < FIRST_VERSION_WITH_BATCHES && isMessageSet(records);
+    const batch = needsConversion ? records : onlyBatchOfProduceRequest(records, apiVersion);
     if (acks < -1 || acks > 1) throw new KafkaError('INVALID_REQUIRED_ACKS');
     if (INTERNAL_TOPICS.has(topic) && this.#context.clientId !== '__admin_client') {
       throw new KafkaError('INVALID_TOPIC_EXCEPTION');
@@ -285,12 +301,14 @@ class ProduceCall {
     this.#deferred.push(this.#write.bind(this, partition, Buffer.from(batch), response, options));
   }
 
-  /** Appends a batch and fills in its response. */
+  /** Appends a batch or a message set, and fills in its response. */
   #write(partition: Partition, batch: Buffer, response: MutableResponse, options: AppendOptions): void {
     const { acks } = this.#request;
     let result: AppendResult;
     try {
-      result = partition.append([batch], acks, options);
+      result = isMessageSet(batch)
+        ? appendMessageSet(partition, batch, acks)
+        : partition.append([batch], acks, options);
     } catch (error) {
       Object.assign(response, this.#errorResponse(partition.topic, partition.partition, error));
       if (ERRORS_WITHOUT_LOG_START.has(response.errorCode ?? 0)) return;
@@ -298,7 +316,7 @@ class ProduceCall {
       partition.traffic.failedAppends++;
       return;
     }
-    if (!result.isDuplicate) {
+    if (result.sizeBytes > 0) {
       this.#services.replicaManager.producerHistory.record(
         partition,
         result.baseOffset,

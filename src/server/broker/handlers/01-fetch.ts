@@ -1,5 +1,5 @@
 /**
- * Fetch, key 1. v7: sessions (KIP-227). v9: leader epochs are checked (KIP-320). v11: consumers may read
+ * Fetch, key 1. v0-3: message sets. v7: sessions (KIP-227). v9: leader epochs are checked (KIP-320). v11: consumers may read
  * from followers (KIP-392). v12: followers find the offset where logs diverge (KIP-595). v13: topics by id.
  * v16: NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the current leader (KIP-951). A controller listener
  * serves the metadata log.

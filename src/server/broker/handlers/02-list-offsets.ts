@@ -2,7 +2,7 @@
  * ListOffsets, key 2: finds offsets by timestamp. Special timestamps: -1 latest, -2 earliest, -3 (v7)
  * largest timestamp, -4 (v8) earliest local, -5 (v9) latest tiered, -6 (v11) earliest pending upload. v2: isolation
  * level. v4: leader epochs. v5: OFFSET_NOT_AVAILABLE when the leader does not know the offset yet; older versions get
- * LEADER_NOT_AVAILABLE.
+ * LEADER_NOT_AVAILABLE. v0 returns the boundaries of segments instead.
  */
 
 import { classifyClient } from '../../../common/base/client-ids.ts';
@@ -30,8 +30,8 @@ const FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE = 5;
 const FIRST_VERSION_WITH_LEADER_EPOCH = 4;
 /** The first version that supports each special timestamp. */
 const SPECIAL_TIMESTAMPS: ReadonlyMap<number, number> = new Map([
-  [-1, 1],
-  [-2, 1],
+  [-1, 0],
+  [-2, 0],
   [-3, 7],
   [-4, 8],
   [-5, 9],
@@ -53,7 +53,8 @@ export const listOffsets = defineHandler({
       name,
       partitions: partitions.map((requested) => {
         const { partitionIndex } = requested;
-        if (duplicates.has(name, partitionIndex)) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
+        if (context.apiVersion > 0 && duplicates.has(name, partitionIndex))
+          return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
         try {
           return findOffset(services, request, context, name, requested);
         } catch (error) {
@@ -93,7 +94,7 @@ function findOffset(
   topic: string,
   requested: PartitionRequest,
 ) {
-  const { timestamp, partitionIndex, currentLeaderEpoch } = requested;
+  const { timestamp, partitionIndex, currentLeaderEpoch, maxNumOffsets } = requested;
   if (timestamp < 0 && context.apiVersion < (SPECIAL_TIMESTAMPS.get(timestamp) ?? Number.POSITIVE_INFINITY)) {
     throw new KafkaError('UNSUPPORTED_VERSION');
   }
@@ -109,10 +110,24 @@ function findOffset(
         : 'highWatermark';
   const requireLeader = request.replicaId !== DEBUGGING_CONSUMER;
   const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
+  const recordLookup = (offset: number | undefined): void => {
+    if (offset !== undefined && timestamp === LATEST_TIMESTAMP && classifyClient(context.clientId) !== 'internal')
+      partition.deliveries.recordEndOffsetLookup(context.clientId, offset);
+  };
+  if (maxNumOffsets !== undefined) {
+    const log = partition.localLogOrThrow(currentLeaderEpoch, requireLeader);
+    if (maxNumOffsets < 0) throw new KafkaError('UNKNOWN_SERVER_ERROR');
+    const oldStyleOffsets = log.segmentOffsetsBefore(
+      timestamp,
+      maxNumOffsets,
+      partition.endOffset(isolation ?? 'logEnd'),
+    );
+    recordLookup(oldStyleOffsets[0]);
+    return { partitionIndex, oldStyleOffsets };
+  }
   const found = partition.offsetForTimestamp(timestamp, isolation, currentLeaderEpoch, requireLeader);
   if (found === undefined) return { partitionIndex };
-  if (timestamp === LATEST_TIMESTAMP && classifyClient(context.clientId) !== 'internal')
-    partition.deliveries.recordEndOffsetLookup(context.clientId, found.offset);
+  recordLookup(found.offset);
   return {
     partitionIndex,
     timestamp: found.timestamp,

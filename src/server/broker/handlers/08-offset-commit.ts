@@ -1,6 +1,7 @@
 /**
  * OffsetCommit, key 8: stores the committed offsets of a group.
  *
+ * v0 needs ZooKeeper. v1: the client may set the commit time.
  * v2-4: the client may set a retention time. v6: leader epochs (KIP-320). v7: static members (KIP-345). v9: member
  * epochs, and GROUP_ID_NOT_FOUND for an unknown group (KIP-848). v10: topics by id. Topics and partitions that do not
  * exist get their own errors. An error of the group is repeated for every partition.

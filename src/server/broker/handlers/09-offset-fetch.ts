@@ -5,6 +5,7 @@
  * member epochs (KIP-848). v10: topics by id. A partition without an offset gets -1, also when the group is unknown.
  */
 
+import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../common/protocol/messages/09-offset-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
@@ -15,13 +16,19 @@ export const offsetFetch = defineHandler({
   versions: { min: 1, max: 10 },
   listeners: ['broker'],
   permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
-  handle: (services, request, context, reply) => services.groups.fetchOffsets(request, context, reply),
+  handle(services, request, context, reply) {
+    if (context.apiVersion === 0) {
+      context.access.require('DESCRIBE', 'GROUP', request.groupId);
+      throw new KafkaError('UNSUPPORTED_VERSION', 'version 0 reads offsets from ZooKeeper');
+    }
+    services.groups.fetchOffsets(request, context, reply);
+  },
   errorResponse(error, request) {
     const errorCode = error.code;
     return {
       errorCode,
       groups: request.groups.map(({ groupId }) => ({ groupId, errorCode })),
-      // Version 1 has no other field for the error. Later versions ignore the partitions of a failed group.
+      // Versions 0 and 1 have no other field for the error. Later versions ignore the partitions of a failed group.
       topics: (request.topics ?? []).map(({ name, partitionIndexes }) => ({
         name,
         partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, committedOffset: -1, errorCode })),

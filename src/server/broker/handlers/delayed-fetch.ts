@@ -17,6 +17,7 @@ export interface DelayedFetchOptions {
 interface PartitionStatus {
   readonly partition: Partition;
   readonly requested: CachedPartition;
+  readonly fetchOffset: number;
   /** The position of the fetch offset in the log. */
   start: LogPosition | undefined;
   sizeBytes: number;
@@ -46,8 +47,8 @@ export class DelayedFetch {
     return [...this.#statuses.keys()];
   }
 
-  watch(partition: Partition, requested: CachedPartition): void {
-    this.#statuses.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
+  watch(partition: Partition, requested: CachedPartition, fetchOffset = requested.fetchOffset): void {
+    this.#statuses.set(partition, { partition, requested, fetchOffset, start: undefined, sizeBytes: 0 });
   }
 
   /** True when the fetch can complete. `changedKey` is the partition that changed; undefined checks all. */
@@ -60,7 +61,7 @@ export class DelayedFetch {
 
   /** Updates the size of one partition. Returns true when the fetch can complete. */
   #update(status: PartitionStatus): boolean {
-    const { partition, requested } = status;
+    const { partition, requested, fetchOffset } = status;
     const { isolation, minBytes, requireLeader, isFollower } = this.#options;
     if (this.#options.isDeleted(partition)) return true;
     try {
@@ -74,11 +75,11 @@ export class DelayedFetch {
       if (isFollower && sentLogStartOffset >= 0 && sentLogStartOffset < log.logStartOffset) return true;
       const endOffset = partition.endOffset(isolation);
       // A consumer beyond the last stable offset waits for the open transaction.
-      if (requested.fetchOffset > endOffset && requested.fetchOffset <= log.highWatermark) return false;
-      if (requested.fetchOffset > endOffset || requested.fetchOffset < log.logStartOffset) return true;
-      if (minBytes <= 1) return requested.fetchOffset < endOffset;
-      if (partition.divergingEpoch(requested.fetchOffset, requested.lastFetchedEpoch) !== undefined) return true;
-      status.start ??= log.positionOf(requested.fetchOffset);
+      if (fetchOffset > endOffset && fetchOffset <= log.highWatermark) return false;
+      if (fetchOffset > endOffset || fetchOffset < log.logStartOffset) return true;
+      if (minBytes <= 1) return fetchOffset < endOffset;
+      if (partition.divergingEpoch(fetchOffset, requested.lastFetchedEpoch) !== undefined) return true;
+      status.start ??= log.positionOf(fetchOffset);
       const end = log.positionOf(endOffset);
       // A read ends at the end of its segment, so waiting longer brings no more data.
       if (end.segmentBaseOffset !== status.start.segmentBaseOffset) return true;

@@ -6,7 +6,7 @@ import type { FetchRequest, fetchResponse } from '../../../common/protocol/messa
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/fetch-history.ts';
 import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
-import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
+import type { FetchIsolation, Partition } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import { byRank, type CachedPartition } from '../requests/fetch-partitions.ts';
@@ -25,6 +25,7 @@ import {
   recordsSizeOf,
   unknownIdsFirst,
 } from './fetch-results.ts';
+import { type ConvertedRead, FIRST_VERSION_WITH_BATCHES, MessageSetFetch } from './message-set-fetch.ts';
 
 const CONSUMER = -1;
 const READ_COMMITTED = 1;
@@ -56,6 +57,7 @@ export class FetchCall {
   readonly #requireLeader: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #fetchHistories: FetchHistories | undefined;
+  readonly #messageSets: MessageSetFetch | undefined;
   readonly #leaderHints = new LeaderHints();
   /**
    * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
@@ -89,6 +91,8 @@ export class FetchCall {
       ? undefined
       : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
     if (this.#fetchHistories !== undefined) this.#fetchHistories.lastFetchMs = services.clock.nowMs();
+    if (context.apiVersion < FIRST_VERSION_WITH_BATCHES)
+      this.#messageSets = new MessageSetFetch(context.apiVersion, this.#isolation, services.listeners.memory.buffers);
     this.#requireLeader =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<LogReadResult>(
@@ -229,7 +233,7 @@ export class FetchCall {
     });
     for (const requested of this.#toRead) {
       const found = replicaManager.get(requested.topicName ?? '', requested.partition);
-      if (found !== undefined) delayedFetch.watch(found, requested);
+      if (found !== undefined) delayedFetch.watch(found, requested, this.#messageSets?.awaitedOffset(requested));
     }
     return delayedFetch;
   }
@@ -315,15 +319,17 @@ export class FetchCall {
         ? partition.followerOrThrow(this.#replicaId, requested.currentLeaderEpoch >= 0)
         : undefined;
       const { allocate } = this.#services.listeners.memory.buffers;
-      const read = partition.read(
-        fetchOffset,
-        lastFetchedEpoch,
-        this.#isolation,
-        limit,
-        minOneMessage && !isThrottled,
-        allocate,
-        !this.#services.leniencies.has('whole-batches'),
-      );
+      const read =
+        this.#messageSets?.read(partition, requested, limit, minOneMessage && !isThrottled) ??
+        partition.read(
+          fetchOffset,
+          lastFetchedEpoch,
+          this.#isolation,
+          limit,
+          minOneMessage && !isThrottled,
+          allocate,
+          !this.#services.leniencies.has('whole-batches'),
+        );
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }
@@ -365,7 +371,7 @@ export class FetchCall {
     });
   }
 
-  #toResult(requested: CachedPartition, partition: Partition, read: PartitionRead): LogReadResult {
+  #toResult(requested: CachedPartition, partition: Partition, read: ConvertedRead): LogReadResult {
     const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
     const records = read.records;
     const sizeBytes = records?.sizeBytes ?? 0;
@@ -373,6 +379,7 @@ export class FetchCall {
     return {
       request: requested,
       chunks,
+      recordCount: read.recordCount,
       nextOffset: records?.nextOffset ?? requested.fetchOffset,
       errorCode: 0,
       highWatermark,
@@ -451,7 +458,7 @@ export class FetchCall {
 
   #recordConsumption(results: readonly LogReadResult[]): void {
     const { replicaManager, clock } = this.#services;
-    for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of results) {
+    for (const { request, recordsSizeBytes, chunks, recordCount, nextOffset = request.fetchOffset } of results) {
       if (recordsSizeBytes === 0) continue;
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
@@ -462,7 +469,7 @@ export class FetchCall {
         partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset);
       // Fetches by ottla's web UI and tools do not count as application traffic.
       if (classifyClient(this.#context.clientId) !== 'internal')
-        partition.recordConsumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
+        partition.recordConsumed(recordCount ?? recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
     }
   }
 

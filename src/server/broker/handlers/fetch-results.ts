@@ -11,6 +11,8 @@ type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 /** The result of a fetch for one partition. */
 export interface LogReadResult extends FetchPartitionResult {
   readonly chunks: readonly Buffer[];
+  /** Only for a message set, which has no batch headers with counts. */
+  readonly recordCount?: number | undefined;
   /** The offset after the last whole batch; missing with an error. */
   readonly nextOffset?: number;
   readonly response: PartitionResponse;

@@ -121,7 +121,9 @@ export class Forwarder {
       forwarded.local(this.#channel.localController, forwarded.reply);
       return;
     }
-    const { apiVersion, correlationId, clientId } = context.header;
+    const { correlationId, clientId } = context.header;
+    // The controller may be Kafka 4, which does not know the version of an old client.
+    const apiVersion = Math.max(context.header.apiVersion, request.versions.min);
     const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(
       SIZE_PREFIX_BYTES,
     );

@@ -10,6 +10,7 @@ import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { BrokerChannel } from './broker-channel.ts';
 
 const LATEST_TIMESTAMP = -1;
+const EARLIEST_TIMESTAMP = -2;
 /** With this replica id, ListOffsets returns the log end offset instead of the high watermark. */
 const DEBUGGING_CONSUMER = -2;
 const NO_SESSION = -1;
@@ -29,9 +30,9 @@ export class TopicScan {
     this.#channel = channel;
   }
 
-  /** Makes the next scan include all records from this timestamp on. */
+  /** Makes the next scan include all records from this timestamp on. Records without one may be anywhere. */
   rewindTo(timestamp: number): void {
-    this.#rewindTimestamp = Math.min(this.#rewindTimestamp, Math.max(0, timestamp));
+    this.#rewindTimestamp = Math.min(this.#rewindTimestamp, timestamp < 0 ? EARLIEST_TIMESTAMP : timestamp);
   }
 
   /**

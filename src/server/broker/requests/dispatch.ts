@@ -1,8 +1,10 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Leniencies } from '../../../common/configs/leniencies.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../../common/protocol/header.ts';
 import { apiVersionsResponse } from '../../../common/protocol/messages/18-api-versions.ts';
 import type { Reader } from '../../../common/protocol/reader.ts';
+import { APIS_WITH_REMOVED_VERSIONS } from '../../../common/protocol/removed-versions.ts';
 import { includesVersion } from '../../../common/protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../../common/security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
@@ -10,6 +12,7 @@ import type { RequestMeter } from '../../../common/security/quotas/request-meter
 import type { ConnectionInfo, ListenerType, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
+import { reportRemovedVersion } from './old-clients.ts';
 import { Access } from './permissions.ts';
 import { reportDenial, reportUnsupportedVersion } from './rejected-clients.ts';
 import { TrackingResponseSink } from './rejections/tracking-response-sink.ts';
@@ -23,15 +26,17 @@ const API_VERSIONS_KEY = 18;
 export class DispatchTable {
   readonly #handlers: readonly (RegisteredHandler | undefined)[];
   readonly #advertised: Readonly<Record<ListenerType, readonly AdvertisedApi[]>>;
+  readonly #servesOldClients: boolean;
 
-  constructor(handlers: readonly RegisteredHandler[]) {
+  constructor(handlers: readonly RegisteredHandler[], leniencies: Leniencies) {
+    this.#servesOldClients = leniencies.has('old-clients');
     const byKey: (RegisteredHandler | undefined)[] = [];
     for (const handler of handlers) {
       if (byKey[handler.apiKey] !== undefined) throw new RangeError(`two handlers for ${handler.name}`);
       byKey[handler.apiKey] = handler;
     }
     this.#handlers = byKey;
-    this.#advertised = { broker: advertise(byKey, 'broker'), controller: advertise(byKey, 'controller') };
+    this.#advertised = { broker: this.#advertise('broker'), controller: this.#advertise('controller') };
   }
 
   /** The handler of an API key on a type of listener; undefined when there is none. */
@@ -44,14 +49,21 @@ export class DispatchTable {
   advertised(listenerType: ListenerType): readonly AdvertisedApi[] {
     return this.#advertised[listenerType];
   }
-}
 
-function advertise(handlers: readonly (RegisteredHandler | undefined)[], listenerType: ListenerType): AdvertisedApi[] {
-  return handlers.flatMap((handler) => {
-    if (handler === undefined || !handler.listeners.includes(listenerType)) return [];
-    const { min, max } = handler.advertisedVersions;
-    return [{ apiKey: handler.apiKey, minVersion: min, maxVersion: max }];
-  });
+  /** True for a version that Kafka 4 has removed, and that this type of listener serves. No old client connects to a controller. */
+  servesRemovedVersion({ apiKey, versions }: RegisteredHandler, version: number, listenerType: ListenerType): boolean {
+    const isRemoved = version < versions.min && version >= 0 && APIS_WITH_REMOVED_VERSIONS.has(apiKey);
+    return isRemoved && this.#servesOldClients && listenerType === 'broker';
+  }
+
+  #advertise(listenerType: ListenerType): AdvertisedApi[] {
+    return this.#handlers.flatMap((handler) => {
+      if (handler === undefined || !handler.listeners.includes(listenerType)) return [];
+      const { min, max } = handler.advertisedVersions;
+      const minVersion = this.servesRemovedVersion(handler, 0, listenerType) ? 0 : min;
+      return [{ apiKey: handler.apiKey, minVersion, maxVersion: max }];
+    });
+  }
 }
 
 /** Serves a request. `reader` holds the whole frame, and is positioned at the body. */
@@ -105,7 +117,9 @@ export class Dispatcher {
         });
       throw new KafkaError('INVALID_REQUEST', reason);
     }
-    if (!includesVersion(handler.versions, header.apiVersion)) {
+    if (this.#table.servesRemovedVersion(handler, header.apiVersion, connection.listener.type)) {
+      reportRemovedVersion(this.#services, handler.name, header, connection);
+    } else if (!includesVersion(handler.versions, header.apiVersion)) {
       const { problems } = this.#services.listeners;
       const text =
         header.apiKey === API_VERSIONS_KEY

@@ -4,6 +4,7 @@
  */
 import type { Callback } from '../../../common/base/callback.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { encodeResponse } from '../../../common/protocol/header.ts';
 import type { Reader } from '../../../common/protocol/reader.ts';
 import type { ResponseSink } from '../listeners/connection-info.ts';
 import type { RegisteredHandler } from './handler.ts';
@@ -17,7 +18,8 @@ const SIZE_PREFIX_BYTES = 4;
 type ResponseAction = (sink: ResponseSink) => void;
 
 /**
- * Has the active controller serve a client's request, unchanged. Throws KafkaError INVALID_REQUEST when it cannot be decoded.
+ * Has the active controller serve a client's request: unchanged, unless Kafka 4 has removed its version. Throws KafkaError
+ * INVALID_REQUEST when it cannot be decoded.
  * @param reader positioned at the request's body
  */
 export function forwardToController(
@@ -33,9 +35,25 @@ export function forwardToController(
     request.handle(services, sinkFor(onResult));
   const reply: Callback<ResponseAction> = (action) =>
     action instanceof KafkaError ? request.reject(services, action, sink) : action(sink);
-  services.kraft.forwarder.forward(frame, context, { local, reply }, (responseData): ResponseAction => {
+  const respond = (responseData: Buffer): ResponseAction => {
     const chunks = throttleForwarded(services, context, handler.response, responseData) ?? withSizePrefix(responseData);
     return (client) => client.send(chunks);
+  };
+  const { forwarder } = services.kraft;
+  const { apiVersion, correlationId } = context.header;
+  if (apiVersion >= handler.versions.min) {
+    forwarder.forward(frame, context, { local, reply }, respond);
+    return;
+  }
+  forwarder.forwardRequest({
+    ...{ request: handler.request, response: handler.response, body: { ...request.body }, context, local, reply },
+    remote(response) {
+      // The old version may have no field for the controller's throttle time.
+      const throttleTimeMs = Number(response['throttleTimeMs']);
+      if (throttleTimeMs > 0) context.channel.mute?.(throttleTimeMs);
+      const chunks = encodeResponse(handler.response, apiVersion, correlationId, response);
+      return respond(Buffer.concat(chunks).subarray(SIZE_PREFIX_BYTES));
+    },
   });
 }
 

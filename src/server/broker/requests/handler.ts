@@ -61,7 +61,7 @@ export interface HandlerError {
 export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields> {
   readonly request: MessageSchema<Q>;
   readonly response: MessageSchema<P>;
-  /** The versions that `handle` honours. Only these are served and advertised, even if the schema has more. */
+  /** The versions that Kafka 4.4 serves. For old clients, `handle` also gets those of `protocol/removed-versions.ts`. */
   readonly versions: VersionRange;
   /** The versions in the ApiVersions response, if they differ (Produce, KAFKA-18659). */
   readonly advertisedVersions?: VersionRange;

@@ -1,5 +1,6 @@
 /** OffsetCommit: validates the group and each partition, and generates the records. */
 
+import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
@@ -38,6 +39,8 @@ export interface TopicToCommit {
     readonly partitionIndex: number;
     readonly committedOffset: number;
     readonly committedLeaderEpoch: number;
+    /** Only in OffsetCommit v1; -1 for the broker's time. */
+    readonly commitTimestamp?: ExactInt64 | undefined;
     readonly committedMetadata: string | null;
   }[];
 }
@@ -83,7 +86,7 @@ function buildCommitRecords(
   commit: OffsetsToCommit,
   expireTimestampMs: number | null,
 ): CommitResult {
-  const commitTimestampMs = ctx.clock.nowMs();
+  const nowMs = ctx.clock.nowMs();
   const records: CoordinatorRecord[] = [];
   const { groupId } = commit;
   const topics = commit.topics.map(({ name, topicId, partitions }) => ({
@@ -96,9 +99,11 @@ function buildCommitRecords(
       if (metadata.length > ctx.config.offsetMetadataMaxBytes) {
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
+      const givenMs = Number(partition.commitTimestamp ?? -1);
+      const commitTimestampMs = givenMs !== -1 && Number.isSafeInteger(givenMs) ? givenMs : nowMs;
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
       const before = ctx.offsets.get(groupId, name, partitionIndex);
-      ctx.events.histories.recordCommit(commit, name, partitionIndex, before, offset, commitTimestampMs);
+      ctx.events.histories.recordCommit(commit, name, partitionIndex, before, offset, nowMs);
       records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),

@@ -48,6 +48,8 @@ export class LogSegment implements ScannedSegment {
   readonly rollJitterMs: number;
   readonly #pool: FilePool;
   #createdMs: number;
+  /** Undefined until the time of a loaded file is needed. */
+  #lastModifiedMs: number | undefined;
   #maxTimestamp: number | undefined;
   #offsetOfMaxTimestamp = 0;
   #firstTimestamp: number | undefined;
@@ -83,6 +85,7 @@ export class LogSegment implements ScannedSegment {
       files.hasTransactionIndex,
     );
     this.#createdMs = nowMs;
+    this.#lastModifiedMs = files.logBytes === 0 ? nowMs : undefined;
     this.rollJitterMs = rollJitterMs;
     if (files.logBytes === 0) this.#maxTimestamp = batch.NO_TIMESTAMP;
   }
@@ -142,10 +145,19 @@ export class LogSegment implements ScannedSegment {
     return this.timeIndex.lastTimestamp;
   }
 
-  /** The time that retention uses: the largest timestamp, or the segment's creation time if its records have none. */
+  /** The time that retention uses: the largest timestamp, or that of the last append if its records have none. */
   get largestTimestamp(): number {
     const { maxTimestamp } = this;
-    return maxTimestamp >= 0 ? maxTimestamp : this.#createdMs;
+    return maxTimestamp >= 0 ? maxTimestamp : this.lastModifiedMs;
+  }
+
+  get lastModifiedMs(): number {
+    this.#lastModifiedMs ??= Math.floor(this.#pool.fileSystem.modifiedMs(this.path) ?? this.#createdMs);
+    return this.#lastModifiedMs;
+  }
+
+  set lastModifiedMs(timeMs: number) {
+    this.#lastModifiedMs = timeMs;
   }
 
   #timeWaitedForRoll(nowMs: number, messageTimestamp: number): number {

@@ -36,7 +36,7 @@ export class TappedExchange {
     this.groupId = null;
     if (api === undefined) {
       this.#request = `unknown API key ${this.#apiKey}`;
-    } else if (!includesVersion(api.request.versions, this.#version)) {
+    } else if (!includesVersion(api.request.knownVersions, this.#version)) {
       this.#request = `version ${this.#version} is unknown`;
     } else if (frame.length > MAX_DECODED_BYTES && this.#apiKey !== PRODUCE) {
       this.#request = 'too large to show';
@@ -76,7 +76,7 @@ export class TappedExchange {
     const reader = new SparseReader(chunks);
     if (reader.buffer.length > MAX_DECODED_BYTES) return { errors: [], response: 'too large to show' };
     // A client that asks for an unknown version of ApiVersions gets version 0.
-    const isKnown = includesVersion(schema.versions, this.#version);
+    const isKnown = includesVersion(schema.knownVersions, this.#version);
     const version = this.#apiKey === API_VERSIONS && !isKnown ? 0 : this.#version;
     try {
       reader.int32();

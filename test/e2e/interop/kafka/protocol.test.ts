@@ -77,7 +77,8 @@ class Comparison {
 
   fields(where: string, ours: Fields, theirs: readonly ReferenceField[]): void {
     const names = theirs.map((field) => camelCase(field.name));
-    expect(Object.keys(ours), `${where}: fields in order`).toEqual(names);
+    const current = Object.keys(ours).filter((name) => !ours[name]?.isRemoved);
+    expect(current, `${where}: fields in order`).toEqual(names);
     for (const field of theirs) {
       const own = ours[camelCase(field.name)];
       if (own !== undefined) this.#field(`${where}.${field.name}`, own, field);

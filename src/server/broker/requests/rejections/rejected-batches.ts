@@ -1,6 +1,13 @@
 /** Finds the batches of a Produce request that a response has rejected. */
+
+import { attempt } from '../../../../common/base/errors.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import type { ProduceRequest, ProduceResponseInput } from '../../../../common/protocol/messages/00-produce.ts';
+import {
+  type ConversionRules,
+  isMessageSet,
+  upConvert,
+} from '../../../../common/records/message-sets/up-conversion.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 
 export interface RejectedBatch {
@@ -9,6 +16,13 @@ export interface RejectedBatch {
   readonly batch: Buffer;
   readonly errorCode: number;
 }
+
+const CONVERSION: ConversionRules = {
+  maxMessageBytes: 16 * 1024 * 1024,
+  targetCodec: 'none',
+  targetLevel: undefined,
+  timestampType: 'CreateTime',
+};
 
 /**
  * Leaves out transactions: a transaction with a failed write cannot commit, so it loses no record unnoticed.
@@ -35,10 +49,14 @@ export function* rejectedBatches(
         results.get(`${topic} ${partition}`) ?? {};
       if (errorCode === 0) continue;
       // An appended batch has failed in replication. By now its request's buffer is in use again, but the log has a copy.
-      const batch = baseOffset < 0 ? records : storedBatch(replicas, topic, partition, baseOffset);
+      const batch = baseOffset < 0 ? records && asBatch(records) : storedBatch(replicas, topic, partition, baseOffset);
       if (batch) yield { topic, partition, batch, errorCode };
     }
   }
+}
+
+function asBatch(records: Buffer): Buffer | undefined {
+  return isMessageSet(records) ? attempt(() => upConvert(records, CONVERSION)) : records;
 }
 
 function storedBatch(replicas: Pick<ReplicaManager, 'get'>, topic: string, partition: number, offset: number) {

@@ -1,0 +1,78 @@
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { downConvert } from '../../../common/records/message-sets/down-conversion.ts';
+import { batchSizeBytes } from '../../../common/records/record-batch.ts';
+import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
+import type { CachedPartition } from '../requests/fetch-partitions.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+export const FIRST_VERSION_WITH_BATCHES = 4;
+const FIRST_VERSION_WITH_FORMAT_1 = 2;
+/** Older versions get no batch that is larger than their limit for the partition (KIP-74). */
+const FIRST_VERSION_WITH_SOFT_LIMIT = 3;
+/** Limits the time for which one response keeps other clients waiting. */
+const MAX_CONVERTED_BYTES = 8 * 1024 * 1024;
+
+export interface ConvertedRead extends PartitionRead {
+  readonly recordCount?: number;
+}
+
+/** Reads the partitions of one Fetch request of version 0 to 3, and down-converts their batches. */
+export class MessageSetFetch {
+  readonly #apiVersion: number;
+  readonly #isolation: FetchIsolation;
+  readonly #buffers: BrokerServices['listeners']['memory']['buffers'];
+  /** For the partitions that have batches from the fetch offset on, but no message for this client: the offset after those. */
+  readonly #awaitedOffsets = new Map<CachedPartition, number>();
+  #budgetBytes = MAX_CONVERTED_BYTES;
+
+  constructor(
+    apiVersion: number,
+    isolation: FetchIsolation,
+    buffers: BrokerServices['listeners']['memory']['buffers'],
+  ) {
+    this.#apiVersion = apiVersion;
+    this.#isolation = isolation;
+    this.#buffers = buffers;
+  }
+
+  /** The offset for which a long poll waits. The client sees no transaction marker, so it never moves past the last one. */
+  awaitedOffset(requested: CachedPartition): number {
+    return this.#awaitedOffsets.get(requested) ?? requested.fetchOffset;
+  }
+
+  /** `isFirst` is true while the response has no records. Throws KafkaError. */
+  read(partition: Partition, requested: CachedPartition, maxBytes: number, isFirst: boolean): ConvertedRead {
+    const { compressionType, isDownConversionEnabled } = partition.log.config;
+    if (compressionType === 'zstd') throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd needs message format 2');
+    if (!isDownConversionEnabled) throw new KafkaError('UNSUPPORTED_VERSION', 'message.downconversion.enable is false');
+    if (isFirst) this.#budgetBytes = MAX_CONVERTED_BYTES;
+    const format = this.#apiVersion >= FIRST_VERSION_WITH_FORMAT_1 ? 1 : 0;
+    const limitBytes = Math.max(0, Math.min(maxBytes, this.#budgetBytes));
+    for (let offset = requested.fetchOffset; ; ) {
+      const read = partition.read(offset, -1, this.#isolation, limitBytes, isFirst, this.#buffers.allocate, true);
+      const [batches] = read.records?.chunks ?? [];
+      if (batches === undefined) return read;
+      try {
+        if (this.#apiVersion < FIRST_VERSION_WITH_SOFT_LIMIT && batchSizeBytes(batches, 0) > requested.maxBytes) {
+          this.#awaitedOffsets.set(requested, partition.endOffset(this.#isolation));
+          return { ...read, records: undefined };
+        }
+        const { messageSet, recordCount, nextOffset, uncompressedBytes } = downConvert(
+          batches,
+          format,
+          offset,
+          this.#budgetBytes,
+        );
+        this.#budgetBytes -= uncompressedBytes;
+        if (recordCount > 0) {
+          const records = { chunks: [messageSet], sizeBytes: messageSet.length, baseOffset: offset, nextOffset };
+          return { ...read, records, recordCount };
+        }
+        offset = nextOffset;
+        this.#awaitedOffsets.set(requested, offset);
+      } finally {
+        this.#buffers.release(batches);
+      }
+    }
+  }
+}
