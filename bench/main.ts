@@ -31,6 +31,7 @@ import { leftoverGroups } from './leftover-groups.ts';
 import { mainUses } from './main-uses.ts';
 import { OTHER_CLONE } from './other-clone.ts';
 import { pytestTimes } from './pytest.ts';
+import { costOfConversion } from './requests/conversion.ts';
 import { costOfRequests } from './requests/cost.ts';
 import { restartTimes } from './restart.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
@@ -59,6 +60,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   acls: costOfAcls,
   faults: costOfFaults,
   requests: costOfRequests,
+  conversion: costOfConversion,
   throughput: clientThroughput,
   produce: sendingTimes,
   'produce-memory': sendingMemory,

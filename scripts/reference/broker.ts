@@ -4,6 +4,7 @@ import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/common/configs/
 import { IGNORED_CONFIGS } from '../../src/common/configs/documentation/without-effect.ts';
 import { LENIENCIES } from '../../src/common/configs/leniencies.ts';
 import { quickGroupDefaults } from '../../src/common/configs/quick-groups.ts';
+import { APIS_WITH_REMOVED_VERSIONS } from '../../src/common/protocol/removed-versions.ts';
 import { QUICK_FAILOVER } from '../../src/local/cluster/spec/server-properties.ts';
 import { ALL_HANDLERS } from '../../src/server/broker/handlers/all-handlers.ts';
 import { code, table } from './markdown.ts';
@@ -16,14 +17,19 @@ function defaultsTable(properties: Iterable<readonly [string, string]>): string 
   return table(['config', 'ottla', 'Kafka'], rows);
 }
 
+function rangeText(min: number, max: number): string {
+  return min === max ? String(min) : `${min}-${max}`;
+}
+
 export const BROKER_REGIONS = {
   apis: () =>
     table(
-      ['key', 'API', 'versions', 'listeners', 'forwarded to the active controller'],
+      ['key', 'API', 'versions', 'for old clients', 'listeners', 'forwarded to the active controller'],
       ALL_HANDLERS.toSorted((a, b) => a.apiKey - b.apiKey).map(({ apiKey, name, versions, listeners, forwarded }) => [
         String(apiKey),
         name,
-        versions.min === versions.max ? String(versions.min) : `${versions.min}-${versions.max}`,
+        rangeText(versions.min, versions.max),
+        APIS_WITH_REMOVED_VERSIONS.has(apiKey) ? rangeText(0, versions.min - 1) : '',
         listeners.join(', '),
         forwarded ? 'yes' : '',
       ]),

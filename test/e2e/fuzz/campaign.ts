@@ -201,7 +201,7 @@ export class Campaign {
         const served = answer.apiKeys.map(({ apiKey, minVersion, maxVersion }) => {
           const schema = apis.get(apiKey)?.request;
           if (schema === undefined) throw new RangeError(`API ${apiKey} is served and has no schema`);
-          return { schema, minVersion: Math.max(minVersion, schema.versions.min), maxVersion };
+          return { schema, minVersion, maxVersion };
         });
         return { address, apis: served.filter(({ schema }) => this.#apiNames.test(schema.name)) };
       }),
@@ -269,6 +269,8 @@ export class Campaign {
     // ApiVersions answers an unknown version in version 0.
     const answer = response.decode(reader, request.version) as Record<string, unknown>;
     this.#known.learn(response.fields, answer);
+    // Kafka 3.9 has no better error for an unreadable message set, and for a negative number of offsets.
+    if (request.version < response.versions.min && ['Produce', 'ListOffsets'].includes(response.name)) return;
     if (MAY_FAIL_VAGUELY.has(request.schema.name)) return;
     if (hasUnknownError(answer)) this.#findings.add(`UNKNOWN_SERVER_ERROR of ${request.schema.name}`, [request]);
   }

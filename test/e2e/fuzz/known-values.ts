@@ -10,6 +10,7 @@ import {
 import type { Field, Fields, MessageSchema } from '../../../src/common/protocol/schema.ts';
 import { Writer } from '../../../src/common/protocol/writer.ts';
 import { BatchBuilder, type BatchOptions } from '../../../src/common/records/batch-builder.ts';
+import { messageSetOf, OLD_CODECS } from '../../support/message-sets.ts';
 
 /** The topic of the bystander, which must not notice the other requests: no generated request may name it. */
 export const BYSTANDER_TOPIC = 'bystander';
@@ -45,6 +46,7 @@ const RECORDS = [
   batch({ codec: 'zstd' }),
   batch({ producerId: 1, producerEpoch: 0, baseSequence: 0 }),
   batch({}, 200),
+  ...OLD_CODECS.map((codec, i) => messageSetOf(i % 2, codec, Array(3).fill({ timestamp: RECORD_TIME_MS }))),
 ];
 const SUBSCRIPTION = encoded(consumerProtocolSubscription, 3, { topics: TOPICS });
 const ASSIGNMENT = encoded(consumerProtocolAssignment, 3, {

@@ -1,5 +1,5 @@
 /** Goal: a log appends, reads, rolls, deletes and truncates as Kafka's does. */
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type FileSystem, nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
@@ -340,6 +340,34 @@ describe('deletion', () => {
     expect(log.segmentBaseOffsets).toEqual([2]);
     expect(readdirSync(directory)).toContain('00000000000000000000.log.deleted');
     expect(log.applyRetention()).toBe(0);
+  });
+
+  test('by time counts from the last append when the records have no timestamps', () => {
+    const { open, clock } = setUp();
+    const log = open({ retentionMs: 1000 });
+    for (const value of ['old', 'new']) {
+      clock.advance(5000);
+      log.appendAsLeader(keyedBatchOf([value], {}, -1), 0);
+    }
+    log.updateHighWatermark(2);
+    clock.advance(1000);
+    expect(log.applyRetention()).toBe(0);
+    clock.advance(1);
+    expect(log.applyRetention()).toBe(1);
+  });
+
+  test("after a restart, the time of that append is the file's", () => {
+    const { open, clock, directory } = setUp();
+    const before = open();
+    before.appendAsLeader(keyedBatchOf(['a'], {}, -1), 0);
+    before.close();
+    const written = new Date(clock.nowMs() - 2000);
+    utimesSync(join(directory, `${'0'.repeat(20)}.log`), written, written);
+    const log = open({ retentionMs: 3000 }, { hadCleanShutdown: true });
+    log.updateHighWatermark(1);
+    expect(log.applyRetention()).toBe(0);
+    clock.advance(2000);
+    expect(log.applyRetention()).toBe(1);
   });
 
   test('by size keeps at least retention.bytes, and everything above the high watermark', () => {

@@ -65,7 +65,8 @@ export class MessageSetFetch {
         );
         this.#budgetBytes -= uncompressedBytes;
         if (recordCount > 0) {
-          const records = { chunks: [messageSet], sizeBytes: messageSet.length, baseOffset: offset, nextOffset };
+          // As in Kafka, the limits of a fetch count the stored bytes.
+          const records = { chunks: [messageSet], sizeBytes: batches.length, baseOffset: offset, nextOffset };
           return { ...read, records, recordCount };
         }
         offset = nextOffset;

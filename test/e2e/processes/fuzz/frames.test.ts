@@ -31,7 +31,7 @@ function validFrame(random: Random): Buffer {
   const all = [...apis.values()];
   const api = all[random.int(all.length)];
   if (api === undefined) throw new RangeError('there is no API');
-  const { min, max } = api.request.versions;
+  const { min, max } = api.request.knownVersions;
   const version = min + random.int(max - min + 1);
   return Buffer.concat(encodeRequest(api.request, version, random.int(1 << 30), 'fuzz', {}));
 }

@@ -84,7 +84,7 @@ export const TOPICS_BY_ID = [...TOPICS, 'READ-missing'];
 export const DOOMED_TOPICS = named(['NONE', 'DESCRIBE', 'DELETE', 'UNSEEN'])('doomed');
 export const TRANSACTIONS = transactionsNamed('transaction');
 
-const ACLS: readonly Acl[] = [
+export const ACLS: readonly Acl[] = [
   ...(['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).flatMap((type) => [
     ...OPERATIONS_BY_RESOURCE[type].map((operation) => allow(ALICE, operation, type, `${operation}-`)),
     allow(ALICE, 'ALL', type, 'ALL-'),
@@ -179,7 +179,7 @@ async function beginTransactions(side: Side): Promise<void> {
 }
 
 /** Alice may describe the token of carol and renew one of dave's. */
-async function createTokens(side: Side): Promise<void> {
+export async function createTokens(side: Side): Promise<void> {
   const renewers = [{ principalType: 'User', principalName: ALICE }];
   for (const token of [
     { ownerPrincipalName: 'carol' },
@@ -195,10 +195,14 @@ async function createTokens(side: Side): Promise<void> {
   }
 }
 
-export async function createWorld(side: Side): Promise<void> {
-  await side.createAcls(ACLS);
+export async function createTopics(side: Side): Promise<void> {
   await side.createTopics([...TOPICS, ...DOOMED_TOPICS]);
   await side.askUntil(ADMIN, [2, 7, { replicaId: -1, topics: partitionsOf(TOPICS, { timestamp: -1 }) }]);
+}
+
+export async function createWorld(side: Side): Promise<void> {
+  await side.createAcls(ACLS);
+  await createTopics(side);
   await side.askUntil(ADMIN, [0, 12, produceBody(TOPICS, batchOf(['a', 'b', 'c']))]);
   await createGroups(side);
   await beginTransactions(side);

@@ -1,5 +1,4 @@
 /** Goal: messages of the formats 0 and 1, which old brokers serve, are read with their offsets, times, keys and values. */
-import CRC32 from 'crc-32';
 import { expect, test } from 'vitest';
 import { codecId, compress } from '../../../src/common/records/compression.ts';
 import {
@@ -8,6 +7,7 @@ import {
 } from '../../../src/common/records/message-sets/fetched-messages.ts';
 import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import { batchOf } from '../../support/batches.ts';
+import { messageOf } from '../../support/message-sets.ts';
 
 function message(
   magic: number,
@@ -16,16 +16,7 @@ function message(
   attributes = 0,
   timestamp = 1000 + offset,
 ): Buffer {
-  const int = (bytes: number, number: number): Buffer => {
-    const buffer = Buffer.alloc(8);
-    buffer.writeBigInt64BE(BigInt(number));
-    return buffer.subarray(8 - bytes);
-  };
-  const sized = (content: Buffer | string | null): Buffer[] =>
-    content === null ? [int(4, -1)] : [int(4, content.length), Buffer.from(content)];
-  const time = magic === 0 ? [] : [int(8, timestamp)];
-  const body = Buffer.concat([int(1, magic), int(1, attributes), ...time, ...sized('k'), ...sized(value)]);
-  return Buffer.concat([int(8, offset), int(4, body.length + 4), int(4, CRC32.buf(body)), body]);
+  return messageOf(magic, { offset, value, attributes, timestamp });
 }
 
 function read(...parts: Buffer[]): string[] {

@@ -1,0 +1,186 @@
+/** Goal: the versions that KIP-896 removed work like any other, and `likeKafka` rejects them. `removed-versions.test.ts` compares with Kafka 3.9. */
+import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
+import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
+import { type FetchRequestInput, fetchRequest, fetchResponse } from '../../../src/common/protocol/messages/01-fetch.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../src/common/protocol/messages/18-api-versions.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../../src/common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../../src/common/protocol/messages/20-delete-topics.ts';
+import { apis } from '../../../src/common/protocol/messages/all.ts';
+import { APIS_WITH_REMOVED_VERSIONS } from '../../../src/common/protocol/removed-versions.ts';
+import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
+import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
+import { batchOf, NO_RETENTION_CHECK, T0 } from '../../support/batches.ts';
+import { createKafka } from '../../support/kafkajs.ts';
+import { consumedMessages, messageOf, messageSetOf, OLD_CODECS } from '../../support/message-sets.ts';
+import { QuotaClient } from '../../support/quota-client.ts';
+import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
+import { seedsOf } from '../../support/seeds.ts';
+import { sendRawRequest } from '../../support/side-by-side.ts';
+import { NEVER_MS, until } from '../../support/wait.ts';
+import { clusters } from './cluster-harness.ts';
+import { brokers } from './harness.ts';
+
+const { connect, withTopic } = brokers();
+const cluster = clusters();
+const config = NO_RETENTION_CHECK;
+
+async function produce(connection: KafkaConnection, version: number, records: Buffer, index = 0) {
+  const body = { acks: -1, timeoutMs: NEVER_MS, topicData: [{ name: 't', partitionData: [{ index, records }] }] };
+  const { responses, throttleTimeMs } = await connection.send(produceRequest, produceResponse, version, body);
+  return { throttleTimeMs, ...responses[0]?.partitionResponses[0] };
+}
+
+async function fetch(connection: KafkaConnection, version: number, fetchOffset: number, body: FetchRequestInput = {}) {
+  const topics = [{ topic: 't', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 30_000 }] }];
+  const { responses, throttleTimeMs } = await connection.send(fetchRequest, fetchResponse, version, {
+    topics,
+    ...body,
+  });
+  const partitions = responses[0]?.partitions ?? [];
+  return {
+    throttleTimeMs,
+    partitions,
+    errorCode: partitions[0]?.errorCode,
+    records: partitions[0]?.records ?? Buffer.alloc(0),
+  };
+}
+
+test.each(seedsOf(8400, 3))(
+  'what is written in any format and codec is read in each format (seed %i)',
+  async (seed) => {
+    const random = seededRandom(seed);
+    const { connection } = await withTopic({ config });
+    const bytes = () => (random.int(5) === 0 ? null : random.bytes(random.int([3, 40, 1200][random.int(3)] ?? 0)));
+    const text = (value: Buffer | null) => value?.toString('latin1') ?? null;
+    const written: { offset: number; timestamp: number; key: string | null; value: string | null }[] = [];
+    for (const codec of [...OLD_CODECS, ...OLD_CODECS]) {
+      for (const magic of [0, 1, 2]) {
+        const messages = Array.from({ length: 1 + random.int(10) }, () => ({
+          ...{ key: bytes(), value: bytes(), timestamp: magic === 0 ? -1 : T0 + random.int(1e6) },
+        }));
+        const builder = new BatchBuilder();
+        for (const { timestamp, key, value } of messages) builder.append(timestamp, key, value, [{ key: 'h', value }]);
+        const records = magic === 2 ? builder.finish({ codec }) : messageSetOf(magic, codec, messages);
+        expect(await produce(connection, magic + 1, records)).toMatchObject({
+          errorCode: 0,
+          baseOffset: written.length,
+        });
+        for (const { timestamp, key, value } of messages)
+          written.push({ offset: written.length, timestamp, key: text(key), value: text(value) });
+      }
+    }
+    for (const version of [0, 1, 2, 3, 4]) {
+      for (const from of [0, random.int(written.length)]) {
+        const read: typeof written = [];
+        for (let next = from; next < written.length; next = from + read.length) {
+          const { records } = await fetch(connection, version, next);
+          const fetched: typeof written = version < 4 ? consumedMessages(records) : [];
+          if (version === 4)
+            forEachRecord(records, (it) =>
+              fetched.push({
+                offset: it.offset,
+                timestamp: it.timestamp,
+                key: text(it.key()),
+                value: text(it.value()),
+              }),
+            );
+          expect(fetched.at(-1)?.offset).toBeGreaterThanOrEqual(next);
+          read.push(...fetched.filter(({ offset }) => offset >= next));
+        }
+        expect(read).toMatchObject(written.slice(from).map((it) => (version < 2 ? { ...it, timestamp: -1 } : it)));
+      }
+    }
+  },
+);
+
+test('likeKafka neither advertises nor serves a removed version', async () => {
+  const { broker, connection } = await withTopic({ likeKafka: true });
+  const { apiKeys } = await connection.send(apiVersionsRequest, apiVersionsResponse, 0, {});
+  for (const apiKey of APIS_WITH_REMOVED_VERSIONS) {
+    const min = apis.get(apiKey)?.request.versions.min ?? 0;
+    expect(apiKeys).toContainEqual(expect.objectContaining({ apiKey, minVersion: apiKey === 0 ? 0 : min }));
+    expect(await sendRawRequest(broker.bootstrapServers, [apiKey, min - 1, {}])).toContain('connection was closed');
+  }
+});
+
+test('a controller rejects removed versions, so a broker forwards them in a current one', async () => {
+  const nodes = await cluster.startAll([
+    { id: 1, roles: 'controller' },
+    { id: 2, roles: 'broker' },
+  ]);
+  const [controller, broker] = await Promise.all([...nodes.values()].map((node) => cluster.connect(node)));
+  const body = { topics: [{ name: 't', numPartitions: 1, replicationFactor: 1 }], timeoutMs: NEVER_MS };
+  const create = (version: number, validateOnly = false, connection = broker) =>
+    connection?.send(createTopicsRequest, createTopicsResponse, version, { ...body, validateOnly });
+  await expect(create(0, false, controller)).rejects.toThrow('closed');
+  expect(await create(1, true)).toMatchObject({ topics: [{ errorCode: 0 }] });
+  expect(await create(0)).toMatchObject({ topics: [{ name: 't', errorCode: 0 }] });
+  expect(await create(1)).toMatchObject({ topics: [{ errorMessage: "Topic 't' already exists." }] });
+  const deletion = await broker?.send(deleteTopicsRequest, deleteTopicsResponse, 0, {
+    topicNames: ['t'],
+    timeoutMs: NEVER_MS,
+  });
+  expect(deletion).toMatchObject({ responses: [{ name: 't', errorCode: 0 }] });
+});
+
+describe('Fetch', () => {
+  test('a long poll at a transaction marker waits for the next record', async () => {
+    const { broker, connection } = await withTopic();
+    const producer = createKafka(broker.bootstrapServers).producer({ transactionalId: 'id' });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: 't', messages: [{ value: 'first' }] });
+    await transaction.commit();
+    await producer.disconnect();
+    expect((await fetch(connection, 2, 1)).records).toHaveLength(0);
+    const waiting = fetch(connection, 2, 1, { minBytes: 1, maxWaitMs: NEVER_MS });
+    const other = await connect(broker);
+    await readAll(other, 't', 0);
+    await produceBatch(other, 't', 0, ['second']);
+    expect(consumedMessages((await waiting).records)).toMatchObject([{ offset: 2, value: 'second' }]);
+  });
+
+  test('one response converts a limited amount, however well the batches are compressed', async () => {
+    const { connection } = await withTopic({ config, topics: [{ name: 't', partitions: 2 }] });
+    const records = batchOf(['x'.repeat(5_000_000)], { codec: 'gzip' });
+    for (const index of [0, 0, 0, 1]) await produce(connection, 7, records, index);
+    const both = [0, 1].map((partition) => ({ partition, partitionMaxBytes: 1e6 }));
+    const { partitions } = await fetch(connection, 2, 0, { topics: [{ topic: 't', partitions: both }] });
+    expect(partitions.map((it) => consumedMessages(it.records ?? Buffer.alloc(0)).length)).toEqual([2, 0]);
+  });
+});
+
+test('quotas throttle old producers and consumers', async () => {
+  const { broker, connection } = await withTopic({ config });
+  await new QuotaClient(await connect(broker), 'admin').setQuotas(
+    { 'client-id': 'raw' },
+    { producer_byte_rate: 100, consumer_byte_rate: 100 },
+  );
+  const produced = await produce(connection, 1, messageOf(0, { value: 'x'.repeat(20_000) }));
+  expect(produced.throttleTimeMs).toBeGreaterThan(0);
+  const fetched = await fetch(await connect(broker), 1, 0);
+  expect(fetched.throttleTimeMs).toBeGreaterThan(0);
+});
+
+test.each([0, 1])(
+  'fault rules apply, and the doctor misses a rejected message of format %i until its retry',
+  async (magic) => {
+    const { broker, connection } = await withTopic({ config });
+    const losses = async () => (await broker.doctor()).filter(({ rule }) => rule === 'writes-lost');
+    for (const api of ['Produce', 'Fetch'] as const)
+      await broker.fault({ api, topic: 't', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
+    const rejected = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER };
+    const records = messageSetOf(magic, 'gzip', [{ value: 'a' }, { value: 'b' }]);
+    expect(await fetch(connection, 2 * magic, 0)).toMatchObject(rejected);
+    expect(await produce(connection, 2 * magic, records)).toMatchObject(rejected);
+    expect((await until('the loss is seen', async () => (await losses())[0])).sentence).toContain(' 2 records ');
+    await produce(connection, 2 * magic, records);
+    await until('the retry is seen', async () => (await losses()).length === 0);
+    // This time the retry comes before the first search.
+    await broker.fault({ api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
+    for (const _ of [0, 1]) await produce(connection, 2 * magic, messageOf(magic, { value: 'c' }));
+    expect(await losses()).toEqual([]);
+  },
+);
