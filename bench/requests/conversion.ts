@@ -2,12 +2,13 @@
 import { seededRandom } from '../../src/common/base/random.ts';
 import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
 import { MessageCursor } from '../../src/common/records/message-sets/message.ts';
 import { startKafka3 } from '../../test/support/kafka-3.ts';
 import { messageSetOf, OLD_CODECS } from '../../test/support/message-sets.ts';
 import { createTempDir, freePort, removeTempDir } from '../../test/support/processes.ts';
-import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
-import { sendUntilSuccess } from '../../test/support/side-by-side.ts';
+import { connectTo, type KafkaConnection, produceBatch } from '../../test/support/raw-client.ts';
+import { until } from '../../test/support/wait.ts';
 import { cpuSecondsDuring } from '../idle/idle-cpu.ts';
 import { type Broker, hasApacheKafka, inTurns, type Row, startBroker } from '../support.ts';
 
@@ -30,6 +31,16 @@ async function startKafka(): Promise<Node> {
   });
   const stop = () => kafka.stop('SIGKILL').then(() => removeTempDir(directory));
   return { bootstrap: `127.0.0.1:${port}`, pid: kafka.child.pid ?? 0, stop };
+}
+
+async function createTopic({ bootstrap }: Node): Promise<void> {
+  const connection = await connectTo(bootstrap);
+  await connection.send(metadataRequest, metadataResponse, 1, { topics: [{ name: TOPIC }] });
+  await until(
+    'the topic accepts records',
+    async () => (await produceBatch(connection, TOPIC, 0, ['']).catch(() => -1)) >= 0,
+  );
+  connection.close();
 }
 
 /** Returns the offset of the first message. */
@@ -72,8 +83,7 @@ async function measure({ bootstrap, pid }: Node, records: Buffer): Promise<Recor
 export async function costOfConversion(runs: number): Promise<Row[]> {
   const ottla = await startBroker('ottla');
   const nodes = { ottla, kafka: hasApacheKafka ? await startKafka() : ottla };
-  for (const { bootstrap } of Object.values(nodes))
-    await sendUntilSuccess(bootstrap, [3, 1, { topics: [{ name: TOPIC }] }]);
+  for (const node of Object.values(nodes)) await createTopic(node);
   const random = seededRandom(1);
   const rows: Row[] = [];
   for (const valueBytes of VALUE_BYTES) {
