@@ -81,6 +81,11 @@ export class BatchBuilder {
     return this.#end;
   }
 
+  /** A view of the uncompressed records. It stays valid until the builder starts its next batch. */
+  get records(): Buffer {
+    return this.#buffer.subarray(batch.BATCH_HEADER_SIZE, this.#end);
+  }
+
   /** The size of the buffer in bytes. */
   get capacityBytes(): number {
     return this.#buffer.length;
@@ -297,7 +302,7 @@ export class BatchBuilder {
       this.#view = EMPTY_VIEW;
       return bytes;
     }
-    const records = compress(codec, this.#buffer.subarray(batch.BATCH_HEADER_SIZE, this.#end), options.level);
+    const records = compress(codec, this.records, options.level);
     const bytes = Buffer.allocUnsafeSlow(batch.BATCH_HEADER_SIZE + records.length);
     records.copy(bytes, batch.BATCH_HEADER_SIZE);
     return bytes;

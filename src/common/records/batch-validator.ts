@@ -117,6 +117,7 @@ export function onlyBatchOfProduceRequest(records: Buffer, apiVersion: number): 
  * @param bytes exactly one batch
  * @param baseOffset the offset of its first record
  * @param nowMs the broker's time
+ * @param decompressed the records of a batch that the broker has compressed itself
  */
 export function validateAndAssign(
   bytes: Buffer,
@@ -124,6 +125,7 @@ export function validateAndAssign(
   baseOffset: number,
   leaderEpoch: number,
   nowMs: number,
+  decompressed?: Buffer,
 ): ValidatedBatch {
   checkBatchIntegrity(bytes, rules);
   if (rules.isFromClient) checkClientBatch(bytes, rules.topicPartition);
@@ -131,7 +133,7 @@ export function validateAndAssign(
   const sourceCodec = codecName(batch.codecId(bytes, 0));
   // Transaction markers are never compressed, whatever codec the topic has.
   const targetCodec = isControl && sourceCodec === 'none' ? 'none' : (rules.targetCodec ?? sourceCodec);
-  const scan = scanRecords(bytes, rules, nowMs);
+  const scan = scanRecords(bytes, rules, nowMs, decompressed);
   const isRebuilt = targetCodec !== sourceCodec || (sourceCodec !== 'none' && !scan.hasExpectedDeltas);
   const isAppendTime = rules.timestampType === 'LogAppendTime';
   const maxTimestamp = isAppendTime ? nowMs : scan.maxTimestamp;
@@ -217,10 +219,10 @@ interface Scan {
 }
 
 // The fast path handles typical producer records. Anything else falls back to a second pass with full validation.
-function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan {
+function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number, decompressed: Buffer | undefined): Scan {
   const earliest = nowMs - rules.timestampBeforeMaxMs;
   const latest = nowMs + rules.timestampAfterMaxMs;
-  cursor.open(bytes, 0, maxDecompressedBytesOf(rules));
+  cursor.open(bytes, 0, maxDecompressedBytesOf(rules), decompressed);
   const baseTimestamp = batch.baseTimestamp(bytes, 0);
   if (
     !mayHaveTooLargeRecord(bytes, rules) &&

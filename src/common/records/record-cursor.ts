@@ -97,8 +97,9 @@ export class RecordCursor {
    * Opens the batch at `at`, before its first record. `buffer` must contain the whole batch. A compressed batch is
    * decompressed as a whole. Throws CORRUPT_MESSAGE or INVALID_RECORD when the bytes are not a batch, and
    * MESSAGE_TOO_LARGE when the decompressed records are larger than `maxDecompressedBytes`.
+   * @param decompressed the batch's records, when the caller has just compressed them
    */
-  open(buffer: Buffer, at: number, maxDecompressedBytes = DEFAULT_MAX_DECOMPRESSED_BYTES): void {
+  open(buffer: Buffer, at: number, maxDecompressedBytes = DEFAULT_MAX_DECOMPRESSED_BYTES, decompressed?: Buffer): void {
     const attributes = batch.attributes(buffer, at);
     const batchEnd = at + batch.batchSizeBytes(buffer, at);
     if (batchEnd > buffer.length || batchEnd < at + batch.BATCH_HEADER_SIZE) {
@@ -116,7 +117,10 @@ export class RecordCursor {
       this.#recordsEnd = batchEnd;
     } else {
       const records = buffer.subarray(at + batch.BATCH_HEADER_SIZE, batchEnd);
-      this.buffer = this.#remaining === 0 ? EMPTY_BUFFER : decompress(codecName(codec), records, maxDecompressedBytes);
+      this.buffer =
+        this.#remaining === 0
+          ? EMPTY_BUFFER
+          : (decompressed ?? decompress(codecName(codec), records, maxDecompressedBytes));
       this.end = 0;
       this.#recordsEnd = this.buffer.length;
     }

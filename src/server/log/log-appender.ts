@@ -34,7 +34,7 @@ export class LogAppender {
     const chunks: Buffer[] = [];
     const plan: AppendPlan = { chunks, sizeBytes: 0, lastOffset: this.#core.logEndOffset - 1, maxTimestamp: -1, nowMs };
     for (const bytes of batches) {
-      const validated = validateAndAssign(bytes, rules, plan.lastOffset + 1, leaderEpoch, nowMs);
+      const validated = validateAndAssign(bytes, rules, plan.lastOffset + 1, leaderEpoch, nowMs, options.decompressed);
       const duplicate = producerUpdates.add(validated.bytes, 0);
       if (duplicate !== undefined) {
         return {

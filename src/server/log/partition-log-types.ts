@@ -34,6 +34,8 @@ export interface VerificationGuard {
 }
 
 export interface AppendOptions {
+  /** The records of a single batch that the broker has compressed itself, so that validation need not decompress it. */
+  readonly decompressed?: Buffer;
   /** Default `client`. */
   readonly origin?: AppendOrigin;
   /** The guard for a transaction's first batch, from {@link PartitionLog.startTransactionVerification}. */

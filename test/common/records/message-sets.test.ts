@@ -42,7 +42,7 @@ test('a mutated set, mostly with valid CRCs, gives a KafkaError or a valid batch
     const set = codec === 'none' ? inner : mutated(wrapperOf(magic, codec, inner));
     let converted: Buffer | undefined;
     try {
-      converted = upConvert(set, rules);
+      converted = upConvert(set, rules)?.batch;
     } catch (thrown) {
       expect(thrown, set.toString('hex')).toBeInstanceOf(KafkaError);
       outcomes.add((thrown as KafkaError).errorName);

@@ -32,8 +32,9 @@ export function downConvert(
   format: MessageFormat,
   fetchOffset: number,
   maxUncompressedBytes: number,
+  allocate: (sizeBytes: number) => Buffer = Buffer.allocUnsafe,
 ): DownConverted {
-  const conversion = new Conversion(batches, format, fetchOffset);
+  const conversion = new Conversion(batches, format, fetchOffset, allocate(batches.length));
   for (const at of batch.batchesIn(batches)) {
     const isFirst = conversion.recordCount === 0;
     try {
@@ -58,12 +59,12 @@ class Conversion implements DownConverted {
   readonly #writer: MessageSetWriter;
   #innerWriter: MessageSetWriter | undefined;
 
-  constructor(batches: Buffer, format: MessageFormat, fetchOffset: number) {
+  constructor(batches: Buffer, format: MessageFormat, fetchOffset: number, target: Buffer) {
     this.#batches = batches;
     this.#format = format;
     this.#fetchOffset = fetchOffset;
     this.nextOffset = fetchOffset;
-    this.#writer = new MessageSetWriter(format, batches.length);
+    this.#writer = new MessageSetWriter(format, target);
   }
 
   get messageSet(): Buffer {
@@ -106,7 +107,7 @@ class Conversion implements DownConverted {
   /** The wrapper also has the records before the fetch offset. */
   #addWrapper(codec: CodecName, attributes: number, maxBytes: number): boolean {
     const record = this.#record;
-    this.#innerWriter ??= new MessageSetWriter(this.#format, record.buffer.length);
+    this.#innerWriter ??= new MessageSetWriter(this.#format, Buffer.allocUnsafe(record.buffer.length));
     const inner = this.#innerWriter;
     inner.sizeBytes = 0;
     let baseOffset = this.#format === 0 ? 0 : undefined;

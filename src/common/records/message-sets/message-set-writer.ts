@@ -24,9 +24,9 @@ export class MessageSetWriter {
   #source: Buffer;
   #sourceView: DataView;
 
-  constructor(format: MessageFormat, initialBytes: number) {
+  constructor(format: MessageFormat, initialBuffer: Buffer) {
     this.#format = format;
-    this.#buffer = Buffer.allocUnsafe(initialBytes);
+    this.#buffer = initialBuffer;
     this.#view = viewOf(this.#buffer);
     this.#source = this.#buffer;
     this.#sourceView = this.#view;

@@ -11,13 +11,22 @@ export type ConversionRules = Pick<
   'maxMessageBytes' | 'targetCodec' | 'targetLevel' | 'timestampType'
 >;
 
+/** The next conversion overwrites both buffers. */
+export interface UpConverted {
+  readonly batch: Buffer;
+  readonly decompressed: Buffer;
+}
+
+const MAX_REUSED_BYTES = 2 * 1024 * 1024;
+const reusedBuilder = new BatchBuilder();
+
 /** True unless the bytes begin with a record batch. */
 export function isMessageSet(records: Buffer): boolean {
   return records.length <= batch.MAGIC_AT || batch.magic(records, 0) !== batch.CURRENT_MAGIC;
 }
 
 /** Returns the batch, in the codec of the log; undefined when the set has no complete message. Throws KafkaError. */
-export function upConvert(messageSet: Buffer, rules: ConversionRules): Buffer | undefined {
+export function upConvert(messageSet: Buffer, rules: ConversionRules): UpConverted | undefined {
   const sourceCodec = checkOuterMessages(messageSet, rules.maxMessageBytes);
   if (sourceCodec === undefined) return undefined;
   const codec = rules.targetCodec ?? sourceCodec;
@@ -25,7 +34,9 @@ export function upConvert(messageSet: Buffer, rules: ConversionRules): Buffer | 
   const wrapper = sourceCodec === 'none' ? undefined : new MessageCursor(messageSet);
   const messages = wrapper === undefined ? messageSet : unwrap(wrapper, sourceCodec, maxDecompressedBytesOf(rules));
   const message = new MessageCursor(messages);
-  const builder = new BatchBuilder(Math.min(messages.length, maxBytes) + 2 * batch.BATCH_HEADER_SIZE);
+  const builder =
+    messages.length <= MAX_REUSED_BYTES ? reusedBuilder : new BatchBuilder(Math.min(messages.length, maxBytes));
+  builder.recycle();
   while (message.next()) {
     if (wrapper !== undefined) checkInnerMessage(message, wrapper);
     readPayload(message);
@@ -39,7 +50,7 @@ export function upConvert(messageSet: Buffer, rules: ConversionRules): Buffer | 
   // Some versions of librdkafka give every wrapper the offset 0.
   if (wrapper?.magic === 1 && wrapper.offset !== 0 && wrapper.offset < message.offset)
     throw invalid('the offset of the compressed message is below that of its last inner message');
-  return builder.finish({ codec, level: rules.targetLevel });
+  return { decompressed: builder.records, batch: builder.finish({ codec, level: rules.targetLevel }) };
 }
 
 /** Returns the codec of the set; undefined when it is empty. */

@@ -155,8 +155,9 @@ function isInTransaction(batch: Buffer): boolean {
 
 /** An empty message set succeeds without an offset, as in Kafka 3.9. */
 function appendMessageSet(partition: Partition, messageSet: Buffer, acks: number): AppendResult {
-  const batch = upConvert(messageSet, partition.localLogOrThrow(-1, true).clientValidationRules);
-  if (batch !== undefined) return partition.append([batch], acks, {});
+  const converted = upConvert(messageSet, partition.localLogOrThrow(-1, true).clientValidationRules);
+  if (converted !== undefined)
+    return partition.append([converted.batch], acks, { decompressed: converted.decompressed });
   return { ...partition.append([], acks, {}), baseOffset: -1, lastOffset: -1, logAppendTimeMs: -1 };
 }
 

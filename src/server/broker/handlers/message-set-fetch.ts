@@ -62,6 +62,7 @@ export class MessageSetFetch {
           format,
           offset,
           this.#budgetBytes,
+          this.#buffers.allocate,
         );
         this.#budgetBytes -= uncompressedBytes;
         if (recordCount > 0) {

@@ -56,7 +56,7 @@ export function* rejectedBatches(
 }
 
 function asBatch(records: Buffer): Buffer | undefined {
-  return isMessageSet(records) ? attempt(() => upConvert(records, CONVERSION)) : records;
+  return isMessageSet(records) ? attempt(() => upConvert(records, CONVERSION)?.batch) : records;
 }
 
 function storedBatch(replicas: Pick<ReplicaManager, 'get'>, topic: string, partition: number, offset: number) {
