@@ -12,6 +12,7 @@ import {
   readConfig,
   type TypedConfig,
 } from './config-definition.ts';
+import { REMOVED_TOPIC_CONFIGS } from './removed-topic-configs.ts';
 import { atLeast, between, gzipLevel, listOf, throttledReplicas } from './validators.ts';
 
 /**
@@ -90,7 +91,8 @@ export const TOPIC_CONFIGS = [
   intConfig('internal.segment.bytes', null, { internal: true }),
 ];
 
-export const TOPIC_TABLE: ConfigTable = configTable(TOPIC_CONFIGS);
+/** Also has the configs that Kafka 4.0 has removed. */
+export const TOPIC_TABLE: ConfigTable = configTable(TOPIC_CONFIGS, REMOVED_TOPIC_CONFIGS);
 
 type CamelCase<S extends string> = S extends `${infer Head}.${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`

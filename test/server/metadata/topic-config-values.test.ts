@@ -1,5 +1,7 @@
 /** Goal: topic configs accept the same values as in Apache Kafka 4.4.0, and refuse others with the same texts (recorded). */
+
 import { expect, test } from 'vitest';
+import { lenienciesOf } from '../../../src/common/configs/leniencies.ts';
 import { BrokerConfig } from '../../../src/server/metadata/configs/broker-config.ts';
 import { checkTopicConfigs } from '../../../src/server/metadata/configs/config-validation.ts';
 
@@ -8,7 +10,7 @@ const broker = new BrokerConfig(new Map());
 /** The error text of invalid configs, or null for valid ones. */
 function problem(configs: Record<string, string>, existing: Record<string, string> = {}): string | null {
   try {
-    checkTopicConfigs(new Map(Object.entries(configs)), new Map(Object.entries(existing)), broker);
+    checkTopicConfigs(new Map(Object.entries(configs)), new Map(Object.entries(existing)), broker, lenienciesOf(true));
     return null;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { readConfig } from '../../../common/configs/config-definition.ts';
+import { isRemovedTopicConfig } from '../../../common/configs/removed-topic-configs.ts';
 import { TOPIC_CONFIGS } from '../../../common/configs/topic-configs.ts';
 import { JavaException } from '../../java/errors.ts';
 
@@ -9,9 +10,10 @@ function invalidConfiguration(message: string): JavaException {
 
 const PUBLIC_CONFIGS = TOPIC_CONFIGS.filter(({ internal }) => !internal);
 
+/** The configs that Kafka 4.0 has removed pass, because only the broker knows whether it has them. */
 export function checkTopicConfigNames(names: Iterable<string>): void {
   for (const name of names)
-    if (PUBLIC_CONFIGS.every((config) => config.name !== name))
+    if (!isRemovedTopicConfig(name) && PUBLIC_CONFIGS.every((config) => config.name !== name))
       throw invalidConfiguration(`Unknown topic config name: ${name}`);
 }
 

@@ -49,4 +49,9 @@ export const TOPIC_TEXTS: Readonly<Record<string, string>> = {
   'remote.log.delete.on.disable': 'true: the remote segments are deleted when remote storage is turned off.',
   'errors.deadletterqueue.group.enable': 'true: share groups may use this topic as their dead-letter queue.',
   'internal.segment.bytes': 'Replaces segment.bytes and has no lower limit. It is meant for tests.',
+  'message.timestamp.difference.max.ms':
+    'Removed in Kafka 4.0. A record is rejected when its timestamp is further in the past or future, unless that side has its own limit.',
+  'message.downconversion.enable':
+    'Removed in Kafka 4.0. false: consumers that need message format 0 or 1 get an error.',
+  'message.format.version': 'Removed in Kafka 4.0. The release whose message format the log has.',
 };

@@ -38,6 +38,7 @@ export const IGNORED_CONFIGS: readonly (readonly [names: string, reason: string]
   ['streams.assignor.name', 'sticky is the only assignor'],
   ['*preallocate', 'a longer file would be sparse and reserve no space'],
   ['compression.lz4.level', 'the LZ4 library has one level'],
+  ['message.format.version', 'the log always has format 2, as in Kafka 3'],
 ];
 
 /** The reason why a config has no effect; undefined when it has one. */

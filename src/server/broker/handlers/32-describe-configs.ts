@@ -8,6 +8,7 @@
 import { SERVES_HTTP_CONFIG } from '../../../common/base/client-ids.ts';
 import { invalidRequest, KafkaError } from '../../../common/base/kafka-error.ts';
 import { type ConfigKind, documentationOf } from '../../../common/configs/documentation/documentation.ts';
+import { applicableTopicConfigs } from '../../../common/configs/removed-topic-configs.ts';
 import { errorInfo } from '../../../common/protocol/error-codes.ts';
 import {
   type DescribeConfigsRequest,
@@ -129,7 +130,12 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
     case RESOURCE_TOPIC:
       checkTopicName(resourceName);
       if (image.topic(resourceName) === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
-      return describeTopicConfigs(overrides, config, names, includeSynonyms);
+      return describeTopicConfigs(
+        applicableTopicConfigs(overrides, services.leniencies),
+        config,
+        names,
+        includeSynonyms,
+      );
     case RESOURCE_GROUP:
       if (resourceName === '') throw invalidRequest('Group name must not be empty');
       return describeGroupConfigs(overrides, config, names, includeSynonyms);

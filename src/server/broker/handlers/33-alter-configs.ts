@@ -1,11 +1,13 @@
 /** AlterConfigs, key 33: the old API, which removes every config that the request does not name. */
 
 import type { Callback } from '../../../common/base/callback.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { alterConfigsRequest, alterConfigsResponse } from '../../../common/protocol/messages/33-alter-configs.ts';
 import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { alterConfigs as alterAll, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
+import { reportAlteredRemovedConfigs } from './removed-configs.ts';
 
 export const alterConfigs = defineHandler({
   request: alterConfigsRequest,
@@ -29,7 +31,10 @@ export const alterConfigs = defineHandler({
         context,
         local: (controller, result) => controller.legacyAlterConfigs(body, originOf(context), result),
         remote: ({ responses }) => responses,
-        reply: done,
+        reply(results: readonly AlterResult[] | KafkaError) {
+          if (!(results instanceof KafkaError)) reportAlteredRemovedConfigs(services, context, resources, results);
+          done(results);
+        },
       });
     };
     alterAll(services, request, context, true, alter, reply);

@@ -1,6 +1,7 @@
 /** IncrementalAlterConfigs, key 44 (KIP-339): sets, deletes, appends to and subtracts from configs. */
 
 import type { Callback } from '../../../common/base/callback.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
@@ -9,6 +10,7 @@ import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { alterConfigs, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
+import { reportAlteredRemovedConfigs } from './removed-configs.ts';
 
 export const incrementalAlterConfigs = defineHandler({
   request: incrementalAlterConfigsRequest,
@@ -33,7 +35,10 @@ export const incrementalAlterConfigs = defineHandler({
         context,
         local: (controller, result) => controller.incrementalAlterConfigs(body, originOf(context), result),
         remote: ({ responses }) => responses,
-        reply: done,
+        reply(results: readonly AlterResult[] | KafkaError) {
+          if (!(results instanceof KafkaError)) reportAlteredRemovedConfigs(services, context, resources, results);
+          done(results);
+        },
       });
     };
     alterConfigs(services, request, context, false, alter, reply);

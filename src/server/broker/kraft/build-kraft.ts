@@ -39,6 +39,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     clock,
     random,
     logger: context.loggers.of('controller'),
+    leniencies: context.leniencies,
     config,
     loader,
     reserves,

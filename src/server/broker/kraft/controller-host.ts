@@ -7,7 +7,16 @@ import type { PickNodeContext } from '../config/node-context.ts';
 
 export interface ControllerHostOptions
   extends PickNodeContext<
-    'nodeId' | 'clusterId' | 'incarnationId' | 'clock' | 'random' | 'logger' | 'config' | 'loader' | 'reserves'
+    | 'nodeId'
+    | 'clusterId'
+    | 'incarnationId'
+    | 'clock'
+    | 'random'
+    | 'logger'
+    | 'config'
+    | 'loader'
+    | 'reserves'
+    | 'leniencies'
   > {
   readonly raft: RaftNode;
   readonly logManager: { readonly dataDirectories: DiskLimits };
@@ -32,6 +41,7 @@ export class ControllerHost {
       random,
       logger,
       config,
+      leniencies: options.leniencies,
       diskLimits: logManager.dataDirectories,
       isDiskFull: () => reserves.isFull,
       append: (epoch, values) => raft.append(epoch, values),

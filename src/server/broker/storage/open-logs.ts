@@ -3,6 +3,7 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { storageError } from '../../../common/base/system/files/storage-error.ts';
 import { logDirPath } from '../../../common/configs/log-dirs.ts';
+import { applicableTopicConfigs, timestampLimitName } from '../../../common/configs/removed-topic-configs.ts';
 import {
   DEFAULT_LOG_CONFIG,
   type LogConfig,
@@ -14,7 +15,7 @@ import type { FailedDirectory, LogManagerOptions } from '../../log/log-manager-o
 import { FilePool } from '../../log/segments/file-pool.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { effectiveTopicConfig } from '../../metadata/configs/topic-config.ts';
-import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
+import { RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { allDataDirs } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
 
@@ -38,7 +39,7 @@ export function openLogs(
     offlineDirectories,
     maxEagerLogs: context.maxEagerLogs,
     onDirectoryFailed,
-    configOf: sharedLogConfigs(image, config),
+    configOf: sharedLogConfigs(context),
     isAssigned: ({ topic, partition, topicId }) => {
       const current = node.roles.has('broker') ? image.topic(topic) : undefined;
       return current?.id === topicId && current?.partitions[partition]?.replicas.includes(node.nodeId) === true;
@@ -76,21 +77,21 @@ export function openLogs(
 }
 
 /** Returns the log configuration of a topic. Topics with equal configs get the same object, which is computed once. */
-function sharedLogConfigs(image: MetadataImage, config: BrokerConfig): (topic: string) => LogConfig {
+function sharedLogConfigs({ image, config, leniencies }: NodeContext): (topic: string) => LogConfig {
   const cache = new Map<string, LogConfig>();
   // Each change of the broker's configs replaces this map.
   let brokerProperties = config.dynamicBrokerProperties;
   return (topic) => {
     if (brokerProperties !== config.dynamicBrokerProperties || cache.size >= MAX_SHARED_CONFIGS) cache.clear();
     brokerProperties = config.dynamicBrokerProperties;
-    const key = JSON.stringify([topic === SCHEMAS_TOPIC, ...image.configs(RESOURCE_TOPIC, topic)]);
-    return getOrInsert(cache, key, () => topicLogConfig(topic, image, config));
+    const overrides = applicableTopicConfigs(image.configs(RESOURCE_TOPIC, topic), leniencies);
+    const key = JSON.stringify([topic === SCHEMAS_TOPIC, ...overrides]);
+    return getOrInsert(cache, key, () => topicLogConfig(topic, overrides, config));
   };
 }
 
 /** The log configuration of a topic. An option comes from the topic, then from the broker, then from Kafka's default. */
-function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfig): LogConfig {
-  const overrides = image.configs(RESOURCE_TOPIC, topic);
+function topicLogConfig(topic: string, overrides: ReadonlyMap<string, string>, config: BrokerConfig): LogConfig {
   const options = new Map<string, string>();
   for (const name of TOPIC_TABLE.keys()) {
     const { value } = effectiveTopicConfig(name, overrides, config);
@@ -100,5 +101,11 @@ function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfi
   if (topic === SCHEMAS_TOPIC) options.set('cleanup.policy', 'compact');
   const internalSegmentBytes = options.get('internal.segment.bytes');
   if (internalSegmentBytes !== undefined) options.set('segment.bytes', internalSegmentBytes);
-  return logConfigFrom(options, DEFAULT_LOG_CONFIG);
+  const differenceMs = overrides.get('message.timestamp.difference.max.ms');
+  for (const side of ['before', 'after'] as const) {
+    const name = `message.timestamp.${side}.max.ms`;
+    if (differenceMs !== undefined && timestampLimitName(side, options) !== name) options.set(name, differenceMs);
+  }
+  const isDownConversionEnabled = options.get('message.downconversion.enable')?.trim().toLowerCase() !== 'false';
+  return logConfigFrom(options, { ...DEFAULT_LOG_CONFIG, isDownConversionEnabled });
 }

@@ -12,6 +12,8 @@ import {
   withoutListenerPrefix,
 } from '../../../common/configs/config-tables.ts';
 import { taskAssignorName } from '../../../common/configs/group-configs.ts';
+import type { Leniencies } from '../../../common/configs/leniencies.ts';
+import { isRemovedTopicConfig } from '../../../common/configs/removed-topic-configs.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { checkBrokerConstraints } from './broker-constraints.ts';
@@ -23,9 +25,15 @@ type Properties = ReadonlyMap<string, string>;
  * Validates the full set of a topic's config overrides. Throws KafkaError INVALID_CONFIG with Kafka's message.
  * @param existing the overrides before the change
  */
-export function checkTopicConfigs(configs: Properties, existing: Properties, broker: BrokerConfig): void {
+export function checkTopicConfigs(
+  configs: Properties,
+  existing: Properties,
+  broker: BrokerConfig,
+  leniencies: Leniencies,
+): void {
   for (const name of configs.keys()) {
-    if (!TOPIC_TABLE.has(name)) throw configError(`Unknown topic config name: ${name}`);
+    const isKnown = isRemovedTopicConfig(name) ? leniencies.has('old-clients') : TOPIC_TABLE.has(name);
+    if (!isKnown) throw configError(`Unknown topic config name: ${name}`);
   }
   for (const [name, value] of configs) {
     const definition = TOPIC_TABLE.get(name);

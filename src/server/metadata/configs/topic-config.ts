@@ -1,5 +1,6 @@
 import { configText, type ParsedConfigValue, readConfig } from '../../../common/configs/config-definition.ts';
 import { BROKER_TABLE, inTopicUnits } from '../../../common/configs/config-tables.ts';
+import { TIMESTAMP_DIFFERENCE } from '../../../common/configs/removed-topic-configs.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import {
   SOURCE_DEFAULT,
@@ -54,6 +55,9 @@ export function effectiveTopicConfig(
       if (value !== undefined) return { value: inTopicUnits(brokerName, value), source };
     }
   }
+  // Kafka 3.9 has no limit by default. The one hour of Kafka 4 would take precedence over the topic's own difference.
+  if (name === 'message.timestamp.after.max.ms' && topicProperties.has(TIMESTAMP_DIFFERENCE))
+    return { value: '9223372036854775807', source: SOURCE_DEFAULT };
   return { value: TOPIC_TABLE.get(name)?.defaultValue ?? null, source: SOURCE_DEFAULT };
 }
 

@@ -2,6 +2,7 @@ import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
 import type { ConfigTable } from '../../../common/configs/config-definition.ts';
 import { BROKER_TABLE, CLIENT_METRICS_TABLE, GROUP_TABLE } from '../../../common/configs/config-tables.ts';
 import { METADATA_VERSION, metadataVersionName } from '../../../common/configs/features.ts';
+import { applicableTopicConfigs } from '../../../common/configs/removed-topic-configs.ts';
 import { TOPIC_TABLE } from '../../../common/configs/topic-configs.ts';
 import {
   applyListOperation,
@@ -60,11 +61,12 @@ export function configChangeRecords(
   resourceName: string,
   request: ConfigChangeRequest,
 ): MetadataRecord[] {
-  const existing = state.image.configs(resourceType, resourceName);
+  const stored = state.image.configs(resourceType, resourceName);
+  const existing = resourceType === RESOURCE_TOPIC ? applicableTopicConfigs(stored, state.leniencies) : stored;
   const deleted = (request.implicitlyDeleted ?? []).map((name) => ({ name, value: null }));
   // A broker config is written even if its value is the same: the broker then reloads the file it names (KAFKA-14136).
   const isWritten = ({ name, value }: ConfigChange): boolean =>
-    resourceType === RESOURCE_BROKER || (existing.get(name) ?? null) !== value;
+    resourceType === RESOURCE_BROKER || (value === null ? stored.has(name) : existing.get(name) !== value);
   const effectiveChanges = [...request.changes.filter(isWritten), ...deleted];
   const newConfigs = new Map(existing);
   for (const change of effectiveChanges) {
@@ -129,7 +131,7 @@ function checkResource(
     case RESOURCE_TOPIC:
       if (name === '') throw new KafkaError('INVALID_REQUEST', 'Default topic resources are not allowed.');
       checkTopicName(name);
-      checkTopicConfigs(configs, existing, state.config);
+      checkTopicConfigs(configs, existing, state.config, state.leniencies);
       return;
     case RESOURCE_BROKER:
       checkBrokerName(name);

@@ -5,6 +5,7 @@ import type { Random } from '../../../common/base/random.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../../common/base/uuid.ts';
 import { ELR_VERSION } from '../../../common/configs/features.ts';
+import type { Leniencies } from '../../../common/configs/leniencies.ts';
 import { errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
 import { type BrokerConfigLayers, effectiveTopicConfig } from '../configs/topic-config.ts';
@@ -35,6 +36,7 @@ export interface ControllerState {
   readonly logger: Logger;
   /** Configs of the node that the controller runs on. */
   readonly config: BrokerConfig;
+  readonly leniencies: Leniencies;
   readonly diskLimits: DiskLimits | undefined;
   /** The result of all appended records, including uncommitted ones. */
   readonly image: MetadataImage;

@@ -5,6 +5,7 @@ import type { Logger } from '../../../common/base/logger.ts';
 import type { Random } from '../../../common/base/random.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { METADATA_VERSION, SUPPORTED_FEATURES, unsupportedFeatureLevels } from '../../../common/configs/features.ts';
+import type { Leniencies } from '../../../common/configs/leniencies.ts';
 import { bootstrapRecords, bootstrapTransaction } from '../bootstrap.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
 import type { MetadataImage } from '../metadata-image.ts';
@@ -28,6 +29,8 @@ export interface ControllerOptions {
   readonly logger: Logger;
   /** Configs of this node. */
   readonly config: BrokerConfig;
+  /** Default: none. */
+  readonly leniencies?: Leniencies;
   /** The file system's limits on partition directory names. Default: none. */
   readonly diskLimits?: DiskLimits;
   /** While true, no periodic NoOpRecord is written. Default: false. */
@@ -119,6 +122,7 @@ export class Controller {
       random,
       logger,
       config,
+      leniencies: this.#options.leniencies ?? new Set(),
       diskLimits: this.#options.diskLimits,
       image: committed.clone(),
       sessions: this.#sessions,

@@ -15,6 +15,7 @@ import {
   timestampUnitWarning,
 } from '../../../../common/base/text/time-units.ts';
 import { partitionName } from '../../../../common/base/topic-partition.ts';
+import { timestampLimitName } from '../../../../common/configs/removed-topic-configs.ts';
 import { BatchBuilder } from '../../../../common/records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
 import type { TestApiSession } from '../../session.ts';
@@ -86,8 +87,8 @@ function createRecordValidator(topic: ResolvedTopic, nowMs: number): (record: Pa
   const needsKeys = topic.effectiveConfigs.get('cleanup.policy')?.includes('compact') === true;
   const usesLogAppendTime = topic.effectiveConfigs.get('message.timestamp.type') === 'LogAppendTime';
   const limitsMs = {
-    before: limitOf(topic, 'message.timestamp.before.max.ms'),
-    after: limitOf(topic, 'message.timestamp.after.max.ms'),
+    before: limitOf(topic, timestampLimitName('before', topic.effectiveConfigs)),
+    after: limitOf(topic, timestampLimitName('after', topic.effectiveConfigs)),
   };
   const safeBytes = batchLimitOf(topic).bytes / 2 - BATCH_OVERHEAD_BYTES;
   const timestampProblem = (record: ParsedSeedRecord): string | undefined => {
@@ -98,7 +99,7 @@ function createRecordValidator(topic: ResolvedTopic, nowMs: number): (record: Pa
     if (usesLogAppendTime) return 'the topic has message.timestamp.type LogAppendTime, so the timestamp would be lost';
     const side = timestampMs > nowMs ? 'after' : 'before';
     if (Math.abs(timestampMs - nowMs) <= limitsMs[side]) return undefined;
-    const limit = `message.timestamp.${side}.max.ms of its topic is ${limitsMs[side]}`;
+    const limit = `${timestampLimitName(side, topic.effectiveConfigs)} of its topic is ${limitsMs[side]}`;
     const hint = record.hasSuspectUnit ? timestampUnitHint(String(timestampMs)) : '';
     return `the time is too far in the ${side === 'after' ? 'future' : 'past'}: ${limit}${hint}`;
   };
@@ -226,7 +227,7 @@ class Sender {
     // Appends to a non-empty topic cannot be rolled back, so they wait until all earlier writes have succeeded.
     if (write.hasExistingRecords) await this.#flush(producer);
     const partitionOf = partitionerOf(topic);
-    const earliestMs = nowMs - Math.floor(limitOf(topic, 'message.timestamp.before.max.ms') / 2);
+    const earliestMs = nowMs - Math.floor(limitOf(topic, timestampLimitName('before', topic.effectiveConfigs)) / 2);
     let nextMs = nowMs - counts.reduce((sum, count) => sum + count, 0);
     for await (const records of source(parsed, { isValidated: true })) {
       for (const record of records) {
