@@ -44,13 +44,13 @@ export function scramFinal(
   password: string,
   clientFirst: string,
   challenge: string,
-  noncePrefix = '',
+  changeNonce = (nonce: string) => nonce,
 ) {
-  const [, nonce, salt = '', iterations] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge) ?? [];
+  const [, nonce = '', salt = '', iterations] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge) ?? [];
   const hash = hashOf(mechanism);
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
   const key = salted(mechanism, password, salt, Number(iterations));
-  const withoutProof = `c=biws,r=${noncePrefix}${nonce}`;
+  const withoutProof = `c=biws,r=${changeNonce(nonce)}`;
   const authMessage = `${clientFirst.slice(clientFirst.indexOf(',n=') + 1)},${challenge},${withoutProof}`;
   const clientKey = hmac(key, 'Client Key');
   const clientSignature = hmac(createHash(hash).update(clientKey).digest(), authMessage);
@@ -73,7 +73,13 @@ export async function scramAuthenticate(
   const clientFirst = `n,,n=${user},r=nonce${extensions}`;
   const challenge = await sendToken(connection, clientFirst);
   if (challenge.errorCode !== 0) return challenge;
-  const { final, verifier } = scramFinal(mechanism, password, clientFirst, challenge.authBytes.toString(), noncePrefix);
+  const { final, verifier } = scramFinal(
+    mechanism,
+    password,
+    clientFirst,
+    challenge.authBytes.toString(),
+    (nonce) => noncePrefix + nonce,
+  );
   const response = await sendToken(connection, final);
   if (response.errorCode === 0 && response.authBytes.toString() !== verifier)
     throw new Error('a wrong server signature');

@@ -129,9 +129,20 @@ export class BrokerServer {
       const changes = server === undefined ? undefined : server.#pendingUserChanges;
       return changes === undefined ? loader.image.security : withoutPendingUsers(loader.image.security, changes);
     };
-    const { clock, random, logger, listen, origins } = environment;
+    const { clock, random, logger, listen, origins, leniencies } = environment;
     const { javaOptions } = options;
-    const security = await openSecurity({ node, config, clock, random, logger, loggers, javaOptions, users, origins });
+    const security = await openSecurity({
+      node,
+      config,
+      clock,
+      random,
+      logger,
+      loggers,
+      javaOptions,
+      users,
+      origins,
+      leniencies,
+    });
     const defaultHost = await findDefaultHost(node, environment);
     const listeners = new Listeners({
       listeners: node.listeners,

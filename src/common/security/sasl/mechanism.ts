@@ -28,6 +28,8 @@ export interface Challenge {
   readonly token: Uint8Array;
   /** Set when authentication is complete. */
   readonly identity?: AuthenticatedIdentity;
+  /** True when SCRAM has accepted a nonce that Kafka 4 rejects. */
+  readonly hasRepeatedNonce?: boolean;
   /** Set when the token tells the client that it is rejected, as OAUTHBEARER does. */
   readonly reason?: string;
 }

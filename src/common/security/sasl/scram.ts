@@ -66,6 +66,8 @@ export interface ScramOptions {
   readonly users: () => ScramUsers;
   /** `delegation.token.secret.key`; empty when there are no delegation tokens. */
   readonly tokenSecretKey: string;
+  /** True to accept the final message of librdkafka before 2.6.1, which has the client's nonce twice. */
+  readonly acceptsRepeatedNonce: boolean;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -75,6 +77,8 @@ interface ExchangeState {
   readonly user: string;
   readonly identity: AuthenticatedIdentity;
   readonly credential: ScramCredential;
+  readonly clientNonce: string;
+  /** The client's nonce, followed by the server's. */
   readonly nonce: string;
   /** The first messages of both sides, which the proof signs. */
   readonly firstMessages: string;
@@ -121,12 +125,19 @@ export class ScramMechanism implements SaslServerMechanism {
       if (exchange !== undefined) return done(this.#finish(exchange, message));
       const match = CLIENT_FIRST.exec(message);
       if (match === null) return done(this.#malformed());
-      const [, authorizationId, clientFirstBare, name = '', clientNonce, extensions = ''] = match;
+      const [, authorizationId, clientFirstBare, name = '', clientNonce = '', extensions = ''] = match;
       const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
       const challenge = (credential: ScramCredential, identity: AuthenticatedIdentity): void => {
         const nonce = `${clientNonce}${this.#options.random.bytes(16).toString('hex')}`;
         const serverFirst = `r=${nonce},s=${Buffer.from(credential.salt).toString('base64')},i=${credential.iterations}`;
-        exchange = { user, identity, credential, nonce, firstMessages: `${clientFirstBare},${serverFirst}` };
+        exchange = {
+          user,
+          identity,
+          credential,
+          clientNonce,
+          nonce,
+          firstMessages: `${clientFirstBare},${serverFirst}`,
+        };
         done((authorizationId ?? user) === user ? { token: Buffer.from(serverFirst) } : AUTHORIZATION_ID_MISMATCH);
       };
       if (/,tokenauth=[tT][rR][uU][eE](?:,|$)/.test(extensions)) return this.#findToken(user, challenge, done);
@@ -183,15 +194,15 @@ export class ScramMechanism implements SaslServerMechanism {
   }
 
   #finish(
-    { user, identity, credential, nonce, firstMessages }: ExchangeState,
+    { user, identity, credential, clientNonce, nonce, firstMessages }: ExchangeState,
     message: string,
   ): Challenge | SaslFailure {
     const match = CLIENT_FINAL.exec(message);
     if (match === null) return this.#malformed();
     const [, withoutProof, receivedNonce = '', proof = ''] = match;
-    if (receivedNonce !== nonce) {
-      const isOldLibrary = receivedNonce.endsWith(nonce);
-      const hint = isOldLibrary
+    const hasRepeatedNonce = receivedNonce === clientNonce + nonce;
+    if (receivedNonce !== nonce && !(hasRepeatedNonce && this.#options.acceptsRepeatedNonce)) {
+      const hint = hasRepeatedNonce
         ? ', as librdkafka does before 2.6.1; Kafka 4 rejects that, so update it or use PLAIN'
         : '';
       return new SaslFailure(`sends a wrong nonce in its ${this.#name} authentication${hint}`);
@@ -205,6 +216,7 @@ export class ScramMechanism implements SaslServerMechanism {
     return {
       token: Buffer.from(`v=${scramHmac(this.#hash, credential.serverKey, authMessage).toString('base64')}`),
       identity,
+      hasRepeatedNonce,
     };
   }
 

@@ -45,6 +45,7 @@ export class SaslServerAuthenticator {
   /** The monotonic time at which the session ends; undefined = never. */
   #sessionExpiresAtMs: number | undefined;
   #lastReauthMs = Number.NEGATIVE_INFINITY;
+  #hasRepeatedNonce = false;
 
   constructor(enabled: ReadonlyMap<string, EnabledMechanism>, clock: Clock) {
     this.#enabled = enabled;
@@ -62,6 +63,11 @@ export class SaslServerAuthenticator {
 
   get problem(): AuthenticationProblem | undefined {
     return this.#problem;
+  }
+
+  /** True when SCRAM has accepted a nonce that Kafka 4 rejects. */
+  get hasRepeatedNonce(): boolean {
+    return this.#hasRepeatedNonce;
   }
 
   get mechanismNames(): string[] {
@@ -123,6 +129,7 @@ export class SaslServerAuthenticator {
     } else {
       this.#exchange(token, (result) => {
         if (result instanceof SaslFailure) return done(this.#failure(result));
+        this.#hasRepeatedNonce = result.hasRepeatedNonce === true;
         if (result.identity !== undefined) return done(this.#complete(result.token, result.identity));
         if (result.reason !== undefined) this.#problem = { kind: 'wrong-password', reason: result.reason };
         return done({ authBytes: result.token, sessionLifetimeMs: 0 });

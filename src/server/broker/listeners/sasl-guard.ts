@@ -5,7 +5,7 @@ import type { Logger } from '../../../common/base/logger.ts';
 import { readRequestHeader } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
-import type { ClientProblems } from './client-problems.ts';
+import type { ClientProblems, RemovedFeature } from './client-problems.ts';
 import type { FrameHandler, ServerConnection } from './connection.ts';
 import type { ResponseSink } from './connection-info.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
@@ -20,6 +20,15 @@ export const AUTHENTICATION_TIMEOUT_MS = 30_000;
  * that.
  */
 const MAX_REJECTED_REQUEST_BYTES = 4096;
+
+const REPEATED_NONCE: RemovedFeature = {
+  id: 'scram-nonce',
+  describe: () => ({
+    action: 'repeats its nonce in SCRAM',
+    onKafka4: 'rejects the authentication',
+    advice: 'Upgrade to librdkafka 2.6.1 or later, or use PLAIN',
+  }),
+};
 
 export interface SaslGuardOptions {
   readonly handleFrame: FrameHandler;
@@ -118,6 +127,9 @@ export class SaslGuard {
       this.#timer?.cancel();
       connection.info.principal = principal;
       connection.limitRequestSize(-1);
+      const { problems, logger } = this.#options;
+      if (this.#session.hasRepeatedNonce)
+        problems.reportRemovedFeature(logger, connection.info, connection.info.clientId, REPEATED_NONCE);
     }
     sink.send(chunks);
   }

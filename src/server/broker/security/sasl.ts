@@ -26,7 +26,8 @@ import { listenerSettings } from '../config/listener-settings.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
 import type { ListenerSasl } from '../listeners/listener-sasl.ts';
 
-export interface SaslContext extends PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
+export interface SaslContext
+  extends PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger' | 'leniencies'> {
   readonly javaOptions: string | undefined;
   readonly users: () => ScramUsers;
 }
@@ -147,7 +148,8 @@ async function openMechanism(
   if (mechanism !== 'OAUTHBEARER') {
     const { users, clock, random, config } = context;
     const tokenSecretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
-    return new ScramMechanism(mechanism, { users, tokenSecretKey, clock, random });
+    const acceptsRepeatedNonce = context.leniencies.has('old-clients');
+    return new ScramMechanism(mechanism, { users, tokenSecretKey, acceptsRepeatedNonce, clock, random });
   }
   if (configs.mechanismOverride(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
     const { createSignedTokenValidator } = await import('./signed-token-config.ts');

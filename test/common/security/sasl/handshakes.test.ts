@@ -1,7 +1,9 @@
 /** Goal: a SASL listener answers good and bad logins as Apache Kafka does, and no bytes of a stranger open it or break it. */
+
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
+import { lenienciesOf } from '../../../../src/common/configs/leniencies.ts';
 import { encodeRequest } from '../../../../src/common/protocol/header.ts';
 import { metadataRequest, metadataResponse } from '../../../../src/common/protocol/messages/03-metadata.ts';
 import { saslHandshakeRequest } from '../../../../src/common/protocol/messages/17-sasl-handshake.ts';
@@ -21,7 +23,10 @@ let broker: Awaited<ReturnType<Nodes['start']>>;
 sharedSetup(async () => {
   nodes = new Nodes();
   const listeners = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SIGNED://localhost:0';
-  broker = await nodes.start({ ...loginConfigs(nodes.folder), listeners });
+  broker = await nodes.start(
+    { ...loginConfigs(nodes.folder), listeners },
+    { environment: { leniencies: lenienciesOf(true) } },
+  );
   await addUsers(broker);
   return () => nodes.close();
 });

@@ -316,12 +316,7 @@ describe('clients of a secured broker', () => {
   test.skipIf(isMissing('kcat'))(
     'kcat',
     async () => {
-      // Before 2.6.1, librdkafka repeats its nonce in SCRAM. Apache Kafka 4 refuses that, too.
-      const [, version = ''] = /librdkafka (\S+)/.exec((await run('kcat', ['-V'])).stdout) ?? [];
-      const isOld = version.localeCompare('2.6.1', 'en', { numeric: true }) < 0;
-      const attempts = attemptsOf('kcat').map((attempt) =>
-        isOld && attempt.mechanism?.startsWith('SCRAM') ? { ...attempt, expected: LOGIN_REFUSED } : attempt,
-      );
+      const attempts = attemptsOf('kcat');
       expectOutcomes(attempts, await oneByOne(attempts, useKcat));
     },
     120_000,
