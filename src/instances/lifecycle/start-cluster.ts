@@ -1,4 +1,5 @@
 /** Starts the nodes whose properties are generated: those of `ottla cluster` and of compose projects. */
+
 import { attempt } from '../../common/base/errors.ts';
 import { randomUuid } from '../../common/base/random.ts';
 import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
@@ -15,6 +16,7 @@ import { withoutRemovedLog } from '../../local/cluster/processes/exit-error.ts';
 import { withLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { changeSpec } from '../../local/cluster/spec/changes.ts';
 import { containerPortsOf } from '../../local/cluster/spec/container-ports.ts';
+import { unpinnedPorts } from '../../local/cluster/spec/movable-ports.ts';
 import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
 import { DEFAULT_BROKERS, planCluster } from '../../local/cluster/spec/plan.ts';
 import { isPortFree } from '../../local/cluster/spec/ports.ts';
@@ -199,6 +201,7 @@ async function findOrCreate(
   cluster.allowsTestApi = options.allowControl ?? last?.allowControl === true;
   if (options.allowControl === false && last?.allowControl && runningBefore > 0)
     context.warn('--no-allow-control has no effect while the cluster is running');
+  cluster.unpinnedPorts.push(...unpinnedPorts(plan));
   cluster.initialFaults.push(...(options.faults ?? []));
   // The name is recorded first, because the nodes outlive a launcher that is killed.
   if (name !== undefined && name !== existing?.name)

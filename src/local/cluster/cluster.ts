@@ -26,7 +26,7 @@ import { NetworkPartitions } from './faults/network-partitions.ts';
 import { recoveryHint, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, lastWriteMs, type NodeSpec, portsOf } from './layout.ts';
 import { rebalanceLeaders } from './leaders.ts';
-import { withoutRemovedLog } from './processes/exit-error.ts';
+import { isPortFailure, withoutRemovedLog } from './processes/exit-error.ts';
 import type { Launch } from './processes/launch.ts';
 import { nodeArguments } from './processes/node-arguments.ts';
 import { NodeProcess } from './processes/node-process.ts';
@@ -38,9 +38,10 @@ import { certificatesOf, withSecurity, writeFilesForClients } from './security/a
 import { storeUsers, usersWithChangedPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
 import { withContainerPortIfEnabled } from './spec/container-ports.ts';
+import { type ClientPortField, withFreePorts } from './spec/movable-ports.ts';
 import { type ClusterNodeConfigs, clusterNodeConfigs } from './spec/node-configs.ts';
 import { type ClusterPlan, cloneSecuredListeners, makeNode, planCluster } from './spec/plan.ts';
-import { nextFreePort, probePorts, withFreeControllerPorts } from './spec/ports.ts';
+import { nextFreePort, probePorts } from './spec/ports.ts';
 import { nodeProperties, withContainers } from './spec/server-properties.ts';
 import { writeTestApiPermission } from './test-api-permission.ts';
 
@@ -76,6 +77,8 @@ interface ResolvedNode {
 
 const PROPERTIES_HEADER = '# Written by ottla at each start, so edits are lost. Use --override, or the compose file.\n';
 const REMOVAL_TIMEOUT_MS = 30_000;
+/** Another process can take a port between its probe and the node's bind, if only for a probe of its own. */
+const MAX_START_ATTEMPTS = 3;
 
 /**
  * A cluster of real node processes on this machine, identified by its directory. The nodes do not depend on the process that
@@ -96,6 +99,8 @@ export class Cluster {
   securityDowngradeFlags: readonly string[] = [];
   /** True when the next start allows test API calls that destroy data or disrupt clients. */
   allowsTestApi = false;
+  /** The ports that the next {@link start} of all nodes may replace, because no client knows them yet. */
+  readonly unpinnedPorts: ClientPortField[] = [];
   /** The fault rules that the next {@link start} adds. */
   readonly initialFaults: InitialFault[] = [];
   /** The time of the last write before the last start; undefined unless that started all nodes. */
@@ -191,7 +196,7 @@ export class Cluster {
     return new NodeProcess(this.node(id).id, this.layout, fileSystem, clock);
   }
 
-  /** The warnings of the nodes' start about unknown properties and native packages, each once. */
+  /** The warnings of the nodes' start about unknown properties, native packages and SHA-1, each once. */
   startWarnings(): string[] {
     const warnings = [...this.launches.values()].flatMap((launch) => launch.eventsOf('message'));
     const ofNodes = warnings.flatMap(({ message, subject }) => (subject === undefined ? [] : message));
@@ -230,8 +235,26 @@ export class Cluster {
     const unavailable = unavailableNodes(this);
     if (unavailable.size === this.nodes.length)
       throw new ClusterError(`the cluster cannot start: ${recoveryHint(this)}`);
-    const moved = await withFreeControllerPorts(this.nodes, stopped);
-    if (moved !== undefined) this.#writeSpec({ ...this.#spec, nodes: moved });
+    const stoppedIds = stopped.map(({ id }) => id);
+    const unpinned = this.unpinnedPorts.splice(0);
+    for (let attempt = 1; ; attempt++) {
+      const nodes = await withFreePorts(this.nodes, stoppedIds, stopped.length === this.nodes.length ? unpinned : []);
+      if (nodes !== this.nodes) this.#writeSpec({ ...this.#spec, nodes });
+      try {
+        return await this.#startStopped(stoppedIds, unavailable, isCancelled, fileUsers);
+      } catch (error) {
+        if (!isPortFailure(error) || attempt === MAX_START_ATTEMPTS) throw error;
+      }
+    }
+  }
+
+  async #startStopped(
+    stoppedIds: readonly number[],
+    unavailable: ReturnType<typeof unavailableNodes>,
+    isCancelled: () => boolean,
+    fileUsers: UserChanges | undefined,
+  ): Promise<string[]> {
+    const stopped = stoppedIds.map((id) => this.node(id));
     await probePorts(stopped.flatMap(portsOf));
     const { variables } = this.#spec;
     try {

@@ -123,14 +123,14 @@ async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number>
   return features?.finalizedFeaturesEpoch ?? -1;
 }
 
-function exitedError(cluster: Cluster, id: number, cause: string): ClusterError {
-  return nodeExitError(id, cause, cluster.layout.logPath(id));
+function exitedError(cluster: Cluster, id: number, cause: string, code?: string): ClusterError {
+  return nodeExitError(id, cause, cluster.layout.logPath(id), code);
 }
 
 function throwIfFailed(cluster: Cluster, id: number, launch: Launch | undefined): void {
   if (launch?.exitDescription === undefined) return;
-  const { message = `it ${launch.crashReport()}`, hint } = launch.failure ?? {};
-  throw exitedError(cluster, id, hint === undefined ? message : `${message}. ${hint}`);
+  const { message = `it ${launch.crashReport()}`, hint, code } = launch.failure ?? {};
+  throw exitedError(cluster, id, hint === undefined ? message : `${message}. ${hint}`, code);
 }
 
 function throwIfExited(cluster: Cluster, id: number): void {

@@ -22,6 +22,7 @@ import { withoutRemovedLog } from './processes/exit-error.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
 import { waitForTopics } from './readiness.ts';
 import { clientSecurityOf } from './security/access.ts';
+import { unpinnedPorts } from './spec/movable-ports.ts';
 import type { ClusterPlan } from './spec/plan.ts';
 
 /** A topic that exists when the cluster is ready. */
@@ -81,9 +82,10 @@ export async function launchCluster(
   };
   const isEphemeral = options.ephemeral ?? options.dataDir === undefined;
   const { dataDir, lock } = await claimDirectory(options.dataDir, isEphemeral, environment);
+  const testPlan = { port: 0, ...plan, isForTests: true };
   let cluster: Cluster;
   try {
-    cluster = await openOrCreate(dataDir, { port: 0, ...plan, isForTests: true }, environment);
+    cluster = await openOrCreate(dataDir, testPlan, environment);
   } catch (error) {
     lock?.release();
     // A user-supplied directory is not deleted: its files were there before.
@@ -91,6 +93,7 @@ export async function launchCluster(
     throw error;
   }
   cluster.allowsTestApi = isEphemeral || options.allowControl === true;
+  cluster.unpinnedPorts.push(...unpinnedPorts(testPlan));
   cluster.initialFaults.push(...(options.faults ?? []));
   const running = new OwnedCluster(cluster, isEphemeral, lock);
   try {

@@ -1,14 +1,22 @@
 import { existsSync } from 'node:fs';
-import { ClusterError } from '../layout.ts';
+import { ClusterError, PortError } from '../layout.ts';
 
 /** They are kept beside the errors, because the fields of an error are public. */
-const EXITS = new WeakMap<object, { readonly reason: string; readonly logPath: string }>();
+const EXITS = new WeakMap<
+  object,
+  { readonly reason: string; readonly logPath: string; readonly code: string | undefined }
+>();
 
-export function nodeExitError(id: number, cause: string, logPath: string): ClusterError {
+export function nodeExitError(id: number, cause: string, logPath: string, code?: string): ClusterError {
   const reason = `node ${id} ended: ${cause}`;
   const error = new ClusterError(`${reason}\n(its log: ${logPath})`);
-  EXITS.set(error, { reason, logPath });
+  EXITS.set(error, { reason, logPath, code });
   return error;
+}
+
+/** True when a probe or a node has found a port in use. */
+export function isPortFailure(error: unknown): boolean {
+  return error instanceof PortError || EXITS.get(Object(error))?.code === 'PORT_IN_USE';
 }
 
 /** The error to throw after the cleanup of a failed start, which may have removed the node with its log. */

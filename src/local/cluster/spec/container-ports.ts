@@ -1,7 +1,7 @@
 /** The ports of `--containers` in a cluster. */
 import { defaultContainerPort } from '../../../common/configs/container-listener.ts';
 import { ClusterError, type NamedListener, type NodeSpec, PortError, portsOf } from '../layout.ts';
-import { nextFreePort, probePorts } from './ports.ts';
+import { freePorts, nextFreePort, probePorts } from './ports.ts';
 
 export interface ContainerPlan {
   /** True gives each broker a port for containers, and false takes it away. Undefined changes nothing. */
@@ -57,12 +57,6 @@ export async function withContainerPorts(
     const port = ports[brokers.indexOf(node)];
     return port === undefined ? node : { ...node, containerPort: port };
   });
-}
-
-/** The OS does not know that the ports in `taken` are already reserved. */
-async function freePorts(count: number, taken: readonly number[]): Promise<number[]> {
-  const free = await probePorts(Array<number>(count + taken.length).fill(0));
-  return free.filter((port) => !taken.includes(port)).slice(0, count);
 }
 
 /** Gives a new broker a port for containers when the other nodes have one. */

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:net';
 import { systemRandom } from '../../../common/base/random.ts';
 import { ephemeralPorts, type PortRange } from '../../../common/base/system/ephemeral-ports.ts';
 import { bindFailureReason, listenOn } from '../../../common/base/system/listen.ts';
-import { type NodeSpec, PortError } from '../layout.ts';
+import { PortError } from '../layout.ts';
 
 /** The number of ports that are tried before any free port is taken. */
 const MAX_TRIES = 100;
@@ -83,20 +83,8 @@ export async function nextFreePort(first: number): Promise<number> {
   return 0;
 }
 
-/** Replaces the busy controller ports of stopped nodes, because only nodes use them. Undefined when all are free. */
-export async function withFreeControllerPorts(
-  nodes: readonly NodeSpec[],
-  stopped: readonly NodeSpec[],
-): Promise<NodeSpec[] | undefined> {
-  const moved = new Map<number, number>();
-  for (const { id, controllerPort } of stopped) {
-    if (controllerPort === undefined || (await isPortFree(controllerPort))) continue;
-    const [free] = await probePorts([0]);
-    if (free !== undefined) moved.set(id, free);
-  }
-  if (moved.size === 0) return undefined;
-  return nodes.map((node) => {
-    const controllerPort = moved.get(node.id);
-    return controllerPort === undefined ? node : { ...node, controllerPort };
-  });
+/** The OS does not know that the ports in `taken` are already reserved. */
+export async function freePorts(count: number, taken: readonly number[]): Promise<number[]> {
+  const free = await probePorts(Array<number>(count + taken.length).fill(0));
+  return free.filter((port) => !taken.includes(port)).slice(0, count);
 }
