@@ -10,6 +10,7 @@ import { type Connector, tcpConnector } from '../common/network/connector.ts';
 import type { NodeConnectOptions } from '../common/network/node-network.ts';
 import type { SettingsReader } from '../common/network/settings.ts';
 import { tlsWhenConnected } from '../common/network/tls/pending-stream.ts';
+import { withSha1Retry } from '../common/network/tls/sha1-retry.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../common/network/tunnels.ts';
 import { type HttpRejectionKind, REJECTION_HEADER } from './route.ts';
 
@@ -70,13 +71,13 @@ export async function httpConnectOptionsOf({
     ...(profile !== undefined && { readOnlyProfile: profile }),
   };
   if (!securityProtocol.endsWith('SSL')) return plain;
-  const { upgradeToTls, tlsOptions } = await import('../common/network/tls/handshake.ts');
+  const { clientTlsOf } = await import('../common/network/tls/handshake.ts');
   return {
     ...plain,
     withTls: (connector) => (host, port) => {
-      const options = tlsOptions(values);
+      const tls = clientTlsOf(values);
       const socket = connector(host, port);
-      return tlsWhenConnected(socket, () => upgradeToTls(socket, serverNameOf(tunnels, { host, port }), options));
+      return tlsWhenConnected(socket, () => tls.upgrade(socket, serverNameOf(tunnels, { host, port })));
     },
   };
 }
@@ -86,7 +87,11 @@ export async function httpConnectOptionsOf({
  * directly, because many tests mock node:http to reject all requests (nock, msw). An HTTP/1.0 response is not chunked,
  * and ends with its connection.
  */
-export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
+export function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
+  return withSha1Retry(() => sendOnce(target, call));
+}
+
+async function sendOnce(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
   const { method = 'GET', path, body = Buffer.alloc(0), timeoutMs, signal } = call;
   if (route.readOnlyProfile !== undefined && method !== 'GET' && call.isReadOnly !== true)

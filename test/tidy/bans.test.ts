@@ -54,6 +54,7 @@ describe('bans', () => {
     'admin/operations/outcome.ts',
     // OpenSSL and lz4
     'common/network/tls/handshake.ts',
+    'common/network/tls/sha1-retry.ts',
     'common/network/tls/context.ts',
     'server/broker/listeners/tls-acceptor.ts',
     'common/records/lz4-frame.ts',

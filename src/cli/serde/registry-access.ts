@@ -180,14 +180,14 @@ async function saslCredentials(layers: readonly Layer[], { cwd, env }: ProcessCo
 
 /** `schema.registry.ssl.*` accepts the Java and librdkafka names. Without any, Node's default CAs are trusted. */
 async function tlsOf(layers: readonly Layer[], { cwd }: ProcessContext): Promise<RegistryEndpoint['tls']> {
-  const { tlsOptions } = await import('../../common/network/tls/handshake.ts');
+  const { clientTlsOf } = await import('../../common/network/tls/handshake.ts');
   const stripped = layers.map((layer) => {
     const entries = [...layer.properties].filter(([name]) => name.startsWith(`${PREFIX}ssl.`));
     const renamed = entries.map(([name, value]) => [name.slice(PREFIX.length), value] as const);
     return { ...layer, properties: new Map([['security.protocol', 'SSL'], ...renamed]) };
   });
   try {
-    return tlsOptions(new ConfigValues(toKafkaSettings(stripped, cwd), commonDefinitions));
+    return clientTlsOf(new ConfigValues(toKafkaSettings(stripped, cwd), commonDefinitions));
   } catch (error) {
     throw new TargetError(messageOf(error).replaceAll(/(?<![\w./\\-])ssl\.(?=\w)/g, `${PREFIX}ssl.`));
   }

@@ -7,6 +7,7 @@ import { closedError, disconnectError, isRetriable } from '../../common/network/
 import { reusingAllocator } from '../../common/network/frame-splitter.ts';
 import { negotiateVersions } from '../../common/network/negotiation.ts';
 import { Pacer, stallsOnBufferedRequests } from '../../common/network/pacer.ts';
+import { withSha1Retry } from '../../common/network/tls/sha1-retry.ts';
 import { serverNameOf, tunnelTo } from '../../common/network/tunnels.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
@@ -191,7 +192,7 @@ async function connectToAny(
     const timeoutMs = isRefused ? Math.min(setupTimeoutMs, FALLBACK_TIMEOUT_MS) : setupTimeoutMs;
     const address = addressText(name, host, port);
     let socket: Socket | undefined;
-    try {
+    const open = async (): Promise<OpenedSocket> => {
       socket = await connectTo({ host, port, signal, ...readOptions }, config, environment, timeoutMs);
       const connected = socket;
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
@@ -201,6 +202,9 @@ async function connectToAny(
       const secure = await startTls(socket, serverName, config.values, setupTimeoutMs, environment.clock);
       if (config.usesClientCertificate) config.clientCertificate ??= secure.getX509Certificate();
       return { socket: secure, address };
+    };
+    try {
+      return await withSha1Retry(open);
     } catch (error) {
       if (signal.aborted) throw closedError();
       if (isAuthenticationFailure(error)) logFailedAuthentication(node, address, error, config, environment);

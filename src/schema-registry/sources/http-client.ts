@@ -9,6 +9,8 @@ import { messageOf } from '../../common/base/errors.ts';
 import { parseObject } from '../../common/base/json-object.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { connectError, TRY_ALL_ADDRESSES } from '../../common/network/addresses.ts';
+import type { ClientTls } from '../../common/network/tls/client-tls.ts';
+import { withSha1Retry } from '../../common/network/tls/sha1-retry.ts';
 import { type Tunnel, tunnelTo } from '../../common/network/tunnels.ts';
 import { BackPressure, MAX_WAIT_MS, retryAfterMsOf } from './back-pressure.ts';
 import { SchemaSourceError } from './source.ts';
@@ -22,7 +24,7 @@ export interface RegistryEndpoint {
   readonly credentialsHint: string;
   /** True when basic auth or a client certificate is configured for this endpoint. */
   readonly isAuthenticated: boolean;
-  readonly tls: ConnectionOptions | undefined;
+  readonly tls: ClientTls | undefined;
   readonly tunnels?: readonly Tunnel[];
 }
 
@@ -177,7 +179,7 @@ export class RegistryClient {
   async #sendFollowingRedirects(endpoint: RegistryEndpoint, call: RegistryCall): Promise<RegistryHttpResult> {
     let url = new URL(endpoint.url + call.path);
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-      const response = await this.#send(endpoint, url, call);
+      const response = await withSha1Retry(() => this.#send(endpoint, url, call));
       const { location } = response;
       if (response.status < 300 || response.status >= 400) return checkResponse(response, endpoint, call);
       if (location === undefined || !URL.canParse(location, url.href)) break;
@@ -200,15 +202,17 @@ export class RegistryClient {
     const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
     const authorization = credentials && { authorization: `Basic ${basicToken(credentials)}` };
     const { signal } = this.#closing;
+    const tlsOptions = tls?.options;
     const httpRequest = request(url, {
-      ...tls,
-      ...(await throughTunnel(url, tunnels, tls)),
+      ...tlsOptions,
+      ...(await throughTunnel(url, tunnels, tlsOptions)),
       ...TRY_ALL_ADDRESSES,
       method: call.method,
       headers: { host: url.host, accept: ACCEPT, ...authorization, ...(call.body && { 'content-type': CONTENT_TYPE }) },
       agent: false,
       signal,
     });
+    if (tls !== undefined) httpRequest.once('error', tls.onError);
     let hasTimedOut = false;
     const timer = this.#clock.schedule(TIMEOUT_MS, () => {
       hasTimedOut = true;

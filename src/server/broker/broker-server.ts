@@ -129,20 +129,9 @@ export class BrokerServer {
       const changes = server === undefined ? undefined : server.#pendingUserChanges;
       return changes === undefined ? loader.image.security : withoutPendingUsers(loader.image.security, changes);
     };
-    const { clock, random, logger, listen, origins, leniencies } = environment;
+    const { clock, listen } = environment;
     const { javaOptions } = options;
-    const security = await openSecurity({
-      node,
-      config,
-      clock,
-      random,
-      logger,
-      loggers,
-      javaOptions,
-      users,
-      origins,
-      leniencies,
-    });
+    const security = await openSecurity({ ...environment, node, config, javaOptions, users });
     const defaultHost = await findDefaultHost(node, environment);
     const listeners = new Listeners({
       listeners: node.listeners,

@@ -1,4 +1,6 @@
 /** Goal: every kind of connection reaches a host whose first address refuses, and reports a refusal when all addresses do. */
+
+import { X509Certificate } from 'node:crypto';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
@@ -21,6 +23,7 @@ import { Connection } from '../../../src/common/network/connection.ts';
 import { tcpConnector } from '../../../src/common/network/connector.ts';
 import { negotiateVersions } from '../../../src/common/network/negotiation.ts';
 import { fetchFromProvider } from '../../../src/common/network/sasl/identity-provider.ts';
+import { ClientTls } from '../../../src/common/network/tls/client-tls.ts';
 import { TlsConnector } from '../../../src/common/network/tls/connector.ts';
 import { httpConnectOptionsOf, sendRequest } from '../../../src/http/client.ts';
 import { RegistryClient } from '../../../src/schema-registry/sources/http-client.ts';
@@ -36,7 +39,10 @@ const ADDRESSES = [
   { address: '127.0.0.1', family: 4 },
 ];
 const KEY_PAIR = { key: testKey, cert: testCertificate };
-const TRUST = { ca: testCertificate };
+const TRUST = new ClientTls(
+  { identity: undefined, trusted: [new X509Certificate(testCertificate)] },
+  new ClientConfig('admin', new Map([['bootstrap.servers', 'localhost:1']])).values,
+);
 const { timeoutMs } = LONG_TIMEOUT;
 const triesAllByDefault = net.getDefaultAutoSelectFamily();
 

@@ -12,7 +12,7 @@ import {
 } from '../../../src/common/network/peer-connection.ts';
 import type { SettingsReader } from '../../../src/common/network/settings.ts';
 import { TlsConnector } from '../../../src/common/network/tls/connector.ts';
-import { tlsOptions } from '../../../src/common/network/tls/handshake.ts';
+import { clientTlsOf } from '../../../src/common/network/tls/handshake.ts';
 import {
   saslHandshakeRequest,
   saslHandshakeResponse,
@@ -87,7 +87,7 @@ function heartbeat(
 
 const tlsConnector = (given: SettingsReader) =>
   new TlsConnector(
-    () => tlsOptions(given),
+    () => clientTlsOf(given),
     () => {},
   ).wrap(tcpConnector);
 const trusting = settings({ 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': testCertificate });

@@ -339,7 +339,7 @@ const warningsOfNode = ({ id, projectCluster }: ServiceNode) =>
   projectCluster.cluster.launches.get(id)?.eventsOf('message') ?? [];
 
 /**
- * Surfaces the brokers' warnings about unknown properties, which would go unnoticed in their logs. Identical warnings
+ * Surfaces the brokers' warnings about unknown properties and SHA-1, which would go unnoticed in their logs. Identical warnings
  * share a line.
  */
 function warningsOf(clusters: readonly ProjectCluster[]): string[] {
@@ -347,7 +347,11 @@ function warningsOf(clusters: readonly ProjectCluster[]): string[] {
     warningsOfNode(node)
       .flatMap(({ subject }) => (subject?.kind === 'unknown-property' ? subject.property : []))
       .join(', ');
-  return [...groupBy(allNodes(clusters), unknownIn)].flatMap(([names, nodes]) =>
+  const unknown = [...groupBy(allNodes(clusters), unknownIn)].flatMap(([names, nodes]) =>
     names ? `${nodes.map(({ service }) => service).join(', ')}: unknown to Kafka 4.4, and ignored: ${names}` : [],
   );
+  const ofCertificates = allNodes(clusters)
+    .flatMap(warningsOfNode)
+    .flatMap(({ message, subject }) => (subject?.kind === 'sha1-certificate' ? message : []));
+  return [...unknown, ...new Set(ofCertificates)];
 }

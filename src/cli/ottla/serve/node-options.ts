@@ -84,6 +84,7 @@ export function nodeOptions(
       infoComponents: logsChanges && options.verbose !== true ? ['topics', 'groups'] : [],
       logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
       origins,
+      warnOfSha1: (message) => logger.warn(message, { kind: 'sha1-certificate' }),
       clock: io.clock,
       random: io.random,
     },

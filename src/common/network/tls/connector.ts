@@ -1,8 +1,10 @@
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import type { Connector } from '../connector.ts';
+import type { ClientTls } from './client-tls.ts';
 import { openSslReason } from './context.ts';
-import { UNTRUSTED_CERT_CODES, upgradeToTls } from './handshake.ts';
+import { UNTRUSTED_CERT_CODES } from './handshake.ts';
 import { tlsWhenConnected } from './pending-stream.ts';
+import { isWeakDigestError } from './sha1-retry.ts';
 
 /** A node that stops also closes connections silently. This many disconnects in a row have another cause. */
 const DISCONNECT_THRESHOLD = 3;
@@ -14,27 +16,27 @@ interface Failure {
 
 /** Adds TLS to the connections from this node to one listener of the others, and reports why it fails. */
 export class TlsConnector {
-  readonly #options: () => ConnectionOptions;
+  readonly #tls: () => ClientTls;
   readonly #report: (address: string, reason: string) => void;
   /** The last failure by address, until a connection to it works. */
   readonly #failures = new Map<string, Failure>();
 
   /**
-   * @param options called for each connection, because key stores can be replaced
+   * @param tls called for each connection, because key stores can be replaced
    * @param report called once for an address and a reason, however often the connection is retried
    */
-  constructor(options: () => ConnectionOptions, report: (address: string, reason: string) => void) {
-    this.#options = options;
+  constructor(tls: () => ClientTls, report: (address: string, reason: string) => void) {
+    this.#tls = tls;
     this.#report = report;
   }
 
   readonly wrap =
     (connector: Connector): Connector =>
     (host, port) => {
-      const options = this.#options();
+      const tls = this.#tls();
       const socket = connector(host, port);
       return tlsWhenConnected(socket, () => {
-        const secure = upgradeToTls(socket, host, options);
+        const secure = tls.upgrade(socket, host);
         return secure.once('data', this.#watch(secure, `${host}:${port}`));
       });
     };
@@ -63,7 +65,8 @@ export class TlsConnector {
     secure.once('end', closed);
     secure.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET' || error.code === 'EPIPE') closed();
-      else if (error.code !== undefined) fail(explain(error), 1);
+      // The next connection may accept SHA-1.
+      else if (error.code !== undefined) fail(explain(error), isWeakDigestError(error) ? DISCONNECT_THRESHOLD : 1);
     });
     return () => {
       if (!isSettled) this.#failures.delete(address);

@@ -1,9 +1,10 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
-import { configError } from '../../base/kafka-error.ts';
+import { configError, type KafkaError } from '../../base/kafka-error.ts';
 import type { TlsStores } from '../../security/key-stores/stores.ts';
 import type { SettingsReader } from '../settings.ts';
+import { hasWeakIdentity, sha1Options } from './sha1.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
 /** Old configs still list these. Java knows the names, and does not use the protocols either. */
@@ -28,22 +29,28 @@ const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_T
 
 /**
  * Creates what OpenSSL needs for one side of connections. Throws KafkaError INVALID_CONFIG.
+ * @param acceptsSha1 true for certificates that are signed with SHA-1; the caller must then check each peer with `peerWeakness`
  * @param openSslCiphers a choice of suites in OpenSSL's own notation
  */
 export function tlsContext(
   { identity, trusted }: TlsStores,
   settings: SettingsReader,
   side: 'server' | 'client',
+  acceptsSha1: boolean,
   openSslCiphers = '',
 ): SecureContext {
   const ciphers = cipherSuites(settings);
+  if (acceptsSha1 && hasWeakIdentity({ identity, trusted }))
+    throw keyStoreError('a key or a signature in its certificate chain is too weak');
+  const suites = ciphers.length > 0 ? ciphers : DEFAULT_CIPHERS;
+  // The security level is part of the list for TLS 1.2, which needs a suite even when that version is off.
+  const tls12Ciphers = suites.every(isForTls13) ? DEFAULT_CIPHERS.filter((cipher) => !isForTls13(cipher)) : [];
   const options = {
     ...versionRange(settings, ciphers),
     // A client offers all that Node.js has, because the broker may be an old one.
-    ...(ciphers.length > 0 || side === 'server'
-      ? { ciphers: (ciphers.length > 0 ? ciphers : DEFAULT_CIPHERS).join(':') }
-      : {}),
+    ...(ciphers.length > 0 || side === 'server' ? { ciphers: suites.join(':') } : {}),
     ...(openSslCiphers !== '' && { ciphers: openSslCiphers }),
+    ...(acceptsSha1 && sha1Options(openSslCiphers || [...suites, ...tls12Ciphers].join(':'))),
     ...(identity && { key: identity.key.export({ type: 'pkcs8', format: 'pem' }), cert: identity.chain.join('') }),
     // Java trusts every certificate of a trust store, also one that is no root.
     ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
@@ -58,13 +65,15 @@ export function tlsContext(
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ERR_SSL_NO_CIPHER_MATCH')
       throw configError('ssl.cipher.suites names no suite that OpenSSL has', 'ssl.cipher.suites');
-    throw configError(
-      `the key store cannot be used for TLS: ${openSslReason(error)}`,
-      'ssl.keystore.location',
-      'ssl.keystore.key',
-    );
+    throw keyStoreError(openSslReason(error));
   }
 }
+
+function keyStoreError(reason: string): KafkaError {
+  return configError(`the key store cannot be used for TLS: ${reason}`, 'ssl.keystore.location', 'ssl.keystore.key');
+}
+
+const isForTls13 = (cipher: string): boolean => cipher.startsWith('TLS_');
 
 function versionRange(
   settings: SettingsReader,
@@ -78,7 +87,7 @@ function versionRange(
       'ssl.enabled.protocols',
     );
   }
-  const versionOf = (cipher: string): SecureVersion => (cipher.startsWith('TLS_') ? 'TLSv1.3' : 'TLSv1.2');
+  const versionOf = (cipher: string): SecureVersion => (isForTls13(cipher) ? 'TLSv1.3' : 'TLSv1.2');
   const usable = enabled.filter((version) => ciphers.length === 0 || ciphers.map(versionOf).includes(version));
   const [minVersion, maxVersion] = [usable.at(0), usable.at(-1)];
   if (minVersion !== undefined && maxVersion !== undefined) return { minVersion, maxVersion };

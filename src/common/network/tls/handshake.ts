@@ -1,13 +1,13 @@
-import { isIP, type Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
-import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from 'node:tls';
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { settingsOfError } from '../../base/setting-origins.ts';
 import { readStores } from '../../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
 import type { SettingsReader } from '../settings.ts';
-import { openSslReason, tlsContext } from './context.ts';
+import { ClientTls } from './client-tls.ts';
+import { openSslReason } from './context.ts';
 
 /** The codes of a certificate that no trusted authority has signed. */
 export const UNTRUSTED_CERT_CODES: ReadonlySet<string> = new Set([
@@ -49,9 +49,9 @@ export function startTls(
   timeoutMs: number,
   clock: Clock,
 ): Promise<TLSSocket> {
-  const options = tlsOptions(settings);
+  const tls = clientTlsOf(settings);
   return new Promise((resolve, reject) => {
-    const secure = upgradeToTls(socket, host, options);
+    const secure = tls.upgrade(socket, host);
     const fail = (error: Error): void => {
       timer.cancel();
       secure.destroy();
@@ -93,38 +93,24 @@ export function lateHandshakeError({ cause }: Error): ClientError | undefined {
 }
 
 /** A client reads its stores once, because checking their passwords is slow on purpose. */
-const contexts = new WeakMap<SettingsReader, SecureContext>();
+const clients = new WeakMap<SettingsReader, ClientTls>();
 
-/** The options for Node's TLS client. Throws ClientError (ConfigException). */
-export function tlsOptions(settings: SettingsReader): ConnectionOptions {
+/** Throws ClientError (ConfigException). */
+export function clientTlsOf(settings: SettingsReader): ClientTls {
   try {
-    const context =
-      contexts.get(settings) ??
-      tlsContext(
+    const tls =
+      clients.get(settings) ??
+      new ClientTls(
         readStores((name) => settings.string(name)),
         settings,
-        'client',
-        settings.string('ottla.openssl.ciphers'),
+        {
+          openSslCiphers: settings.string('ottla.openssl.ciphers'),
+          verifies: settings.string('enable.ssl.certificate.verification').toLowerCase() !== 'false',
+        },
       );
-    contexts.set(settings, context);
-    const verifies = settings.string('enable.ssl.certificate.verification').toLowerCase() !== 'false';
-    return { ...clientOptions(context, settings), rejectUnauthorized: verifies };
+    clients.set(settings, tls);
+    return tls;
   } catch (error) {
     throw error instanceof KafkaError ? configError(error.message, settingsOfError(error)) : error;
   }
-}
-
-export function clientOptions(secureContext: SecureContext, settings: SettingsReader): ConnectionOptions {
-  const checksHostName = settings.string('ssl.endpoint.identification.algorithm') !== '';
-  // Kafka's configs decide, not NODE_TLS_REJECT_UNAUTHORIZED.
-  return {
-    secureContext,
-    rejectUnauthorized: true,
-    ...(checksHostName ? {} : { checkServerIdentity: () => undefined }),
-  };
-}
-
-/** Starts TLS on a stream that is already connected to `host`. Data that is written during the handshake is sent after it. */
-export function upgradeToTls(socket: Duplex, host: string, options: ConnectionOptions): TLSSocket {
-  return connect({ ...options, socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) });
 }

@@ -23,21 +23,25 @@ export function trustFailureReason(
   if (usages.length > 0 && !usages.includes(USAGE_IDS[side])) {
     return `${subject} lacks the extended key usage ${side}Auth`;
   }
-  if (trusted === undefined || chainsTo(trusted, certificate, chain.slice(1))) return undefined;
+  if (trusted === undefined || trustPath(trusted, certificate, chain.slice(1))) return undefined;
   return `${subject} is not signed by a CA in the trust store`;
 }
 
-function chainsTo(
+export function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+}
+
+/** A certificate and its issuers, up to the first trusted one; undefined when none is trusted. */
+export function trustPath(
   trusted: readonly X509Certificate[],
   certificate: X509Certificate,
   issuers: readonly X509Certificate[],
-): boolean {
-  const hasSigned = (other: X509Certificate): boolean =>
-    certificate.checkIssued(other) && certificate.verify(other.publicKey);
-  if (trusted.some((other) => other.raw.equals(certificate.raw) || hasSigned(other))) return true;
-  const issuer = issuers.find(hasSigned);
+): X509Certificate[] | undefined {
+  if (trusted.some((other) => other.raw.equals(certificate.raw))) return [certificate];
+  const issuer = [...trusted, ...issuers].find((other) => hasSigned(other, certificate));
   const others = issuers.filter((other) => other !== issuer);
-  return issuer !== undefined && chainsTo(trusted, issuer, others);
+  const rest = issuer && trustPath(trusted, issuer, others);
+  return rest && [certificate, ...rest];
 }
 
 /** The alternative names of a certificate: `DNS:localhost`, `IP Address:127.0.0.1`. */

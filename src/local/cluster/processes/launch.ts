@@ -14,7 +14,7 @@ import type { OttlaCommand } from './ottla-command.ts';
 /** The subject of a warning that the launcher of a cluster passes on to its user. */
 export type WarningSubject =
   | { readonly kind: 'unknown-property'; readonly property: string }
-  | { readonly kind: 'missing-native' };
+  | { readonly kind: 'missing-native' | 'sha1-certificate' };
 
 /** The progress of a start, as plain data. */
 export type StartEvent<Ready = unknown, Code = string> =

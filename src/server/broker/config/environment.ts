@@ -22,6 +22,8 @@ export interface BrokerEnvironment {
   readonly infoComponents?: readonly LogComponent[];
   /** The origins of the properties, for errors and warnings. ottla's own defaults have none. */
   readonly origins?: SettingOrigins | undefined;
+  /** Gets the warning about a certificate with SHA-1 instead of the logger, so that a launcher can show it. */
+  readonly warnOfSha1?: ((message: string) => void) | undefined;
   readonly connector: Connector;
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { type SecureContext, TLSSocket } from 'node:tls';
+import { type DetailedPeerCertificate, type SecureContext, TLSSocket } from 'node:tls';
 import type { Clock } from '../../../common/base/clock.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { writeInSlices } from '../../../common/network/sliced-writing.ts';
@@ -25,9 +25,15 @@ const HTTP_RESPONSE = Buffer.from(
   `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${USE_HTTPS.length}\r\nConnection: close\r\n\r\n${USE_HTTPS}`,
 );
 
+export interface ServerTls {
+  readonly secureContext: SecureContext;
+  /** Set when the context leaves it to the listener to reject weak client certificates. */
+  readonly weaknessOf?: (peer: DetailedPeerCertificate) => string | undefined;
+}
+
 export interface TlsAcceptorOptions {
   /** Called for each connection, because key stores can be replaced. */
-  readonly context: () => SecureContext;
+  readonly context: () => ServerTls;
   /** `ssl.client.auth`. */
   readonly clientAuth: string;
   readonly principalMapping: PrincipalMapping;
@@ -94,12 +100,13 @@ export class TlsAcceptor {
 
   #startTls(socket: AcceptedStream, firstBytes: Buffer, handshake: Handshake): void {
     const { context, clientAuth } = this.#options;
+    const tls = context();
     const isProbe = isProbeStart(firstBytes);
     socket.pause();
     socket.unshift(firstBytes);
     const tlsSocket: TLSSocket & AcceptedStream = new TLSSocket(socket, {
       isServer: true,
-      secureContext: context(),
+      secureContext: tls.secureContext,
       requestCert: clientAuth !== 'none',
       rejectUnauthorized: clientAuth === 'required',
     });
@@ -113,7 +120,7 @@ export class TlsAcceptor {
     // A TLSSocket that no tls.Server has made reports broken records only with this event.
     tlsSocket.on('_tlsError', fail);
     tlsSocket.once('secure', () => {
-      const rejection = clientAuth === 'none' ? undefined : this.#authenticate(tlsSocket, handshake.info);
+      const rejection = clientAuth === 'none' ? undefined : this.#authenticate(tlsSocket, tls, handshake.info);
       // ottla's own protocol probe has no certificate, so a rejected one is always reported.
       if (rejection !== undefined && !(isProbe && rejection === NO_CERTIFICATE)) handshake.reportFailure(rejection);
       if (rejection !== undefined || !this.#handshakes.has(handshake)) tlsSocket.destroy();
@@ -122,14 +129,18 @@ export class TlsAcceptor {
   }
 
   /** Sets the principal of a connection from its certificate. Returns the reason when the client is rejected. */
-  #authenticate(tlsSocket: TLSSocket, info: ConnectionInfo): string | undefined {
+  #authenticate(tlsSocket: TLSSocket, { weaknessOf }: ServerTls, info: ConnectionInfo): string | undefined {
     const { clientAuth, principalMapping } = this.#options;
+    // This comes first, because getPeerX509Certificate removes the issuers from the socket.
+    const peer = weaknessOf && tlsSocket.getPeerCertificate(true);
     const certificate = tlsSocket.getPeerX509Certificate();
     if (certificate === undefined) return clientAuth === 'required' ? NO_CERTIFICATE : undefined;
     const subject = readableSubject(certificate);
     if (subject === undefined) return 'presents a certificate whose subject cannot be read';
     const problem = certificateProblem(tlsSocket);
     if (problem !== undefined) return `presents the certificate ${quoteName(subject)}, ${problem}`;
+    const weakness = peer && weaknessOf(peer);
+    if (weakness !== undefined) return `presents the certificate ${quoteName(subject)}, which is rejected: ${weakness}`;
     // On a SASL_SSL listener the principal comes from SASL.
     if (info.listener.securityProtocol !== 'SSL') return undefined;
     const name = principalMapping(subject);

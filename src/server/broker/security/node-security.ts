@@ -20,10 +20,12 @@ export interface NodeSecurityContext {
 }
 
 /** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
-export async function openSecurity(options: SaslContext & PickNodeContext<'loggers'>): Promise<NodeSecurityContext> {
-  const { node, config, clock, logger, loggers, origins } = options;
+export async function openSecurity(
+  options: SaslContext & PickNodeContext<'loggers' | 'warnOfSha1'>,
+): Promise<NodeSecurityContext> {
+  const { node, config, clock, logger, loggers, origins, warnOfSha1 } = options;
   const names = tlsListenersOf(node);
-  const tlsOptions = { node, config, clock, origins, logger: loggers.of('listeners') };
+  const tlsOptions = { node, config, clock, origins, warnOfSha1, logger: loggers.of('listeners') };
   const tls = names.size === 0 ? undefined : new (await import('./tls.ts')).NodeTls(names, tlsOptions);
   const { byListener, interBrokerSettings, controllerSettings } = await openSasl(options);
   const warning = node.authorizer && notSuperUserWarning(node.authorizer, node.controllerProtocol, controllerSettings);

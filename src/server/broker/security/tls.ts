@@ -1,13 +1,14 @@
-import type { SecureContext } from 'node:tls';
+import type { X509Certificate } from 'node:crypto';
 import { messageOf } from '../../../common/base/errors.ts';
 import { configError, KafkaError } from '../../../common/base/kafka-error.ts';
 import { settingsOfError, withOrigins } from '../../../common/base/setting-origins.ts';
 import { KEY_STORE_CONFIGS } from '../../../common/configs/config-tables.ts';
 import type { NodeConnectOptions } from '../../../common/network/node-network.ts';
 import type { SettingsReader } from '../../../common/network/settings.ts';
+import { ClientTls } from '../../../common/network/tls/client-tls.ts';
 import { TlsConnector } from '../../../common/network/tls/connector.ts';
 import { tlsContext } from '../../../common/network/tls/context.ts';
-import { clientOptions } from '../../../common/network/tls/handshake.ts';
+import { peerWeakness, sha1CertificateOf } from '../../../common/network/tls/sha1.ts';
 import { principalMapping } from '../../../common/security/certificate-users/principal-mapping.ts';
 import { alternativeNames, trustFailureReason } from '../../../common/security/certificate-users/trust.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
@@ -15,9 +16,9 @@ import { StoreReader, storeWarnings, type TlsStores } from '../../../common/secu
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
-import { TlsAcceptor } from '../listeners/tls-acceptor.ts';
+import { type ServerTls, TlsAcceptor } from '../listeners/tls-acceptor.ts';
 
-type NodeTlsOptions = PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'logger'>;
+type NodeTlsOptions = PickNodeContext<'origins' | 'node' | 'config' | 'clock' | 'logger' | 'warnOfSha1'>;
 
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
@@ -25,6 +26,7 @@ export class NodeTls {
   readonly acceptors = new Map<string, TlsAcceptor>();
   readonly #listeners = new Map<string, ListenerTls>();
   readonly #options: NodeTlsOptions;
+  readonly #sha1Subjects = new Set<string>();
   #hasCaughtUp = false;
 
   /** Reads all stores. Throws KafkaError INVALID_CONFIG. */
@@ -40,6 +42,19 @@ export class NodeTls {
         throw configError(`listener ${name}: ${messageOf(error)}`, ...settingsOfError(error));
       }
     }
+    this.#warnOfSha1();
+  }
+
+  #warnOfSha1(): void {
+    const { logger, warnOfSha1 = (message: string) => logger.warn(message) } = this.#options;
+    for (const { loaded } of this.#listeners.values()) {
+      const subject = loaded.sha1Certificate && subjectName(loaded.sha1Certificate);
+      if (subject === undefined || this.#sha1Subjects.has(subject)) continue;
+      this.#sha1Subjects.add(subject);
+      warnOfSha1(
+        `the certificate ${subject} is signed with SHA-1, which is insecure, and many clients reject it; sign it again with SHA-256`,
+      );
+    }
   }
 
   /** The TLS of connections to this listener of other nodes; empty when the listener has none. */
@@ -47,7 +62,7 @@ export class NodeTls {
     const listener = this.#listeners.get(listenerName);
     if (listener === undefined) return {};
     const connector = new TlsConnector(
-      () => listener.clientOptions(),
+      () => listener.loaded.client,
       (address, reason) =>
         this.#options.logger.warn(`TLS to the listener ${listenerName} at ${address} fails: ${reason}`),
     );
@@ -88,13 +103,15 @@ export class NodeTls {
         logger.warn(`listener ${name} keeps its key store and trust store: ${messageOf(error)}`);
       }
     }
+    this.#warnOfSha1();
   }
 }
 
 /** The stores of a listener, ready for use. */
 interface LoadedStores extends TlsStores {
-  readonly server: SecureContext;
-  readonly client: SecureContext;
+  readonly server: ServerTls;
+  readonly client: ClientTls;
+  readonly sha1Certificate: X509Certificate | undefined;
 }
 
 class ListenerTls {
@@ -107,6 +124,8 @@ class ListenerTls {
   readonly #settings: SettingsReader;
   readonly #clientAuth: string;
   #loaded: LoadedStores;
+  /** Stays true after a rotation away from SHA-1, because other nodes and clients rotate later. */
+  #acceptsSha1 = false;
 
   constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
     const { config, node, logger } = options;
@@ -131,6 +150,7 @@ class ListenerTls {
     }
     this.#clientAuth = isIgnored ? 'none' : clientAuth;
     this.#loaded = this.load(config);
+    this.#acceptsSha1 = this.#loaded.sha1Certificate !== undefined;
     this.#checkInterBrokerTrust(this.#loaded, this.#loaded);
     for (const warning of storeWarnings((config) => this.#settings.string(config))) logger.warn(warning);
   }
@@ -149,8 +169,8 @@ class ListenerTls {
     });
   }
 
-  clientOptions() {
-    return clientOptions(this.#loaded.client, this.#settings);
+  get loaded(): LoadedStores {
+    return this.#loaded;
   }
 
   #storeConfigKey(config: BrokerConfig): string {
@@ -171,11 +191,13 @@ class ListenerTls {
         'TLS needs a key store; set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',
       );
     }
-    const [server, client] = [
-      tlsContext(stores, this.#settings, 'server'),
-      tlsContext(stores, this.#settings, 'client'),
-    ];
-    return { ...stores, server, client };
+    const sha1Certificate = sha1CertificateOf(stores);
+    const acceptsSha1 = this.#acceptsSha1 || sha1Certificate !== undefined;
+    const server: ServerTls = {
+      secureContext: tlsContext(stores, this.#settings, 'server', acceptsSha1),
+      ...(acceptsSha1 && { weaknessOf: (peer) => peerWeakness(peer, stores.trusted) }),
+    };
+    return { ...stores, server, client: new ClientTls(stores, this.#settings), sha1Certificate };
   }
 
   /** Returns true when the certificates have changed. */
@@ -185,11 +207,12 @@ class ListenerTls {
     if (certificates(next) === certificates(this.#loaded)) return false;
     if (shouldValidate) this.validateReplacement(next);
     this.#loaded = next;
+    this.#acceptsSha1 ||= next.sha1Certificate !== undefined;
     return true;
   }
 
   /** Throws when `next` may not replace the present stores (Kafka's SslFactory.createNewSslEngineFactory). */
-  validateReplacement(next: TlsStores): void {
+  validateReplacement(next: LoadedStores): void {
     const current = this.#loaded;
     if (current.trusted === undefined && next.trusted !== undefined) {
       throw configError('a trust store cannot be added to a listener that started without one');
@@ -206,6 +229,9 @@ class ListenerTls {
     if (lost.length > 0 && this.#settings.string('ssl.allow.san.changes') !== 'true') {
       throw configError(`the new certificate lacks ${lost.join(', ')}, and ssl.allow.san.changes is false`);
     }
+    const verifiesBrokers = this.#name === this.#options.node.interBrokerListenerName && this.#clientAuth !== 'none';
+    if (verifiesBrokers && next.sha1Certificate !== undefined && !this.#acceptsSha1)
+      throw configError('other brokers would reject a client certificate that is signed with SHA-1');
     this.#checkInterBrokerTrust(next, next);
     // The other brokers still have the present stores.
     this.#checkInterBrokerTrust(next, current);

@@ -5,6 +5,10 @@ import type { Logger } from '../../../../src/common/base/logger.ts';
 import { systemRandom } from '../../../../src/common/base/random.ts';
 import { metadataRequest, metadataResponse } from '../../../../src/common/protocol/messages/03-metadata.ts';
 import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../../../src/common/protocol/messages/44-incremental-alter-configs.ts';
+import {
   type CertificateOptions,
   type CertifiedKey,
   createCa,
@@ -39,7 +43,7 @@ export function stores(own: CertifiedKey | undefined, trusted = authority.certif
 }
 
 /** The options of a client that shows a certificate. */
-export function showing({ key, certificate }: CertifiedKey): ConnectionOptions {
+export function showing({ key, certificate }: CertifiedKey): { key: string; cert: string } {
   return { key, cert: certificate };
 }
 
@@ -89,4 +93,24 @@ export function tlsBrokers() {
     return { connection, socket, user: own?.info.principal.name };
   };
   return { plan, start, connectTls };
+}
+
+/** A node that speaks only TLS. Its client listener has the name PLAINTEXT, which the harness of clusters gives it. */
+export function secured(id: number, roles: string, properties: Record<string, string>, logger = new Log()): TestNode {
+  const common = {
+    'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:SSL',
+    'ssl.client.auth': 'required',
+    'broker.session.timeout.ms': '60000',
+    'controlled.shutdown.enable': 'false',
+  };
+  return { id, roles, properties: { ...common, ...properties }, environment: { logger } };
+}
+
+/** Sets configs of a broker. Returns the error message, or null. */
+export async function alter(connection: KafkaConnection, configs: Record<string, string>, nodeId = 1) {
+  const changes = Object.entries(configs).map(([name, value]) => ({ name, value, configOperation: 0 }));
+  const { responses } = await connection.send(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse, 1, {
+    resources: [{ resourceType: 4, resourceName: String(nodeId), configs: changes }],
+  });
+  return responses[0]?.errorCode === 0 ? null : responses[0]?.errorMessage;
 }

@@ -11,41 +11,27 @@ import {
   describeConfigsRequest,
   describeConfigsResponse,
 } from '../../../../src/common/protocol/messages/32-describe-configs.ts';
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../../../src/common/protocol/messages/44-incremental-alter-configs.ts';
 import type { CertifiedKey } from '../../../../src/common/security/certificates/certificates.ts';
 import type { BrokerServer } from '../../../../src/server/broker/broker-server.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
-import { type KafkaConnection, produceBatch } from '../../../support/raw-client.ts';
+import { produceBatch } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
-import type { TestNode } from '../cluster-harness.ts';
-import { authority, certified, Log, otherAuthority, serverKey, showing, stores, tlsBrokers } from './harness.ts';
+import {
+  alter,
+  authority,
+  certified,
+  Log,
+  otherAuthority,
+  secured,
+  serverKey,
+  showing,
+  stores,
+  tlsBrokers,
+} from './harness.ts';
 
 const { plan, start, connectTls } = tlsBrokers();
 const folder = createTempDir();
 afterAll(() => removeTempDir(folder));
-
-/** A node that speaks only TLS. Its client listener has the name PLAINTEXT, which the harness of clusters gives it. */
-function secured(id: number, roles: string, properties: Record<string, string>, logger = new Log()): TestNode {
-  const common = {
-    'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:SSL',
-    'ssl.client.auth': 'required',
-    'broker.session.timeout.ms': '60000',
-    'controlled.shutdown.enable': 'false',
-  };
-  return { id, roles, properties: { ...common, ...properties }, environment: { logger } };
-}
-
-/** Sets configs of a broker. Returns the error message, or null. */
-async function alter(connection: KafkaConnection, configs: Record<string, string>, nodeId = 1) {
-  const changes = Object.entries(configs).map(([name, value]) => ({ name, value, configOperation: 0 }));
-  const { responses } = await connection.send(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse, 1, {
-    resources: [{ resourceType: 4, resourceName: String(nodeId), configs: changes }],
-  });
-  return responses[0]?.errorCode === 0 ? null : responses[0]?.errorMessage;
-}
 
 const usersOf = (node: BrokerServer): string[] =>
   [...node.internals.listeners.connections()].map(({ info }) => info.principal.name);

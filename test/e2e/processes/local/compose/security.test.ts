@@ -1,4 +1,5 @@
 /** Goal: brokers of a compose file are protected as in its containers, and what ottla cannot provide stays closed. */
+
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -13,6 +14,7 @@ import { nodeProperties } from '../../../../../src/local/cluster/spec/server-pro
 import { planCompose } from '../../../../../src/local/compose/planning/plan.ts';
 import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
 import { splitWords } from '../../../../../src/local/compose/shell/shell.ts';
+import { issue, rsaKeys } from '../../../../server/broker/tls/weak-certificates.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { saslProperties, visibleTopics } from '../../../../support/sasl-clients.ts';
@@ -370,3 +372,33 @@ test.each([{ env: 'kafka.env' }, { variables: ['A=1'] }, { settings: './kafka.en
     await expect(plan('PLAINTEXT', {}, more)).rejects.toThrow('has the unknown key');
   },
 );
+
+test('up warns of SHA-1, and fails for a small key without naming the log that it has removed', async () => {
+  const [port, root] = [await freePort(), issue('Root CA', 'sha256', undefined, rsaKeys())];
+  const environment = {
+    KAFKA_LISTENERS: `SSL://:${port},PLAINTEXT://:9095`,
+    KAFKA_SSL_KEYSTORE_TYPE: 'PEM',
+    KAFKA_SSL_KEYSTORE_LOCATION: '/secrets/key.pem',
+  };
+  const kafka = { image: 'apache/kafka', ports: [`${port}:${port}`], volumes: ['./secrets:/secrets'], environment };
+  const up = (bits: number) => {
+    const { key, certificate } = issue('old', 'sha1', root, rsaKeys(bits));
+    write({ 'compose.yml': JSON.stringify({ services: { kafka } }), 'secrets/key.pem': key + certificate });
+    return ottla('ottla', [
+      'compose',
+      '-f',
+      join(folder, 'compose.yml'),
+      '--data-dir',
+      join(folder, 'data'),
+      'up',
+      '-d',
+    ]);
+  };
+  const failed = await up(768);
+  expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/ended: .*too weak/) });
+  expect(failed.stderr).not.toContain('node.log');
+  expect(await up(2048)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('WARNING: the certificate CN=old is signed with SHA-1'),
+  });
+});
