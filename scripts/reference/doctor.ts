@@ -25,7 +25,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   'writes-lost': [WN, 'Rejected records never arrived later. A note while the producer may still retry.'],
   fault: [WN, 'A [fault rule](faults.md) is active. A note if it only counts.'],
   'tls-client': [P, 'A client and its listener disagree on TLS, or the handshake fails.'],
-  'old-client': [P, 'A client uses API versions that Kafka 4 has removed.'],
+  'old-client': [PWN, 'A client [needs what Kafka 4 has removed](clients.md#warnings). A note if it is served.'],
   'missing-login': [P, 'A client does not authenticate on a SASL listener.'],
   'needless-login': [P, 'A client uses SASL on a listener without it.'],
   'wrong-mechanism': [P, "A client's SASL mechanism is not enabled."],

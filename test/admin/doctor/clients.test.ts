@@ -74,23 +74,6 @@ test('a TLS client on a plain port', async () => {
   expect(log.join('\n')).toContain(sentence.slice(1, -1));
 });
 
-test('a client that is too old for Kafka 4', async () => {
-  const { broker, log } = await startWithLog();
-  const connection = await connect(broker);
-  // Fetch version 2, correlation id 1, client id `sarama`.
-  const frame = Buffer.from('\0\x01\0\x02\0\0\0\x01\0\x06sarama', 'latin1');
-  const size = Buffer.alloc(4);
-  size.writeInt32BE(frame.length);
-  connection.socket.write(Buffer.concat([size, frame]));
-  await connection.closed;
-  const [finding] = await problemsOf(broker);
-  expect(finding).toMatchObject({ rule: 'old-client', about: { client: 'sarama' } });
-  expect(finding?.sentence).toBe(
-    'Client "sarama" at 127.0.0.1 uses a library that is too old: it sends Fetch version 2, which Kafka 4 has removed; these work: Sarama from 1.29.1 on, with Config.Version V2_1_0_0 or later.',
-  );
-  expect(log.join('\n')).toContain('uses a library that is too old: it sends Fetch version 2');
-});
-
 test('a client that asks for a topic with a misspelled name again and again', async () => {
   const { broker, log } = await startWithLog();
   const connection = await connect(broker);

@@ -102,6 +102,17 @@ test('the problem of a client is reported for five minutes', () => {
   expectFrom(300_001, (nowMs) => foundBy('tls-client', { ...facts, nowMs }).length === 0);
 });
 
+test('an old client stays a finding, and a rejected one is a problem for five minutes', () => {
+  const severityAt = (nowMs: number, subject: ClientProblem['subject']) => {
+    const problem = { kind: 'old-client', subject, message: '', firstMs: 0, lastMs: 0, count: 1 };
+    const facts = { prefix, nowMs, cluster: { nodes: new Map() }, brokerView: { clientProblems: () => [problem] } };
+    return foundBy('old-client', facts as unknown as RuleContext)[0]?.severity;
+  };
+  const times = [300_000, 300_001, 86_400_000];
+  expect(times.map((ms) => severityAt(ms, {}))).toEqual(['problem', 'warning', 'warning']);
+  expect(times.map((ms) => severityAt(ms, { leniency: 'old-clients' }))).toEqual(['note', 'note', 'note']);
+});
+
 test('a client that only fetches metadata counts as unable to connect after 10 s', () => {
   const [problem, connection] = [{ count: 1, subject: {} } as ClientProblem, { connectedMs: 0 } as ConnectionView];
   expectFrom(10_000, (ms) =>

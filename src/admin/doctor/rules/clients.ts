@@ -68,21 +68,28 @@ function isReported({ kind, clientId, lastMs, subject }: ClientProblem, nowMs: n
   if (clientId === 'ottla-ui' && subject.denied?.operation.startsWith('DESCRIBE')) return false;
   // A client creates its topic only once, so that note stays. One that does not leave its group repeats that until it is fixed.
   const isPermanent = kind === 'relies-on-kindness' && subject.leniency !== 'disconnected-members';
-  return isPermanent || nowMs - lastMs <= REJECTION_RETENTION_MS;
+  // An old client often fails silently, so its user asks much later.
+  return isPermanent || kind === 'old-client' || nowMs - lastMs <= REJECTION_RETENTION_MS;
+}
+
+function severityOf({ kind, lastMs, subject }: ClientProblem, nowMs: number): Finding['severity'] {
+  if (subject.isUncertain || subject.leniency) return 'note';
+  // A client that is no longer rejected may have been fixed.
+  return kind === 'throttled' || nowMs - lastMs > REJECTION_RETENTION_MS ? 'warning' : 'problem';
 }
 
 function* clientFindings(kind: ClientProblemKind, context: RuleContext): Generator<FindingDraft> {
   const problems = (context.brokerView?.clientProblems() ?? []).filter((it) => isReported(it, context.nowMs));
   const grants = new Set<string | null>();
   for (const problem of problems.filter((it) => it.kind === kind)) {
-    const { denied, leniency, isUncertain, topic, group } = problem.subject;
+    const { denied, leniency, topic, group } = problem.subject;
     const fix = fixFor(problem, problems, context);
     if (fix === undefined || grants.has(fix.suggestion.command)) continue;
     if (denied !== undefined && fix.suggestion.command !== null) grants.add(fix.suggestion.command);
     const deniedName = (type: string) => (denied?.resourceType === type ? denied.name : undefined);
     const message = `${problem.message.charAt(0).toUpperCase()}${problem.message.slice(1)}.`;
     yield {
-      severity: isUncertain || leniency ? 'note' : kind === 'throttled' ? 'warning' : 'problem',
+      severity: severityOf(problem, context.nowMs),
       about: findingSubject(deniedName('TOPIC') ?? topic, deniedName('GROUP') ?? group, problem.clientId),
       sentence: `${message} ${fix.hint ?? ''}`.trimEnd(),
       evidence: [...(leniency ? [`difference from Apache Kafka: ${leniency}`] : []), timesText(problem, context.nowMs)],

@@ -1,5 +1,6 @@
 import { DOCTOR_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import type { LeniencyId } from '../../../common/configs/leniencies.ts';
 import type { Operation, ResourceType } from '../../../common/protocol/acls.ts';
@@ -82,14 +83,26 @@ export interface RemovedFeature {
   readonly id: 'request-version' | 'scram-nonce' | 'topic-config';
   /** True when this broker rejects it too. */
   readonly isRejected?: boolean;
-  /** Called once. Example: `sets the topic config x`, `rejects the config`, `Remove it`. */
+  /** Called at most once for a connection. Example: `sets the topic config x`, `rejects the config`, `Remove it`. */
   describe(): { readonly action: string; readonly onKafka4: string; readonly advice: string };
 }
 
+interface OldClient extends ClientProblem {
+  /** When the connection was opened that the message describes. */
+  readonly connectedMs: number;
+  lastMs: number;
+  count: number;
+}
+
+/** Thrown to close a connection without a log line, because its client's problem is logged already. */
+export class ReportedProblemError extends KafkaError {}
+
 /** Beyond this number, the oldest problem is evicted. */
 const MAX_PROBLEMS = 200;
-/** Further old clients are counted together. None is evicted, because its next request would be logged again. */
+/** Further old clients are counted together. None is evicted, because its next request would evict another. */
 const MAX_OLD_CLIENTS = 200;
+/** Further old clients are not logged. */
+const MAX_LOGGED_OLD_CLIENTS = 1000;
 /** Clients choose their names, so long ones are truncated. */
 const MAX_NAME_LENGTH = 100;
 /** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
@@ -97,8 +110,8 @@ const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 
 /**
- * Tracks client problems for `ottla doctor`. It is written only for rejected or unusual requests, never on the normal
- * path.
+ * Tracks client problems for `ottla doctor`. It is written only for rejected, outdated or unusual requests, never on
+ * the normal path.
  */
 export class ClientProblems {
   readonly #clock: Clock;
@@ -106,7 +119,9 @@ export class ClientProblems {
   readonly #problems = new Map<string, ClientProblem>();
   readonly #dropped = new Map<ClientProblemKind, ClientProblem>();
   /** Old clients may be healthy and busy, so they are updated in place, and displace no other problem. */
-  readonly #oldClients = new Map<string, ClientProblem & { lastMs: number; count: number }>();
+  readonly #oldClients = new Map<string, OldClient>();
+  /** Survives {@link clear}, so that a test suite logs a client once. */
+  readonly #loggedOldClients = new Set<string>();
   readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
@@ -172,31 +187,40 @@ export class ClientProblems {
   }
 
   /** Records that a client needs what Kafka 4 has removed, and logs it once. It is cheap enough for every request. */
-  reportRemovedFeature(logger: Logger, client: ClientIdentity, clientId: string, feature: RemovedFeature): void {
+  reportRemovedFeature(
+    logger: Logger,
+    client: ClientIdentity & { readonly connectedMs?: number },
+    clientId: string,
+    feature: RemovedFeature,
+  ): void {
     const { id, isRejected = false } = feature;
-    const { remoteAddress: address } = client;
+    const { remoteAddress: address, connectedMs = 0 } = client;
     const name = truncateName(clientId);
     const ownKey = `${isRejected} ${id} ${address} ${name}`;
     const isListed = this.#oldClients.size < MAX_OLD_CLIENTS || this.#oldClients.has(ownKey);
     const key = isListed ? ownKey : `${isRejected}`;
     const nowMs = this.#clock.nowMs();
     const existing = this.#oldClients.get(key);
-    if (existing !== undefined) {
+    // A client that has connected again may have followed the advice, and need the next one.
+    if (existing !== undefined && connectedMs <= existing.connectedMs) {
       existing.lastMs = nowMs;
       existing.count++;
       return;
     }
-    const problem: ClientProblem = {
+    const problem: OldClient = {
       kind: 'old-client',
       ...(isListed
         ? { clientId: name, address, message: `${formatClient(client, clientId)} ${formatRemoval(feature)}` }
         : { clientId: '', address: '', message: 'more clients need what Kafka 4 has removed than a broker can list' }),
       subject: isRejected ? {} : { leniency: 'old-clients' },
-      firstMs: nowMs,
+      connectedMs,
+      firstMs: existing?.firstMs ?? nowMs,
       lastMs: nowMs,
-      count: 1,
+      count: (existing?.count ?? 0) + 1,
     };
     this.#oldClients.set(key, problem);
+    if (this.#loggedOldClients.has(key) || this.#loggedOldClients.size >= MAX_LOGGED_OLD_CLIENTS) return;
+    this.#loggedOldClients.add(key);
     this.log(logger, problem);
   }
 

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Logger } from '../../../common/base/logger.ts';
-import type { ClientProblems } from './client-problems.ts';
+import { type ClientProblems, ReportedProblemError } from './client-problems.ts';
 import type { ConnectionInfo, PeerChannel, ResponseSink } from './connection-info.ts';
 import {
   FrameReader,
@@ -400,7 +400,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
     try {
       this.#options.handleFrame(isBorrowed(frame) && !isProduce ? Buffer.from(frame) : frame, this.info, sink, this);
     } catch (error) {
-      this.close(messageOf(error));
+      this.close(error instanceof ReportedProblemError ? undefined : messageOf(error));
     }
     if (!isProduce) return;
     this.#options.memory.buffers.release(frame);

@@ -12,9 +12,9 @@ import type { RequestMeter } from '../../../common/security/quotas/request-meter
 import type { ConnectionInfo, ListenerType, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
-import { reportRemovedVersion } from './old-clients.ts';
+import { rejectRemovedVersion, reportRemovedVersion } from './old-clients.ts';
 import { Access } from './permissions.ts';
-import { reportDenial, reportUnsupportedVersion } from './rejected-clients.ts';
+import { reportDenial } from './rejected-clients.ts';
 import { TrackingResponseSink } from './rejections/tracking-response-sink.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
@@ -120,15 +120,12 @@ export class Dispatcher {
     if (this.#table.servesRemovedVersion(handler, header.apiVersion, connection.listener.type)) {
       reportRemovedVersion(this.#services, handler.name, header, connection);
     } else if (!includesVersion(handler.versions, header.apiVersion)) {
-      const { problems } = this.#services.listeners;
+      if (header.apiVersion >= 0 && header.apiVersion < handler.versions.min)
+        rejectRemovedVersion(this.#services, handler.name, header, connection);
       const text =
-        header.apiKey === API_VERSIONS_KEY
-          ? undefined
-          : reportUnsupportedVersion(problems, handler, header, connection);
+        header.apiKey === API_VERSIONS_KEY ? undefined : `${handler.name} has no version ${header.apiVersion}`;
       const error = new KafkaError('UNSUPPORTED_VERSION', text);
-      // A version that is too old is recorded as a client problem instead.
-      if (header.apiVersion > handler.versions.max)
-        rejections.recordDisconnect(handler.name, header.clientId ?? '', connection, error);
+      rejections.recordDisconnect(handler.name, header.clientId ?? '', connection, error);
       if (header.apiKey !== API_VERSIONS_KEY) throw error;
       sink.send(unsupportedApiVersions(handler, header));
       return;
