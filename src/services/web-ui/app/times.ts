@@ -45,5 +45,6 @@ export function withLocalZone(text: string): string {
 
 /** `now`, `12 s ago`, `3 min ago` */
 export function formatAgo(ms: number, nowMs = Date.now()): string {
+  if (ms < 0) return 'no time';
   return nowMs - ms < 1500 ? 'now' : `${durationText(nowMs - ms, 'short')} ago`;
 }
