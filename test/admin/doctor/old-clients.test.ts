@@ -9,6 +9,7 @@ import { connectTo } from '../../support/raw-client.ts';
 const REQUESTS = {
   ListOffsets: ['00020000', 'ffffffff00000000'],
   OffsetCommit: ['00080001', '000167ffffffff000000000000'],
+  ZooKeeperOffsetFetch: ['00090000', '00016700000000'],
 } as const;
 
 /** Sends a request on a new connection. Returns true when it gets a response. */
@@ -70,6 +71,13 @@ test.each([
   await using broker = await startBroker({ logger });
   await isServed(broker, clientId, api);
   expect(warnings).toEqual([expect.stringContaining(advice)]);
+});
+
+test('a request for offsets in ZooKeeper is not said to work', async () => {
+  const { warnings, logger } = capturedWarnings();
+  await using broker = await startBroker({ logger });
+  expect(await isServed(broker, 'billing', 'ZooKeeperOffsetFetch')).toBe(true);
+  expect(warnings.join()).not.toContain('works here');
 });
 
 function tracker() {

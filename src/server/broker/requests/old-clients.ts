@@ -27,6 +27,7 @@ const LIBRARIES: readonly { readonly pattern: RegExp; readonly apiName?: string;
   { pattern: /^kafka-node/, advice: abandoned('kafka-node', 'kafkajs') },
   { pattern: /^no-kafka/, advice: abandoned('no-kafka', 'kafkajs') },
   { pattern: /^pykafka/, advice: abandoned('pykafka', 'confluent-kafka') },
+  { pattern: /^ruby-kafka/, advice: 'Upgrade ruby-kafka, or move to the rdkafka gem' },
   { pattern: /^kafkajs/, advice: 'Upgrade kafkajs' },
   {
     pattern: /rdkafka|^confluent-kafka/,
@@ -55,6 +56,8 @@ export function reportRemovedVersion(
   connection: ConnectionInfo,
   isRejected = false,
 ): void {
+  // These keep offsets in ZooKeeper, so they do not work here either. Their error response is reported.
+  if (!isRejected && header.apiVersion === 0 && (apiName === 'OffsetCommit' || apiName === 'OffsetFetch')) return;
   const clientId = header.clientId ?? '';
   listeners.problems.reportRemovedFeature(monitoring.loggers.of('requests'), connection, clientId, {
     id: 'request-version',
