@@ -47,7 +47,7 @@ async function committedOffset({ bootstrapServers }: Target, topic: string): Pro
 async function prepare(target: Target, { client, step, codec }: Case) {
   const topic = `orders-${topicCount++}`;
   if (step !== 'create') await target.createTopic({ name: topic, partitions: 1 });
-  const effects = {
+  const effects: Record<Step, () => Promise<unknown>> = {
     create: async () => (await target.topics()).includes(topic),
     produce: async () => (await target.records(topic)).map(({ offset, key, value }) => `${offset} ${key} ${value}`),
     consume: () => committedOffset(target, topic),
@@ -90,7 +90,7 @@ async function expectAdvice(broker: Broker, it: Case, severity: string): Promise
   expect(await findingsOf(broker)).toMatchObject(expected);
 }
 
-function testEach(cases: readonly Case[], check: (it: Case) => Promise<void>): void {
+function testEach(cases: readonly Case[], check: (it: Case) => Promise<unknown>): void {
   for (const it of cases) {
     const name = `${nameOf(it.client)}: ${it.step} ${it.codec ?? ''}`.trim();
     test.skipIf(isMissing(it.client.installedPath))(name, () => check(it));
