@@ -142,6 +142,14 @@ describe('Fetch', () => {
     expect(consumedMessages((await waiting).records)).toMatchObject([{ offset: 2, value: 'second' }]);
   });
 
+  test('the doctor names a batch that is too large for a consumer before v3', async () => {
+    const { broker, connection } = await withTopic();
+    await produceBatch(connection, 't', 0, ['x'.repeat(40_000)]);
+    expect((await fetch(connection, 2, 0)).records).toHaveLength(0);
+    const sentence = expect.stringMatching(/stuck in t-0 at a batch of 40072 bytes.* fetch size of 30000/);
+    expect(await broker.doctor()).toContainEqual(expect.objectContaining({ rule: 'old-client', sentence }));
+  });
+
   test('one response converts a limited amount, however well the batches are compressed', async () => {
     const { connection } = await withTopic({ config, topics: [{ name: 't', partitions: 2 }] });
     const records = batchOf(['x'.repeat(5_000_000)], { codec: 'gzip' });

@@ -9,8 +9,10 @@ import { fetchRequest, fetchResponse } from '../../../common/protocol/messages/0
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import { FetchCall } from './fetch-call.ts';
+import { MessageSetFetch } from './message-set-fetch.ts';
 import { raftContext } from './raft-context.ts';
 
+const FIRST_VERSION_WITH_BATCHES = 4;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 export const fetch = defineHandler({
@@ -26,7 +28,9 @@ export const fetch = defineHandler({
       return;
     }
     context.connection.lastFetchMs = context.receivedAtMs;
-    new FetchCall(services, request, context, reply).run();
+    const messageSets =
+      context.apiVersion < FIRST_VERSION_WITH_BATCHES ? new MessageSetFetch(services, context) : undefined;
+    new FetchCall(services, request, context, reply, messageSets).run();
   },
   errorResponse: (error, request, context) => ({
     errorCode: error.code,

@@ -25,7 +25,7 @@ import {
   recordsSizeOf,
   unknownIdsFirst,
 } from './fetch-results.ts';
-import { type ConvertedRead, FIRST_VERSION_WITH_BATCHES, MessageSetFetch } from './message-set-fetch.ts';
+import type { ConvertedRead, MessageSetFetch } from './message-set-fetch.ts';
 
 const CONSUMER = -1;
 const READ_COMMITTED = 1;
@@ -73,11 +73,13 @@ export class FetchCall {
     request: FetchRequest,
     context: RequestContext,
     reply: Reply<typeof fetchResponse.fields>,
+    messageSets?: MessageSetFetch,
   ) {
     this.#services = services;
     this.#request = request;
     this.#context = context;
     this.#reply = reply;
+    this.#messageSets = messageSets;
     const hasReplicaState = context.apiVersion >= FIRST_VERSION_WITH_REPLICA_STATE;
     this.#replicaId = hasReplicaState ? request.replicaState.replicaId : request.replicaId;
     this.#replicaEpoch = hasReplicaState ? request.replicaState.replicaEpoch : -1;
@@ -91,8 +93,6 @@ export class FetchCall {
       ? undefined
       : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
     if (this.#fetchHistories !== undefined) this.#fetchHistories.lastFetchMs = services.clock.nowMs();
-    if (context.apiVersion < FIRST_VERSION_WITH_BATCHES)
-      this.#messageSets = new MessageSetFetch(context.apiVersion, this.#isolation, services.listeners.memory.buffers);
     this.#requireLeader =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<LogReadResult>(
@@ -320,7 +320,7 @@ export class FetchCall {
         : undefined;
       const { allocate } = this.#services.listeners.memory.buffers;
       const read =
-        this.#messageSets?.read(partition, requested, limit, minOneMessage && !isThrottled) ??
+        this.#messageSets?.read(partition, requested, this.#isolation, limit, minOneMessage && !isThrottled) ??
         partition.read(
           fetchOffset,
           lastFetchedEpoch,

@@ -3,9 +3,9 @@ import { downConvert } from '../../../common/records/message-sets/down-conversio
 import { batchSizeBytes } from '../../../common/records/record-batch.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import type { CachedPartition } from '../requests/fetch-partitions.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
-export const FIRST_VERSION_WITH_BATCHES = 4;
 const FIRST_VERSION_WITH_FORMAT_1 = 2;
 /** Older versions get no batch that is larger than their limit for the partition (KIP-74). */
 const FIRST_VERSION_WITH_SOFT_LIMIT = 3;
@@ -18,21 +18,15 @@ export interface ConvertedRead extends PartitionRead {
 
 /** Reads the partitions of one Fetch request of version 0 to 3, and down-converts their batches. */
 export class MessageSetFetch {
-  readonly #apiVersion: number;
-  readonly #isolation: FetchIsolation;
-  readonly #buffers: BrokerServices['listeners']['memory']['buffers'];
+  readonly #services: BrokerServices;
+  readonly #context: RequestContext;
   /** For the partitions that have batches from the fetch offset on, but no message for this client: the offset after those. */
   readonly #awaitedOffsets = new Map<CachedPartition, number>();
   #budgetBytes = MAX_CONVERTED_BYTES;
 
-  constructor(
-    apiVersion: number,
-    isolation: FetchIsolation,
-    buffers: BrokerServices['listeners']['memory']['buffers'],
-  ) {
-    this.#apiVersion = apiVersion;
-    this.#isolation = isolation;
-    this.#buffers = buffers;
+  constructor(services: BrokerServices, context: RequestContext) {
+    this.#services = services;
+    this.#context = context;
   }
 
   /** The offset for which a long poll waits. The client sees no transaction marker, so it never moves past the last one. */
@@ -41,20 +35,29 @@ export class MessageSetFetch {
   }
 
   /** `isFirst` is true while the response has no records. Throws KafkaError. */
-  read(partition: Partition, requested: CachedPartition, maxBytes: number, isFirst: boolean): ConvertedRead {
+  read(
+    partition: Partition,
+    requested: CachedPartition,
+    isolation: FetchIsolation,
+    maxBytes: number,
+    isFirst: boolean,
+  ): ConvertedRead {
     const { compressionType, isDownConversionEnabled } = partition.log.config;
     if (compressionType === 'zstd') throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd needs message format 2');
     if (!isDownConversionEnabled) throw new KafkaError('UNSUPPORTED_VERSION', 'message.downconversion.enable is false');
     if (isFirst) this.#budgetBytes = MAX_CONVERTED_BYTES;
-    const format = this.#apiVersion >= FIRST_VERSION_WITH_FORMAT_1 ? 1 : 0;
+    const { apiVersion } = this.#context;
+    const { buffers } = this.#services.listeners.memory;
+    const format = apiVersion >= FIRST_VERSION_WITH_FORMAT_1 ? 1 : 0;
     const limitBytes = Math.max(0, Math.min(maxBytes, this.#budgetBytes));
     for (let offset = requested.fetchOffset; ; ) {
-      const read = partition.read(offset, -1, this.#isolation, limitBytes, isFirst, this.#buffers.allocate, true);
+      const read = partition.read(offset, -1, isolation, limitBytes, isFirst, buffers.allocate, true);
       const [batches] = read.records?.chunks ?? [];
       if (batches === undefined) return read;
       try {
-        if (this.#apiVersion < FIRST_VERSION_WITH_SOFT_LIMIT && batchSizeBytes(batches, 0) > requested.maxBytes) {
-          this.#awaitedOffsets.set(requested, partition.endOffset(this.#isolation));
+        if (apiVersion < FIRST_VERSION_WITH_SOFT_LIMIT && batchSizeBytes(batches, 0) > requested.maxBytes) {
+          this.#reportLargeBatch(partition, batchSizeBytes(batches, 0), requested.maxBytes);
+          this.#awaitedOffsets.set(requested, partition.endOffset(isolation));
           return { ...read, records: undefined };
         }
         const { messageSet, recordCount, nextOffset, uncompressedBytes } = downConvert(
@@ -62,7 +65,7 @@ export class MessageSetFetch {
           format,
           offset,
           this.#budgetBytes,
-          this.#buffers.allocate,
+          buffers.allocate,
         );
         this.#budgetBytes -= uncompressedBytes;
         if (recordCount > 0) {
@@ -73,8 +76,17 @@ export class MessageSetFetch {
         offset = nextOffset;
         this.#awaitedOffsets.set(requested, offset);
       } finally {
-        this.#buffers.release(batches);
+        buffers.release(batches);
       }
     }
+  }
+
+  /** Kafka has no error for this, so the consumer just gets no records. */
+  #reportLargeBatch(partition: Partition, sizeBytes: number, maxBytes: number): void {
+    const { listeners, logger } = this.#services;
+    const { connection, clientId, apiVersion } = this.#context;
+    const describe = () =>
+      `is stuck in ${partition} at a batch of ${sizeBytes} bytes, because Fetch version ${apiVersion} gets none above its fetch size of ${maxBytes}. Raise that size`;
+    listeners.problems.log(logger, listeners.problems.record('old-client', connection, clientId, describe));
   }
 }
