@@ -4,6 +4,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type CodecName, codecId, compress } from './compression.ts';
 import * as batch from './record-batch.ts';
 import type { RecordCursor } from './record-cursor.ts';
+import { ScratchBuffer } from './scratch-buffer.ts';
 import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts';
 
 /** A header to write; a null value stays null. */
@@ -44,6 +45,8 @@ const MAX_HEADERS_OVERHEAD = 10;
 const MAX_RECORD_OVERHEAD = 5 + 1 + 10 + 5 + 5 + 5 + 5;
 // Up to this size a loop over 32-bit words is faster than a view of the bytes. Buffer.copy is slower than both.
 const SMALL_COPY_BYTES = 64;
+
+const compressed = new ScratchBuffer();
 
 /**
  * Builds one record batch in a growing buffer. {@link finish} returns the buffer, and the builder can start a new batch.
@@ -302,7 +305,7 @@ export class BatchBuilder {
       this.#view = EMPTY_VIEW;
       return bytes;
     }
-    const records = compress(codec, this.records, options.level);
+    const records = compress(codec, this.records, options.level, compressed);
     const bytes = Buffer.allocUnsafeSlow(batch.BATCH_HEADER_SIZE + records.length);
     records.copy(bytes, batch.BATCH_HEADER_SIZE);
     return bytes;

@@ -2,6 +2,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { compressLz4, decompressLz4 } from './lz4-frame.ts';
+import type { ScratchBuffer } from './scratch-buffer.ts';
 import { compressSnappy, decompressSnappy } from './snappy-container.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
@@ -29,18 +30,18 @@ export function codecId(name: CodecName): number {
 
 /**
  * Compresses the records of a batch. `level` is Kafka's compression.<codec>.level (gzip -1 or 1 to 9, zstd -131072 to
- * 22). It is ignored for lz4, because the library has only one level.
+ * 22). It is ignored for lz4, because the library has only one level. The result may be in `scratch`.
  */
-export function compress(codec: CodecName, records: Buffer, level?: number): Buffer {
+export function compress(codec: CodecName, records: Buffer, level?: number, scratch?: ScratchBuffer): Buffer {
   switch (codec) {
     case 'none':
       return records;
     case 'gzip':
       return gzipSync(records, { level: level ?? -1, chunkSize: ZLIB_CHUNK_BYTES });
     case 'snappy':
-      return compressSnappy(records);
+      return compressSnappy(records, scratch);
     case 'lz4':
-      return compressLz4(records);
+      return compressLz4(records, scratch);
     case 'zstd':
       return compressZstd(records, level ?? 3);
   }
@@ -57,9 +58,9 @@ function maxBlocksIn(compressed: Buffer): number {
 /**
  * Decompresses the records of a batch. Throws CORRUPT_MESSAGE when the bytes do not fit the codec, and MESSAGE_TOO_LARGE
  * when the result is larger than `maxBytes`. On Node 20 the first zstd batch loads a WebAssembly module (about 6 ms and
- * 5 MB).
+ * 5 MB). The result may be in `scratch`.
  */
-export function decompress(codec: CodecName, compressed: Buffer, maxBytes: number): Buffer {
+export function decompress(codec: CodecName, compressed: Buffer, maxBytes: number, scratch?: ScratchBuffer): Buffer {
   try {
     switch (codec) {
       case 'none':
@@ -67,9 +68,9 @@ export function decompress(codec: CodecName, compressed: Buffer, maxBytes: numbe
       case 'gzip':
         return gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize: ZLIB_CHUNK_BYTES });
       case 'snappy':
-        return decompressSnappy(compressed, maxBytes, maxBlocksIn(compressed));
+        return decompressSnappy(compressed, maxBytes, maxBlocksIn(compressed), scratch);
       case 'lz4':
-        return decompressLz4(compressed, maxBytes, maxBlocksIn(compressed));
+        return decompressLz4(compressed, maxBytes, maxBlocksIn(compressed), scratch);
       case 'zstd':
         return decompressZstd(compressed, maxBytes);
     }

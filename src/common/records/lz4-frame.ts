@@ -3,6 +3,7 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { nativeOr } from '../base/system/native-packages.ts';
 import { compressSync, uncompressSync } from './portable/lz4-block.ts';
+import { concat, ScratchBuffer } from './scratch-buffer.ts';
 
 /**
  * The LZ4 frame format; the library is only used for the blocks. Writing the frame here keeps Kafka's layout (64 KB
@@ -11,6 +12,8 @@ import { compressSync, uncompressSync } from './portable/lz4-block.ts';
 
 // The library is loaded on first use, because this takes about 7 ms and 5 MB.
 const library = nativeOr('lz4-napi', { compressSync, uncompressSync });
+
+const sizedBlock = new ScratchBuffer();
 
 const FRAME_MAGIC = 0x184d2204;
 // Version 1 with independent blocks; blocks of 64 KB; the checksum of the header.
@@ -29,7 +32,7 @@ const CONTENT_SIZE = 0x08;
 const CONTENT_CHECKSUM = 0x04;
 const DICTIONARY_ID = 0x01;
 
-export function compressLz4(records: Buffer): Buffer {
+export function compressLz4(records: Buffer, scratch?: ScratchBuffer): Buffer {
   const parts: Buffer[] = [FRAME_HEADER];
   for (let at = 0; at < records.length; at += BLOCK_BYTES) {
     const uncompressed = records.subarray(at, at + BLOCK_BYTES);
@@ -45,7 +48,7 @@ export function compressLz4(records: Buffer): Buffer {
     }
   }
   parts.push(END_MARK);
-  return Buffer.concat(parts);
+  return concat(parts, scratch);
 }
 
 function corrupt(reason: string): KafkaError {
@@ -69,7 +72,12 @@ function readHeader(compressed: Buffer): Frame {
 }
 
 /** Decompresses one frame with at most `maxBlocks` blocks. Checksums are ignored, because the batch has its own CRC. */
-export function decompressLz4(compressed: Buffer, maxBytes: number, maxBlocks: number): Buffer {
+export function decompressLz4(
+  compressed: Buffer,
+  maxBytes: number,
+  maxBlocks: number,
+  scratch?: ScratchBuffer,
+): Buffer {
   const { flags, maxBlockBytes, blocksAt } = readHeader(compressed);
   const isLinked = (flags & BLOCK_INDEPENDENCE) === 0;
   const checksumBytes = (flags & BLOCK_CHECKSUM) === 0 ? 0 : 4;
@@ -96,8 +104,7 @@ export function decompressLz4(compressed: Buffer, maxBytes: number, maxBlocks: n
     at = start + size + checksumBytes;
   }
   if ((flags & CONTENT_CHECKSUM) !== 0 && at + 8 > compressed.length) throw corrupt('the content checksum is missing');
-  const singleBlock = blocks.length === 1 ? blocks[0] : undefined;
-  return singleBlock ?? Buffer.concat(blocks, total);
+  return concat(blocks, scratch);
 }
 
 function tooLarge(maxBytes: number): KafkaError {
@@ -105,7 +112,7 @@ function tooLarge(maxBytes: number): KafkaError {
 }
 
 function decompressBlock(block: Buffer, capacity: number, dictionary: Buffer): Buffer {
-  const sized = Buffer.allocUnsafe(4 + block.length);
+  const sized = sizedBlock.take(4 + block.length);
   sized.writeUInt32LE(capacity, 0);
   block.copy(sized, 4);
   try {

@@ -4,6 +4,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { codecName, decompress } from './compression.ts';
 import { fastScanRecords } from './fast-record-scan.ts';
 import * as batch from './record-batch.ts';
+import type { ScratchBuffer } from './scratch-buffer.ts';
 
 /** A header of a record; `value` is null when it has none. */
 export interface RecordHeader {
@@ -92,6 +93,12 @@ export class RecordCursor {
   #baseOffset = 0;
   #baseTimestamp = 0;
   #appendTime = batch.NO_TIMESTAMP;
+  readonly #scratch: ScratchBuffer | undefined;
+
+  /** @param scratch for decompressed records, when no view of them outlives their batch */
+  constructor(scratch?: ScratchBuffer) {
+    this.#scratch = scratch;
+  }
 
   /**
    * Opens the batch at `at`, before its first record. `buffer` must contain the whole batch. A compressed batch is
@@ -120,7 +127,7 @@ export class RecordCursor {
       this.buffer =
         this.#remaining === 0
           ? EMPTY_BUFFER
-          : (decompressed ?? decompress(codecName(codec), records, maxDecompressedBytes));
+          : (decompressed ?? decompress(codecName(codec), records, maxDecompressedBytes, this.#scratch));
       this.end = 0;
       this.#recordsEnd = this.buffer.length;
     }

@@ -1,6 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { nativeOr } from '../base/system/native-packages.ts';
 import { compressSync, uncompressSync } from './portable/snappy-block.ts';
+import { concat, type ScratchBuffer } from './scratch-buffer.ts';
 
 /**
  * Snappy in the container of the Java library (xerial), as Kafka writes it: a 16-byte header, then blocks with an int32
@@ -17,7 +18,7 @@ const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00
 const XERIAL_HEADER = Buffer.concat([XERIAL_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])]);
 const BLOCK_BYTES = 32 * 1024;
 
-export function compressSnappy(records: Buffer): Buffer {
+export function compressSnappy(records: Buffer, scratch?: ScratchBuffer): Buffer {
   const parts: Buffer[] = [XERIAL_HEADER];
   for (let at = 0; at < records.length; at += BLOCK_BYTES) {
     const block = library().compressSync(records.subarray(at, at + BLOCK_BYTES));
@@ -25,7 +26,7 @@ export function compressSnappy(records: Buffer): Buffer {
     size.writeInt32BE(block.length, 0);
     parts.push(size, block);
   }
-  return Buffer.concat(parts);
+  return concat(parts, scratch);
 }
 
 function corrupt(reason: string): KafkaError {
@@ -52,7 +53,12 @@ function decompressRaw(raw: Buffer, remainingBytes: number, maxBytes: number): B
   return typeof uncompressed === 'string' ? Buffer.from(uncompressed) : uncompressed;
 }
 
-export function decompressSnappy(compressed: Buffer, maxBytes: number, maxBlocks: number): Buffer {
+export function decompressSnappy(
+  compressed: Buffer,
+  maxBytes: number,
+  maxBlocks: number,
+  scratch?: ScratchBuffer,
+): Buffer {
   if (compressed.length < XERIAL_HEADER.length || XERIAL_MAGIC.compare(compressed, 0, XERIAL_MAGIC.length) !== 0) {
     return decompressRaw(compressed, maxBytes, maxBytes);
   }
@@ -68,6 +74,5 @@ export function decompressSnappy(compressed: Buffer, maxBytes: number, maxBlocks
     blocks.push(uncompressed);
     at += 4 + size;
   }
-  const singleBlock = blocks.length === 1 ? blocks[0] : undefined;
-  return singleBlock ?? Buffer.concat(blocks, total);
+  return concat(blocks, scratch);
 }

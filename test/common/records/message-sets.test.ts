@@ -11,7 +11,14 @@ import { upConvert } from '../../../src/common/records/message-sets/up-conversio
 import { recordCount } from '../../../src/common/records/record-batch.ts';
 import { validationRules } from '../../../src/server/log/validation-rules.ts';
 import { batchOf, T0, withByte } from '../../support/batches.ts';
-import { consumedMessages, messageOf, OLD_CODECS, sealed, wrapperOf } from '../../support/message-sets.ts';
+import {
+  consumedMessages,
+  messageOf,
+  messageSetOf,
+  OLD_CODECS,
+  sealed,
+  wrapperOf,
+} from '../../support/message-sets.ts';
 import { seedOf } from '../../support/seeds.ts';
 
 const rules = validationRules({ ...DEFAULT_LOG_CONFIG, messageTimestampAfterMaxMs: Infinity }, 't-0', true);
@@ -55,6 +62,18 @@ test('a mutated set, mostly with valid CRCs, gives a KafkaError or a valid batch
   expect([...outcomes]).toEqual(
     expect.arrayContaining(['converted', 'CORRUPT_MESSAGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']),
   );
+});
+
+test.each(OLD_CODECS)('sets of many blocks survive both conversions, which reuse their memory (%s)', (codec) => {
+  const random = seededRandom(1);
+  const sets = [100, 2500, 300].map((count) =>
+    Array.from({ length: count }, () => ({ value: random.bytes(500).toString('hex') })),
+  );
+  const converted = sets.map((messages) => {
+    const batch = upConvert(messageSetOf(1, codec, messages), { ...rules, maxMessageBytes: 1e7 })?.batch;
+    return downConvert(batch ?? Buffer.alloc(0), 1, 0, Infinity).messageSet;
+  });
+  expect(converted.map((set) => consumedMessages(set).map(({ value }) => ({ value })))).toEqual(sets);
 });
 
 test('a small wrapper of more than 64 MiB is too large', () => {

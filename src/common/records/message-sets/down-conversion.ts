@@ -6,6 +6,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { type CodecName, codecId, codecName, compress } from '../compression.ts';
 import * as batch from '../record-batch.ts';
 import { RecordCursor } from '../record-cursor.ts';
+import { ScratchBuffer } from '../scratch-buffer.ts';
 import type { MessageFormat } from './message.ts';
 import { MessageSetWriter } from './message-set-writer.ts';
 
@@ -21,6 +22,9 @@ export interface DownConverted {
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** In format 0, the checksum of the lz4 frame descriptor wrongly includes the frame's magic number (KIP-57). */
 const LZ4_CHECKSUM_OF_FORMAT_0 = { at: 6, value: 0x1a };
+
+/** Holds the decompressed records of a batch, and then its compressed messages. */
+const scratch = new ScratchBuffer();
 
 /**
  * The result has the whole first batch with a record from `fetchOffset` on, and further messages while it is no larger than
@@ -55,7 +59,7 @@ class Conversion implements DownConverted {
   readonly #batches: Buffer;
   readonly #format: MessageFormat;
   readonly #fetchOffset: number;
-  readonly #record = new RecordCursor();
+  readonly #record = new RecordCursor(scratch);
   readonly #writer: MessageSetWriter;
   #innerWriter: MessageSetWriter | undefined;
 
@@ -122,7 +126,7 @@ class Conversion implements DownConverted {
     // Compaction has removed the batch's last records.
     if (count === 0) return true;
     this.uncompressedBytes += inner.sizeBytes;
-    const buffer = compress(codec, inner.bytes);
+    const buffer = compress(codec, inner.bytes, undefined, scratch);
     if (codec === 'lz4' && this.#format === 0) buffer[LZ4_CHECKSUM_OF_FORMAT_0.at] = LZ4_CHECKSUM_OF_FORMAT_0.value;
     const payload = { buffer, keyStart: 0, keyLength: -1, valueStart: 0, valueLength: buffer.length };
     if (!this.#writer.append(record.offset, attributes | codecId(codec), maxTimestamp, payload, maxBytes)) return false;

@@ -4,6 +4,7 @@ import { BatchBuilder } from '../batch-builder.ts';
 import { maxDecompressedBytesOf, type ValidationRules } from '../batch-validator.ts';
 import { type CodecName, codecId, codecName, decompress } from '../compression.ts';
 import * as batch from '../record-batch.ts';
+import { ScratchBuffer } from '../scratch-buffer.ts';
 import { MessageCursor } from './message.ts';
 
 export type ConversionRules = Pick<
@@ -19,6 +20,7 @@ export interface UpConverted {
 
 const MAX_REUSED_BYTES = 2 * 1024 * 1024;
 const reusedBuilder = new BatchBuilder();
+const innerMessages = new ScratchBuffer();
 
 /** True unless the bytes begin with a record batch. */
 export function isMessageSet(records: Buffer): boolean {
@@ -85,7 +87,7 @@ function unwrap(wrapper: MessageCursor, codec: CodecName, maxBytes: number): Buf
   const value = wrapper.value();
   if (value === null) throw invalid('the compressed message has no value');
   try {
-    return decompress(codec, value, maxBytes);
+    return decompress(codec, value, maxBytes, innerMessages);
   } catch (error) {
     throw error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE' ? unreadable(error.message) : error;
   }
