@@ -7,12 +7,14 @@
  *     npm run bench -- --runs 5
  *     npm run bench -- --no-java           without Apache Kafka
  */
+
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { repository } from '../test/support/processes.ts';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
 import { warmCodeCache } from './code-cache.ts';
+import { composeUp } from './compose.ts';
 import { readingMemory, readingTimes, sendingMemory, sendingTimes } from './console-tools.ts';
 import { largeRebalances, rebalances } from './coordinators/rebalances.ts';
 import { shareGroup } from './coordinators/share-group.ts';
@@ -52,6 +54,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   start: startTime,
   'main-uses': mainUses,
   exec: execTime,
+  compose: composeUp,
   library: libraryTime,
   memory,
   tools: toolTime,
@@ -107,7 +110,7 @@ const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.k
 
 If Go is installed, the groups start, memory and cpu also measure franz-go's kfake.
 With BENCH_AGAINST=DIR, these groups compare with another built clone of ottla:
-main-uses, tools, requests, produce, consume, distant, restart, first-screen, flow and leftover-groups.
+main-uses, compose, tools, requests, produce, consume, distant, restart, first-screen, flow and leftover-groups.
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */

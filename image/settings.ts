@@ -10,9 +10,9 @@ import { UNSUPPORTED_PROPERTY } from '../src/local/compose/container/image-varia
 import { clusterIdVariable } from '../src/local/compose/container/images.ts';
 import { passwordOf, secretsOfImage } from '../src/local/compose/container/key-stores.ts';
 import { AUTHORIZERS } from '../src/local/compose/container/security.ts';
+import { splitWords } from '../src/local/compose/document/command-words.ts';
 import { endpointsOf } from '../src/local/compose/planning/listeners.ts';
 import { topicsOfVariable } from '../src/local/compose/planning/topics.ts';
-import { splitWords } from '../src/local/compose/shell/shell.ts';
 import { Volumes } from './data-directory.ts';
 
 /** The nodes of a cluster must agree on an id, also when no variable gives one. */

@@ -33,12 +33,13 @@ const common = {
 };
 
 /** Large packages that few runs need. Each is a file in dist/packages, which is read at its first `import()`. */
-const LATE_PACKAGES = ['inquirer', 'yaml'];
+const LATE_PACKAGES = ['inquirer', 'yaml', 'just-bash/browser'];
+const lateFile = (/** @type {string} */ name) => `packages/${name.split('/')[0]}`;
 const latePackages = {
   name: 'late-packages',
   setup({ onResolve }) {
     const filter = new RegExp(`^(?:${LATE_PACKAGES.join('|')})$`);
-    onResolve({ filter }, ({ path }) => ({ path: `./packages/${path}.js`, external: true }));
+    onResolve({ filter }, ({ path }) => ({ path: `./${lateFile(path)}.js`, external: true }));
   },
 };
 
@@ -81,8 +82,11 @@ const built = await Promise.all([
   ),
   build({
     ...common,
-    entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [`packages/${name}`, name])),
-    alias: { '@inquirer/external-editor': './scripts/build/no-editor.mjs' },
+    entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [lateFile(name), name])),
+    alias: {
+      '@inquirer/external-editor': './scripts/build/no-editor.mjs',
+      turndown: './scripts/build/no-turndown.mjs',
+    },
   }),
   buildPage(),
 ]);
@@ -91,6 +95,7 @@ writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));
 const digest = createHash('sha256');
 for (const name of ['commands', 'library', ...Object.keys(PARTIAL_BUNDLES)])
   digest.update(readFileSync(join(dist, `${name}-bundle.js`)));
+digest.update(readFileSync(join(dist, 'packages/just-bash.js')));
 const refusal = `'ottla needs Node ${oldestNode} or newer, but this is Node ' + process.versions.node + '.'`;
 // This file comes last, because bin/ottla takes it as the sign of a finished build.
 await build({

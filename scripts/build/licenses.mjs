@@ -11,7 +11,7 @@ const LINE = `\n${'-'.repeat(100)}\n\n`;
 const heading = (/** @type {string} */ text) => `\n${'#'.repeat(100)}\n${text}\n${'#'.repeat(100)}\n\n`;
 const NATIVE_HEADING = heading('The native packages, with their builds for each platform and all that is inside those');
 const read = (/** @type {string[]} */ ...path) => readFileSync(join(root, ...path), 'utf8');
-/** @type {Record<string, { version: string, texts: string[] }>} */
+/** @type {Record<string, { version: string, texts: string[], packages?: string[] }>} */
 const INSIDE = JSON.parse(read('scripts/licenses/inside.json'));
 
 /**
@@ -53,6 +53,10 @@ function sectionsOf(folder) {
   const { name, version, license } = JSON.parse(read(folder, 'package.json'));
   const files = readdirSync(join(root, folder)).filter((file) => /^(?:licen[sc]e|copying|notice)/i.test(file));
   const inside = (INSIDE[name]?.texts ?? []).flatMap(gathered);
+  for (const inlined of INSIDE[name]?.packages ?? []) {
+    const nested = `${folder}/node_modules/${inlined}`;
+    inside.push(...sectionsOf(existsSync(join(root, nested)) ? nested : `node_modules/${inlined}`));
+  }
   if (files.length > 0) {
     const text = files.sort().map((file) => read(folder, file));
     return [{ names: [`${name} ${version}`], license, text: text.join('\n') }, ...inside];

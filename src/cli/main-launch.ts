@@ -7,6 +7,13 @@ declare const BUILD_DIGEST: string;
 /** The commands of each smaller bundle, such as `ottla-topics`; the build fills them in. */
 declare const PARTIAL_BUNDLES: Readonly<Record<string, readonly string[]>>;
 
+/** The interpreter of compose scripts is large enough for a code cache of its own. */
+const INTERPRETER = './packages/just-bash.js';
+
+function requireWithCache(id: string): unknown {
+  return id === INTERPRETER ? loadBundle(join(__dirname, id), BUILD_DIGEST, 'just-bash', require).exports : require(id);
+}
+
 /** Runs `ottla` or one of Kafka's tools with the arguments of this process. */
 export async function launch(name: string): Promise<void> {
   const argv = process.argv.slice(2);
@@ -17,7 +24,12 @@ export async function launch(name: string): Promise<void> {
   const cacheName = isLauncher ? `${command}-detach` : command;
   const partial = Object.keys(PARTIAL_BUNDLES).find((key) => PARTIAL_BUNDLES[key]?.includes(command));
   const bundle = `${partial ?? 'commands'}-bundle.js`;
-  const { exports, codeCache } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, cacheName, require);
+  const { exports, codeCache } = loadBundle(
+    join(__dirname, bundle),
+    BUILD_DIGEST,
+    cacheName,
+    Object.assign(requireWithCache, require),
+  );
   process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, codeCache);
 }
 

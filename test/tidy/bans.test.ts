@@ -131,7 +131,6 @@ describe('bans', () => {
         'common/base/text/yaml-syntax.ts',
         'common/base/text/lines/json-splitter.ts',
         'local/compose/document/interpolation.ts',
-        'local/compose/shell/syntax.ts',
       ],
       inStrings: true,
     },

@@ -2,17 +2,17 @@
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { connectsToLoopback, isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
-import { hostPathOf } from '../../../local/compose/document/mounts.ts';
+import { serviceKindOf } from '../../../local/compose/container/images.ts';
 import { CommandError } from '../../framework/error.ts';
-import { allNodes, type ComposeContext, portsInUse, registriesOf, registryUrl } from './context.ts';
-import { CONFIG_OPTION, type ToolCredentials } from './exec-credentials.ts';
+import { allNodes, type ComposeContext, isRunning, portsInUse, registriesOf, registryUrl } from './context.ts';
+import type { ToolCredentials } from './exec-credentials.ts';
+import { CONFIG_OPTION } from './exec-files.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
 /** Options of Kafka's tools that take the addresses of brokers. */
 const ADDRESS_OPTION = /^--?(?:b|bootstrap-servers?|broker-list|bootstrap-controller|brokers)$/;
 const ADDRESS_PROPERTY = /(?<=^(?:--[\w.-]+=)?bootstrap\.servers=).*/;
 const REGISTRY_PROPERTY = /(?<=^(?:--[\w.-]+=)?schema\.registry\.url=).*/;
-const SCHEMA_FILE_PROPERTY = /(?<=^(?:--[\w.-]+=)?(?:key|value)\.schema\.file=).*/;
 
 /** Splits `--option=value` into two arguments, for the options that get rewritten. */
 export function splitOptions(args: readonly string[]): string[] {
@@ -93,14 +93,13 @@ export function addressInContainer(clusters: readonly ProjectCluster[], service:
   return broker?.inFile.find((address) => toHostAddress(address, clusters, service)) ?? `${name}:9092`;
 }
 
-/** Replaces the addresses of the project's brokers and schema registries, and mounted schema files, by those on this machine. */
+/** Replaces the addresses of the project's brokers and schema registries by those on this machine. */
 export function rewriteArgsForHost(
   { args, usesOwnConfig }: ToolCredentials,
   { project, file }: ComposeContext,
   service: string,
 ): string[] {
   const clusters = project.clusters();
-  const container = file?.services.find(({ name }) => name === service);
   const toHostBrokers = (list: string): string =>
     normalizeAddresses(list)
       .split(',')
@@ -121,7 +120,17 @@ export function rewriteArgsForHost(
       ? toHostBrokers(arg)
       : arg
           .replace(ADDRESS_PROPERTY, toHostBrokers)
-          .replace(SCHEMA_FILE_PROPERTY, (path) => (container && hostPathOf(container, path)) ?? path)
           .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(toHostRegistryUrl).join()),
   );
+}
+
+/** Whether the service at an address runs. Undefined for one that ottla neither runs nor replaces. */
+export function isListening(address: string, { project, file }: ComposeContext, service: string): boolean | undefined {
+  const { host = address, port = 0 } = parseHostPort(address) ?? {};
+  const wanted = isLocalhost(host) || isWildcard(host) ? service : host;
+  const named = file?.services.find(({ hostNames }) => hostNames.includes(wanted));
+  const node = allNodes(project.clusters()).find((each) => each.service === (named?.name ?? wanted));
+  if (node === undefined) return (named && /zookeeper|registry/.test(serviceKindOf(named))) || undefined;
+  const { ports = {}, inFile = [] } = node.projectCluster.metadata.addresses?.[node.service] ?? {};
+  return port in ports || inFile.some((each) => each.endsWith(`:${port}`)) ? isRunning(node) : undefined;
 }

@@ -1,4 +1,5 @@
 /** The shell of `ottla compose exec SERVICE sh`. It runs on this machine, in a temporary directory with the layout of Kafka's images. */
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
@@ -8,6 +9,7 @@ import { readTextFile } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
+import { shellQuote } from '../../../local/compose/script/call.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { ComposeOptions } from './context.ts';
@@ -35,9 +37,6 @@ const HOST_VARIABLE =
   /^(?:(?:CD|MAIL)?PATH|HOME|(?:OLD)?PWD|TMPDIR|IFS|ENV|TERM|LANG|E?UID|PPID|SHELL\w*|PS\d|KAFKA_HOME|(?:BASH|HIST|PROMPT_|LC_|XDG_|COMPOSE_|OTTLA_|ottla_)\w*)$/;
 /** The ottla commands that change other instances, or other nodes of the project. `stop` is handled separately. */
 const LIFECYCLE_COMMANDS = ['start', 'restart', 'purge', 'cluster', 'compose'];
-
-/** Quotes for any POSIX shell. */
-const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 function projectArguments({
   file,

@@ -1,67 +1,146 @@
-/** Finds the Kafka tool in the command of `ottla compose exec`. */
-import { basename } from 'node:path';
-import { shellWord } from '../../../common/base/system/shell-word.ts';
+/** Runs one of ottla's Kafka tools as if in the container of a service. */
+import { pipeline, Readable } from 'node:stream';
+import { startCommand } from '../../../common/base/system/processes/user-command.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
-import { commandsOf } from '../../../local/compose/shell/shell.ts';
-import { UNKNOWN, unknownValueOf, unknownVariablesIn } from '../../../local/compose/shell/words.ts';
-import { usageError } from '../../framework/error.ts';
-import type { ContainerVariables } from './exec-variables.ts';
+import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
+import { launcherServers } from '../../../local/cluster/security/access.ts';
+import { execScopeVariables } from '../../../local/compose/exec-scope.ts';
+import { MAX_BUFFER_BYTES, type Result, type Routes } from '../../../local/compose/script/call.ts';
+import { mayDestroy, type ToolCall } from '../../../local/compose/script/tools.ts';
+import { CommandError } from '../../framework/error.ts';
+import { type ComposeContext, nodesOf } from './context.ts';
+import {
+  checkOwnBrokers,
+  clusterOfZooKeeper,
+  firstBrokerIn,
+  rewriteArgsForHost,
+  splitOptions,
+  usesZooKeeper,
+} from './exec-addresses.ts';
+import { credentialsOf } from './exec-credentials.ts';
+import type { ToolFiles } from './exec-files.ts';
+import { toHostAddress } from './project.ts';
 
-export interface ToolCall {
-  readonly name: string;
-  readonly args: readonly string[];
-  /** The variables that count as empty, although the image might set them. */
-  readonly emptyVariables?: readonly string[];
+interface ExecContainer {
+  readonly context: ComposeContext;
+  readonly service: string;
+  readonly isNewContainer: boolean;
 }
 
-const TOOL_NAME = /^(?:(?:kafka|connect)-[a-z\d-]+|zookeeper-(?:shell|server-stop))$/;
-/** Whatever the container's host name is, with a port it is an address of that container. */
-const OWN_ADDRESS = new RegExp(`${unknownValueOf('HOSTNAME')}(?=:\\d)`, 'g');
-
-/** True when a call can delete records, or change what exists. */
-export function mayDestroy({ name, args }: ToolCall): boolean {
-  return (
-    /delete|reset/.test(name) ||
-    args.some((arg) =>
-      /^(?:--?(?:del|alt|exe|rem|force|reset)|(?:abort|forceTerminateTransaction|unregister|downgrade|disable|format)$)/.test(
-        arg,
-      ),
-    )
-  );
+/** By default, a tool has the streams of this process. */
+export interface ToolStreams {
+  readonly routes?: Routes;
+  readonly stdin?: Buffer | Readable | undefined;
+  readonly deadline?: AbortSignal | undefined;
 }
 
-/**
- * Undefined unless the command runs one tool and nothing else. Throws CommandError when an argument that matters has an
- * unknown value: as an empty one, it would turn `--topic "$PREFIX.*"` into all topics.
- */
-export function toolOf(
-  command: readonly string[],
-  { values, hasServiceVariables }: ContainerVariables,
-  service: string,
-): ToolCall | undefined {
-  // The default in `${NAME:-default}` applies only if the service is known to lack NAME.
-  const unknownNames = hasServiceVariables ? [] : (command.join(' ').match(/(?<=\$\{)[A-Za-z_]\w*/g) ?? []);
-  const variables = { ...Object.fromEntries(unknownNames.map((name) => [name, unknownValueOf(name)])), ...values };
-  const [[program = '', ...words] = [], ...others] = commandsOf(command, variables, { isStrict: true });
-  const name = basename(program).replace(/\.(?:sh|bat)$/, '');
-  if (others.length > 0 || !TOOL_NAME.test(name)) return undefined;
-  const args = words.map((word) => word.replaceAll(OWN_ADDRESS, 'localhost'));
-  if (!args.some((arg) => arg.includes(UNKNOWN))) return { name, args };
-  const names = [...new Set(args.flatMap(unknownVariablesIn))];
-  // As in a shell, a variable that the service lacks is empty, unless a wrong value could cost data.
-  const [[, ...lenientArgs] = []] = commandsOf(command, { HOSTNAME: 'localhost', ...values });
-  const lenient = { name, args: lenientArgs, emptyVariables: names };
-  const isLenient = hasServiceVariables && names.length > 0 && !lenientArgs.some((arg) => arg.includes(UNKNOWN));
-  if (isLenient && !mayDestroy(lenient)) return lenient;
-  const subject = names.map((variable) => `$${variable}`).join(', ') || 'an expression in the script';
-  const cause = hasServiceVariables
-    ? ''
-    : `; the compose file is missing, or gives ${service} other variables than at up`;
-  const variable = names.find((each) => !/^\d/.test(each));
-  throw usageError(
-    `${name} was not run, because the value of ${subject} is unknown${cause}`,
-    variable === undefined
-      ? 'Write the value into the command.'
-      : hintText`Pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service)} ...]]`,
-  );
+export interface ToolResult extends Result {
+  readonly isInterrupted?: boolean;
+}
+
+const STDIO = { stdin: 'ignore', stdout: 1, stderr: 2, pipe: 'pipe', file: 'pipe', null: 'ignore' } as const;
+
+/** The variables and the arguments of `ottla` with which a tool reaches the cluster that it names. */
+export function invocationOf(
+  { context, service, isNewContainer }: ExecContainer,
+  tool: ToolCall | undefined,
+  files: ToolFiles,
+): { env: NodeJS.ProcessEnv; args: string[] } {
+  const { io } = context;
+  const clusters = context.project.clusters();
+  const [node] = nodesOf(context, [service]);
+  const container = context.file?.services.find(({ name }) => name === service);
+  const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
+  if (running === undefined)
+    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: hintText`Run [[ottla compose up -d]]` });
+  const local = toHostAddress('localhost', clusters, service);
+  const argv = splitOptions(tool?.args ?? []);
+  const address = firstBrokerIn(argv);
+  const target = address === undefined ? undefined : toHostAddress(address, clusters, service);
+  const needsBootstrap = tool !== undefined && address === undefined && usesZooKeeper(tool.name, argv);
+  const ofZooKeeper = needsBootstrap ? clusterOfZooKeeper(argv, context, service) : undefined;
+  const { cluster } = target ?? ofZooKeeper ?? local ?? running;
+  const own =
+    ofZooKeeper === undefined || ofZooKeeper.cluster.layout.directory === local?.cluster.layout.directory
+      ? local
+      : undefined;
+  if (!container?.isOnHostNetwork) checkOwnBrokers(argv, context, service, tool !== undefined && mayDestroy(tool));
+  const credentials = credentialsOf(files.translateArgs(argv), {
+    io,
+    files,
+    cluster,
+    isExposed: target?.isExposed ?? true,
+  });
+  const brokers = credentials.usesOwnConfig
+    ? (own?.address ?? cluster.bootstrapServers)
+    : (own?.internal ?? launcherServers(cluster.spec));
+  const dataDir = isNewContainer ? undefined : node?.projectCluster.cluster.layout.dataDir(node.id);
+  const env = {
+    ...io.env,
+    ...execScopeVariables(dataDir),
+    OTTLA_BOOTSTRAP_SERVERS: brokers,
+    OTTLA_COMMAND_CONFIG: credentials.commandConfig,
+  };
+  // ottla runs no ZooKeeper, so a command that only has a ZooKeeper address also gets --bootstrap-server.
+  const bootstrapArgs = needsBootstrap ? ['--bootstrap-server', brokers] : [];
+  return { env, args: tool ? [...bootstrapArgs, tool.name, ...rewriteArgsForHost(credentials, context, service)] : [] };
+}
+
+async function collect(stream: Readable | null | undefined, { name }: ToolCall): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of stream ?? []) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size > MAX_BUFFER_BYTES)
+      throw new CommandError(
+        'FAILED',
+        `the output of ${name} exceeds the ${MAX_BUFFER_BYTES >> 20} MiB that a script can buffer`,
+        {
+          hint: 'Put the pipe or redirection outside the script.',
+        },
+      );
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Removes the temporary files of `files` at the end. */
+export async function runTool(
+  container: ExecContainer,
+  tool: ToolCall,
+  files: ToolFiles,
+  { routes, stdin, deadline }: ToolStreams = {},
+): Promise<ToolResult> {
+  const { io } = container.context;
+  try {
+    const { env, args } = invocationOf(container, tool, files);
+    const { program, args: baseArgs } = ottlaCommand();
+    await Promise.all([io.stdout.drained(), io.stderr.drained()]);
+    const child = startCommand(program, [...baseArgs, ...args], {
+      cwd: files.cwd,
+      env,
+      stdio: [stdin ? 'pipe' : 0, STDIO[routes?.stdout ?? 'stdout'], STDIO[routes?.stderr ?? 'stderr']],
+    });
+    // A tool need not read its input.
+    if (stdin && child.streams?.stdin) pipeline(Readable.from(stdin), child.streams.stdin, () => {});
+    let isInterrupted = false;
+    const release = io.onInterrupt((signal) => {
+      isInterrupted = true;
+      child.forward(signal, io.terminal.stdin);
+    }, 'the command to end');
+    deadline?.addEventListener('abort', child.terminate);
+    const ended = Promise.all([
+      child.exitCode,
+      collect(child.streams?.stdout, tool),
+      collect(child.streams?.stderr, tool),
+    ]);
+    const [code, stdout, stderr] = await ended.finally(() => {
+      release();
+      deadline?.removeEventListener('abort', child.terminate);
+      child.terminate();
+    });
+    return { code, stdout, stderr: String(stderr), isInterrupted };
+  } finally {
+    files.remove();
+  }
 }

@@ -1,31 +1,19 @@
-import { basename } from 'node:path';
-import { startCommand } from '../../../common/base/system/processes/user-command.ts';
+import { posix } from 'node:path';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
-import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
-import { launcherServers } from '../../../local/cluster/security/access.ts';
-import { execScopeVariables } from '../../../local/compose/exec-scope.ts';
+import { ContainerFiles } from '../../../local/compose/container/container-files.ts';
+import { isShell as isShellProgram, toolOfCommand } from '../../../local/compose/script/tools.ts';
 import { ioWith } from '../../framework/context.ts';
-import { CommandError, usageError } from '../../framework/error.ts';
+import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect } from '../../framework/options/values.ts';
-import { warn } from '../../framework/warnings.ts';
 import type { ReadyJson } from '../cluster/print.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
-import {
-  addressInContainer,
-  checkOwnBrokers,
-  clusterOfZooKeeper,
-  firstBrokerIn,
-  rewriteArgsForHost,
-  splitOptions,
-  usesZooKeeper,
-} from './exec-addresses.ts';
-import { credentialsOf } from './exec-credentials.ts';
+import { addressInContainer, isListening } from './exec-addresses.ts';
+import { ToolFiles } from './exec-files.ts';
 import type { ShellOptions } from './exec-shell.ts';
-import { mayDestroy, toolOf } from './exec-tool.ts';
+import { invocationOf, runTool } from './exec-tool.ts';
 import { containerVariables, environmentAtUp } from './exec-variables.ts';
-import { toHostAddress } from './project.ts';
 import { defineSubcommand } from './subcommand.ts';
 
 const IGNORED_OPTIONS = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user>';
@@ -40,17 +28,17 @@ interface ExecOptions extends ShellOptions {
 }
 
 const execOptions = () => [
-  option('-w, --workdir <dir>', 'First directory of a shell, such as /opt/kafka/bin'),
+  option('-w, --workdir <dir>', 'First directory of a script or a shell, such as /opt/kafka/bin'),
   option('-e, --env <name=value>', 'Variable for a script or a shell; repeatable', collect),
   option('--tool-directory <dir>'),
 ];
 
 export const exec = defineSubcommand<ExecOptions>({
   name: 'exec',
-  summary: 'Run a Kafka tool or a shell as if in the container of a service',
+  summary: 'Run a Kafka tool, a script or a shell as if in the container of a service',
   description:
-    'The output and the exit code are those of the tool. On a terminal, sh or bash opens a shell on this machine, whose Kafka tools take the addresses of the compose file.',
-  arguments: { '<service>': 'Service name', '<command...>': 'The tool with its arguments, or sh' },
+    'The output and the exit code are those of the tool. A script runs in a built-in bash, which sees only the mounts of the service. On a terminal, sh or bash opens a shell on this machine, whose Kafka tools take the addresses of the compose file.',
+  arguments: { '<service>': 'Service name', '<command...>': 'A tool with its arguments, sh -c SCRIPT, or sh' },
   options: execOptions,
   ignoredOptions: `${IGNORED_OPTIONS} | --privileged | --index <n>`,
   examples: {
@@ -81,7 +69,7 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
 });
 
 /**
- * Runs a Kafka tool, or a shell with the tools, as if in the container of a service. The tools are ottla's
+ * Runs a Kafka tool, a script or a shell, as if in the container of a service. The tools are ottla's
  * implementations, and addresses from the compose file are translated to host addresses. Resolves to the exit code.
  */
 async function runCommand(
@@ -91,79 +79,51 @@ async function runCommand(
   options: ExecOptions,
 ): Promise<number> {
   const clusters = context.project.clusters();
-  const [node] = nodesOf(context, [service]);
+  // This rejects an unknown service.
+  nodesOf(context, [service]);
   const io = ioWith(context.io, { cwd: options.toolDirectory ?? context.io.cwd });
   const isShell = isInteractiveShell(command);
   const container = context.file?.services.find(({ name }) => name === service);
   const environment =
     container && (options.isNewContainer ? container.environment : environmentAtUp(container, clusters));
   const variables = containerVariables(environment, options.env ?? [], io.env);
-  const tool = toolOf(command, variables, service);
-  for (const name of tool?.emptyVariables ?? [])
-    warn(io, `$${name} counts as empty, because ${service} does not set it`);
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
-  // A piped script is written for a container, and must not run on this machine.
-  if (tool === undefined && !(isShell && io.terminal.stdin && io.terminal.stdout)) {
-    const hint = hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run one Kafka tool at a time: [[ottla compose exec ${shellWord(service)} ${example}]]`;
-    throw usageError(`there is no container to run ${JSON.stringify(command.join(' '))} in`, hint);
-  }
-  if (tool?.name.endsWith('console-producer') && redirectsInput(command))
-    throw usageError(
-      'there is no container to run the pipe or redirection of this script in',
-      hintText`Pipe from outside: [[seq 3 | ottla compose exec -T ${shellWord(service)} ${tool.name} ...]]`,
+  const noContainer = (): Error =>
+    usageError(
+      `there is no container to run ${JSON.stringify(command.join(' '))} in`,
+      hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run a script with sh -c, or a Kafka tool: [[ottla compose exec ${shellWord(service)} ${example}]]`,
     );
-  const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
-  if (running === undefined)
-    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: hintText`Run [[ottla compose up -d]]` });
-  const local = toHostAddress('localhost', clusters, service);
-  const argv = splitOptions(tool?.args ?? []);
-  const address = firstBrokerIn(argv);
-  const target = address === undefined ? undefined : toHostAddress(address, clusters, service);
-  const needsBootstrap = tool !== undefined && address === undefined && usesZooKeeper(tool.name, argv);
-  const ofZooKeeper = needsBootstrap ? clusterOfZooKeeper(argv, context, service) : undefined;
-  const { cluster } = target ?? ofZooKeeper ?? local ?? running;
-  const own =
-    ofZooKeeper === undefined || ofZooKeeper.cluster.layout.directory === local?.cluster.layout.directory
-      ? local
-      : undefined;
-  if (!container?.isOnHostNetwork) checkOwnBrokers(argv, context, service, tool !== undefined && mayDestroy(tool));
-  const credentials = credentialsOf(argv, {
-    context: { ...context, io },
-    service,
-    cluster,
-    isExposed: target?.isExposed ?? true,
+  const target = { context: { ...context, io }, service, isNewContainer: options.isNewContainer === true };
+  const { image = '', mounts = [], hostName } = container ?? {};
+  const workingDirectory = options.workdir ? posix.resolve('/', options.workdir) : container?.workingDirectory;
+  const files = new ContainerFiles(mounts);
+  const toolFiles = new ToolFiles({
+    files,
+    cwd: options.toolDirectory ? undefined : (workingDirectory ?? '/'),
+    hostCwd: io.cwd,
   });
-  const brokers = credentials.usesOwnConfig
-    ? (own?.address ?? cluster.bootstrapServers)
-    : (own?.internal ?? launcherServers(cluster.spec));
-  const dataDir = options.isNewContainer ? undefined : node?.projectCluster.cluster.layout.dataDir(node.id);
-  const env = {
-    ...io.env,
-    ...execScopeVariables(dataDir),
-    OTTLA_BOOTSTRAP_SERVERS: brokers,
-    OTTLA_COMMAND_CONFIG: credentials.commandConfig,
-  };
+  const tool = toolOfCommand(command, files, workingDirectory);
+  if (tool !== undefined) return (await runTool(target, tool, toolFiles)).code;
+  // The interactive shell runs on this machine, so it must not get a piped script.
+  if (isShell && !(io.terminal.stdin && io.terminal.stdout)) throw noContainer();
+  const { env } = invocationOf(target, undefined, toolFiles);
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-  if (tool === undefined)
+  if (isShell)
     return (await import('./exec-shell.ts')).openShell(
       { service, options, example, env, variables: variables.values },
       io,
     );
-  const { program, args: baseArgs } = ottlaCommand();
-  // ottla runs no ZooKeeper, so a command that only has a ZooKeeper address also gets --bootstrap-server.
-  const bootstrapArgs = needsBootstrap ? ['--bootstrap-server', brokers] : [];
-  const args = [...baseArgs, ...bootstrapArgs, tool.name, ...rewriteArgsForHost(credentials, context, service)];
-  const child = startCommand(program, args, { cwd: io.cwd, env });
-  const release = io.onInterrupt((signal) => child.forward(signal, io.terminal.stdin), 'the command to end');
-  return child.exitCode.finally(release).finally(credentials.remove);
+  return (await import('./exec-script.ts')).runExecScript({
+    io,
+    command,
+    variables,
+    noContainer,
+    service: { name: service, image, mounts, hostName, workingDirectory },
+    isListening: (address) => isListening(address, context, service),
+    runTool: (...args) => runTool(target, ...args),
+  });
 }
 
 function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {
-  return /^(?:ba|a|da|z)?sh$/.test(basename(name)) && flags.every((flag) => /^(?:-[il]+|--login)$/.test(flag));
-}
-
-/** True if an `sh -c` script redirects the tool's input. That cannot work, because only the tool itself is run. */
-function redirectsInput([name = '', ...args]: readonly string[]): boolean {
-  const unquoted = args.join(' ').replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\|\|/gs, '');
-  return isInteractiveShell([name]) && /<|\|.*console-producer/s.test(unquoted);
+  return isShellProgram(name) && flags.every((flag) => /^(?:-[il]+|--login)$/.test(flag));
 }

@@ -125,6 +125,7 @@ async function planFor(
   orphans: readonly ProjectCluster[],
   onFileWarning: (text: string) => void,
   hasContainers?: boolean,
+  isCancelled = (): boolean => false,
 ): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
   const registryServices = registriesOf(nodesOf(context, [])).map(({ service }) => service);
   const existing = context.project
@@ -144,6 +145,9 @@ async function planFor(
     resolvesToLoopback,
     onFileWarning,
     hasContainers,
+    checkInterrupt() {
+      if (isCancelled()) throw new CommandError('CANCELLED', 'interrupted', { exitCode: 130 });
+    },
   });
   return { file, plan };
 }
@@ -185,7 +189,15 @@ async function startAll(
   reportFreshStart(instance, context.lifecycle);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const warnOfFile = (text: string): void => warnAll(io, [text]);
-  const { file, plan } = await planFor(context, fullFile, services, orphans, warnOfFile, options.containers);
+  const { file, plan } = await planFor(
+    context,
+    fullFile,
+    services,
+    orphans,
+    warnOfFile,
+    options.containers,
+    isCancelled,
+  );
   warnAll(io, plan.warnings);
   const unsupportedService =
     options.mustRun === true ? plan.skippedServices.find((name) => services.includes(name)) : undefined;
@@ -212,7 +224,7 @@ async function startAll(
   syncInstances(io.env, directories);
   if (isCancelled()) return clusters;
   const grants = options.start === false ? [] : await applyGrants(plan, fullFile, project.clusters(), isCancelled);
-  const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
+  const topics = await createMissingTopics(plan, project.clusters());
   if (plan.grants.length + plan.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(clusters));

@@ -5,10 +5,12 @@ import { setConfigs } from '../../../admin/operations/alter-steps.ts';
 import { planTopicCreation } from '../../../admin/operations/create-topics.ts';
 import { resourceReport } from '../../../admin/operations/outcome.ts';
 import { AlterConfigOpType } from '../../../client/admin/configs.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { clusterAdminClient } from '../../../local/cluster/cluster-client.ts';
 import { waitForTopics } from '../../../local/cluster/readiness.ts';
+import type { ComposePlan } from '../../../local/compose/planning/plan.ts';
 import type { DeclaredConfigs, DeclaredTopic } from '../../../local/compose/planning/topics.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
@@ -19,21 +21,53 @@ export interface TopicResults {
   readonly problems: string[];
 }
 
+const mayDelete = ({ configs }: DeclaredConfigs): boolean =>
+  Object.keys(configs).some((name) => RETENTION_CONFIG.test(name));
+
+async function topicNamesOf(cluster: Cluster | undefined): Promise<string[]> {
+  if (cluster === undefined || cluster.runningIds().length === 0) return [];
+  const client = await clusterAdminClient(cluster);
+  return (await listTopics(client).finally(() => client.close())).map(({ name }) => name);
+}
+
+/** Each script sees the existing topics, and those that the services before it create. */
+async function declaredFor({ topicSteps, warnings }: ComposePlan, clusters: readonly ProjectCluster[]) {
+  const topics: DeclaredTopic[] = [];
+  const configs: DeclaredConfigs[] = [];
+  const problems: string[] = [];
+  const existing = new Map<Cluster | undefined, string[]>();
+  const clusterAt = (address: string) => (toHostAddress(address, clusters) ?? clusters[0])?.cluster;
+  const topicsAt = async (address: string): Promise<string[]> => {
+    const cluster = clusterAt(address);
+    const names = existing.get(cluster) ?? (await topicNamesOf(cluster));
+    existing.set(cluster, names);
+    return [
+      ...names,
+      ...topics.flatMap(({ name, bootstrapServer }) => (clusterAt(bootstrapServer) === cluster ? name : [])),
+    ];
+  };
+  for (const step of topicSteps) {
+    const declared = await step(topicsAt);
+    topics.push(...declared.topics);
+    configs.push(...declared.configs);
+    problems.push(...declared.warnings.filter((text) => !warnings.includes(text)));
+  }
+  return { topics, configs, problems };
+}
+
 /** Creates the topics that do not exist yet, then sets the configs. */
 export async function createMissingTopics(
-  topics: readonly DeclaredTopic[],
-  configs: readonly DeclaredConfigs[],
+  plan: ComposePlan,
   clusters: readonly ProjectCluster[],
 ): Promise<TopicResults> {
-  const results: TopicResults = { created: [], problems: [] };
+  const { topics, configs, problems } = await declaredFor(plan, clusters);
+  const results: TopicResults = { created: [], problems };
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
   const clusterOf = (requested: DeclaredTopic | DeclaredConfigs): Cluster | undefined => {
     const named = toHostAddress(requested.bootstrapServer, clusters)?.cluster;
     if (named !== undefined) return running.some(({ cluster }) => cluster === named) ? named : undefined;
     // The first of several clusters is only a guess, which must not shorten the retention of an existing topic.
-    const mayDelete =
-      'topic' in requested && Object.keys(requested.configs).some((name) => RETENTION_CONFIG.test(name));
-    return mayDelete && clusters.length > 1 ? undefined : running[0]?.cluster;
+    return 'topic' in requested && mayDelete(requested) && clusters.length > 1 ? undefined : running[0]?.cluster;
   };
   if (running.length === 0) {
     results.problems.push(...topics.map(({ name }) => `topic ${name} was not created: no broker is running`));
@@ -49,8 +83,9 @@ export async function createMissingTopics(
     const isForCluster = (requested: DeclaredTopic | DeclaredConfigs): boolean =>
       clusterOf(requested) === targetCluster;
     try {
-      await waitForTopics(targetCluster, client, await create(client, topics.filter(isForCluster), results));
-      await configure(client, configs.filter(isForCluster), results);
+      const created = await create(client, topics.filter(isForCluster), results);
+      await waitForTopics(targetCluster, client, created);
+      await configure(client, configs.filter(isForCluster), created, results);
     } finally {
       client.close();
     }
@@ -82,10 +117,16 @@ async function create(client: KafkaClient, topics: readonly DeclaredTopic[], res
 async function configure(
   client: KafkaClient,
   requested: readonly DeclaredConfigs[],
+  created: readonly string[],
   results: TopicResults,
 ): Promise<void> {
   // One request for each command, because a request may name a topic only once.
-  for (const { topic, configs } of requested) {
+  for (const declared of requested) {
+    const { topic, configs, isGuess } = declared;
+    if (isGuess && mayDelete(declared) && !created.includes(topic)) {
+      results.problems.push(`topic ${topic} keeps its retention, because the script uses what ottla cannot provide`);
+      continue;
+    }
     const ops = Object.entries(configs).map(([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
     const context = { client, initialMetadata: await readInitialMetadata(client) };
     for (const result of (await setConfigs(context, new Map([[topic, ops]]))).values())

@@ -45,11 +45,6 @@ export class MountedFiles {
     if (!isWritten && hostPathOf(this.#service, path) !== undefined) this.require(label, path);
   }
 
-  /** True when a directory or file of this machine is mounted at this path, but the file is not there. */
-  isMissing(path: string): boolean {
-    return this.#find([path]) === undefined && hostPathOf(this.#service, path) !== undefined;
-  }
-
   /** The text of the first of these files that is there. */
   read(label: string, ...paths: readonly string[]): string | undefined {
     return this.#decoded(label, paths, (bytes, name) => decodeText(bytes, { name, invalidUtf8: 'latin1' }));

@@ -4,13 +4,13 @@ import { serviceKindOf } from '../container/images.ts';
 import type { ComposeFile } from '../project/file.ts';
 import { isActive } from '../project/problems.ts';
 import type { ComposeService } from '../project/service.ts';
-import type { CommandEffects } from './topics.ts';
+import type { InitResult } from './init-script.ts';
 
 /** The services of a file by kind, and a warning for each kind that is not run. */
 export interface ClassifiedServices {
   readonly brokers: readonly ComposeService[];
-  /** The services that run one of Kafka's commands and then end. */
-  readonly commands: readonly ComposeService[];
+  /** What the commands of the brokers create, and then those of the init containers. */
+  readonly results: readonly InitResult[];
   /** Schema registries; brokers serve them. */
   readonly registries: readonly ComposeService[];
   /** The names of the services that ottla cannot run. */
@@ -19,25 +19,26 @@ export interface ClassifiedServices {
 }
 
 /** `effectsOf` finds the topics and configs that a service's command creates. */
-export function classifyServices(
+export async function classifyServices(
   file: ComposeFile,
-  effectsOf: (service: ComposeService) => CommandEffects,
-): ClassifiedServices {
+  effectsOf: (service: ComposeService) => Promise<InitResult>,
+): Promise<ClassifiedServices> {
   const enabled = file.services.filter((service) => isActive(service, file.activeProfiles) && service.scale !== 0);
   const inactive = file.services.filter((service) => !isActive(service, file.activeProfiles));
   const ofKind = (kind: string) => enabled.filter((service) => serviceKindOf(service) === kind);
-  const commands = ofKind('command');
-  const withDynamicValues = commands.filter((service) => effectsOf(service).hasDynamicValues);
-  const withoutEffects = commands.filter((service) => {
-    const { topics, configs, grants, hasDynamicValues } = effectsOf(service);
-    return topics.length + configs.length + grants.length === 0 && !hasDynamicValues;
-  });
+  const results = [];
+  for (const service of [...ofKind('broker'), ...ofKind('command')]) results.push(await effectsOf(service));
+  const commands = results.slice(ofKind('broker').length);
+  const withDynamicValues = commands.flatMap(({ service, hasDynamicValues }) => (hasDynamicValues ? service : []));
+  const withoutEffects = commands.flatMap(({ service, topics, configs, grants, hasDynamicValues }) =>
+    topics.length + configs.length + grants.length === 0 && !hasDynamicValues ? service : [],
+  );
   const notices: string[] = [];
   const others = [...ofKind('other'), ...withoutEffects];
   if (others.length > 0) notices.push(`not run, because ottla runs only Kafka brokers: ${namesOf(others)}`);
   if (withDynamicValues.length > 0) {
     notices.push(
-      `some topics were not created, because their names are known only when the script runs: ${namesOf(withDynamicValues)}; ` +
+      `some topics were not created, because they need values that ottla cannot provide: ${namesOf(withDynamicValues)}; ` +
         hintText`create them with: [[ottla topics create NAME]]`,
     );
   }
@@ -50,7 +51,7 @@ export function classifyServices(
   }
   return {
     brokers: ofKind('broker'),
-    commands,
+    results,
     registries: ofKind('registry'),
     skippedServices: others.map(({ name }) => name),
     notices,

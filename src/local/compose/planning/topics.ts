@@ -1,8 +1,8 @@
 import type { ScramUser } from '../../../common/security/setup/scram-users.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import type { ComposeService } from '../project/service.ts';
-import { commandsOf, type ReadScript } from '../shell/shell.ts';
-import { UNKNOWN } from '../shell/words.ts';
+import { placeholderIn } from '../script/gaps.ts';
+import { isReadOnly } from '../script/tools.ts';
 
 /** A topic that the compose file creates. */
 export interface DeclaredTopic {
@@ -42,6 +42,8 @@ export function topicsOfVariable({ name: service, environment }: ComposeService)
 /** Configs that the compose file sets for a topic with `kafka-configs --alter`. */
 export interface DeclaredConfigs {
   readonly topic: string;
+  /** True when the script has used something before that ottla cannot provide. */
+  readonly isGuess?: boolean;
   readonly configs: Readonly<Record<string, string>>;
   readonly bootstrapServer: string;
 }
@@ -62,68 +64,61 @@ export interface CommandEffects {
   readonly grants: readonly DeclaredGrant[];
   /** The other commands of Kafka's tools, such as `kafka-topics --delete`. */
   readonly skipped: readonly string[];
-  /** True when a topic or config depends on a value that is known only when the script runs. */
+  /** True when a topic or config depends on a value that ottla cannot provide. */
   readonly hasDynamicValues: boolean;
 }
 
-/**
- * Finds `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram` in a service's
- * command and its scripts. `readScript` takes the path inside the container.
- */
-export function effectsOfCommand(
-  { name, command, environment }: ComposeService,
-  readScript: ReadScript,
-): CommandEffects {
-  const commands = commandsOf(command, environment, { readScript }).map((args) => ({
-    args,
-    topics: topicOf(args),
-    configs: configsOf(args),
-    grants: [...usersOf(args, name), ...aclsOf(args, name), ...quotasOf(args, name)],
-  }));
-  const isStatic = (declared: object): boolean =>
-    !JSON.stringify({ ...declared, bootstrapServer: '' }).includes(UNKNOWN);
-  const skipped = commands.flatMap(({ args, topics, configs, grants }) => {
-    const found = [...topics, ...configs, ...grants];
-    const isHandled = found.length > 0 ? found.every(isStatic) : args.some((arg) => STARTS_BROKER.test(toolOf(arg)));
-    return isHandled && !args.some((arg) => arg.startsWith('--delete-config')) ? [] : commandName(args);
+export interface RecordedCall {
+  /** The name of a tool, and its arguments. */
+  readonly words: readonly string[];
+  /** True when the script has used something before that ottla cannot provide. */
+  readonly isGuess: boolean;
+}
+
+/** True when a value is unknown that matters here, unlike those for the connection and for formatting. */
+function hasUnknownValue(words: readonly string[]): boolean {
+  return words.some((word, i) => {
+    const option = (word.startsWith('--') ? word.replace(/=.*/s, '') : (words[i - 1] ?? '')).slice(2);
+    const matters = words[0] === 'kafka-storage' ? option === 'add-scram' : !CONNECTION_OPTION.test(option);
+    return matters && placeholderIn(word) !== undefined;
   });
+}
+
+/** Reads the calls of `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram`. */
+export function effectsOfCalls(calls: readonly RecordedCall[], service: string): CommandEffects {
+  const commands = calls.map(({ words, isGuess }) => ({
+    words,
+    isKnown: !hasUnknownValue(words),
+    topics: topicOf(words),
+    configs: configsOf(words).map((configs) => (isGuess ? { ...configs, isGuess } : configs)),
+    grants: [...usersOf(words, service), ...aclsOf(words, service), ...quotasOf(words, service)],
+  }));
+  const skipped = commands.flatMap(({ words, isKnown, topics, configs, grants }) => {
+    const onlyStarts = STARTS_BROKER.test(words[0] ?? '') && !words.includes('--add-scram');
+    const isHandled = topics.length + configs.length + grants.length > 0 ? isKnown : onlyStarts;
+    return isHandled && !words.some((arg) => arg.startsWith('--delete-config')) ? [] : commandName(words);
+  });
+  const known = commands.filter(({ isKnown }) => isKnown);
   return {
-    topics: commands.flatMap(({ topics }) => topics).filter(isStatic),
-    configs: commands.flatMap(({ configs }) => configs).filter(isStatic),
-    grants: commands.flatMap(({ grants }) => grants).filter(isStatic),
+    topics: known.flatMap(({ topics }) => topics),
+    configs: known.flatMap(({ configs }) => configs),
+    grants: known.flatMap(({ grants }) => grants),
     skipped: [...new Set(skipped)],
-    hasDynamicValues: !commands.every(({ topics, configs }) => [...topics, ...configs].every(isStatic)),
+    hasDynamicValues: commands.some(({ isKnown, topics, configs }) => !isKnown && topics.length + configs.length > 0),
   };
 }
 
 const STARTS_BROKER = /^kafka-(?:server-start|storage)$/;
 
-const toolOf = (arg: string): string => arg.replace(/^.*\/|\.sh$/g, '');
-
-const READ_ONLY_TOOL = /^kafka-(?:broker-api-versions|get-offsets|log-dirs|dump-log|groups|jmx)$/;
-const READ_ONLY_ARG =
-  /^(?:--(?:list|describe|help|version|verify|generate|dry-run)|list|describe(?:-producers)?|cluster-id|list-endpoints|find-hanging)$/;
-
-/** True for a command that changes nothing. Scripts use such commands to wait for the broker, or to show their result. */
-function isReadOnlyCommand(tool: string, args: readonly string[]): boolean {
-  if (tool.endsWith('console-consumer')) return !args.some((arg) => /^--group\b|group\.id=/.test(arg));
-  // `--topic list` names a topic.
-  const isAction = (arg: string, i: number): boolean => arg.startsWith('--') || !args[i - 1]?.startsWith('--');
-  return READ_ONLY_TOOL.test(tool) || args.some((arg, i) => READ_ONLY_ARG.test(arg) && isAction(arg, i));
-}
-
 /** Names a command of a Kafka tool that changes something, without its values, which may be passwords. Others get no name. */
 function commandName(args: readonly string[]): string[] {
-  // A tool may follow `exec` or `timeout 10`. A host may have such a name, too, and `cub kafka-ready` only waits.
-  const tool = args
-    .map(toolOf)
-    .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || args[i + 1]?.startsWith('--')));
-  if (tool === undefined || isReadOnlyCommand(tool, args)) return [];
+  const [tool = ''] = args;
+  if (!tool.startsWith('kafka-') || isReadOnly({ name: tool, args })) return [];
   const options = [...(optionsOf(args, tool) ?? [])].flatMap(([name, values]) => {
     if (name === 'entity-type') return `--${name} ${values[0]}`;
     return values.length === 0 || /^(?:add|delete)-/.test(name) ? `--${name}` : [];
   });
-  return [[tool, ...options].join(' ').replaceAll(UNKNOWN, '?')];
+  return [[tool, ...options].map((word) => (placeholderIn(word) ? '?' : word)).join(' ')];
 }
 
 function parseCount(text = ''): number | undefined {
@@ -131,12 +126,11 @@ function parseCount(text = ''): number | undefined {
 }
 
 /** Returns the options of a Kafka tool with their values; undefined when the command is another one. */
-function optionsOf(args: readonly string[], tool: string): Map<string, string[]> | undefined {
-  const start = args.findIndex((arg) => toolOf(arg) === tool);
-  if (start < 0) return undefined;
+export function optionsOf(args: readonly string[], tool: string): Map<string, string[]> | undefined {
+  if (args[0] !== tool) return undefined;
   const options = new Map<string, string[]>();
   let last: string[] = [];
-  for (const arg of args.slice(start + 1)) {
+  for (const arg of args.slice(1)) {
     const [, name, value] = /^--?([a-z][\w-]*)(?:=(.*))?$/s.exec(arg) ?? [];
     if (name === undefined) {
       last.push(arg);
@@ -153,7 +147,7 @@ function firstOf(options: ReadonlyMap<string, readonly string[]>, ...names: stri
   return names.map((name) => options.get(name)?.[0]).find((value) => value !== undefined);
 }
 
-function bootstrapServerOf(options: ReadonlyMap<string, readonly string[]>): string {
+export function bootstrapServerOf(options: ReadonlyMap<string, readonly string[]>): string {
   return firstOf(options, 'bootstrap-server', 'broker-list')?.split(',')[0] ?? '';
 }
 
@@ -168,11 +162,9 @@ function topicOf(args: readonly string[]): DeclaredTopic[] {
   const [partitions, replicationFactor] = ['partitions', 'replication-factor'].map((option) =>
     firstOf(options, option),
   );
-  // An unknown count is marked in the name, because the parsed numbers cannot carry the mark.
-  const unknownMarker = [partitions, replicationFactor].some((value) => value?.includes(UNKNOWN)) ? UNKNOWN : '';
   return [
     {
-      name: name + unknownMarker,
+      name,
       partitions: parseCount(partitions),
       replicationFactor: parseCount(replicationFactor),
       configs: pairsOf(options.get('config') ?? []),
@@ -200,18 +192,19 @@ function addedConfigs(text: string): [string, string][] {
 function usersOf(args: readonly string[], service: string): DeclaredGrant[] {
   const configs = optionsOf(args, 'kafka-configs');
   const texts = configs?.get('add-config') ?? optionsOf(args, 'kafka-storage')?.get('add-scram') ?? [];
-  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(
+  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].flatMap(
     ([, mechanism = '', list = '']) => {
       const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
       const name = fields['name'] ?? (configs && firstOf(configs, 'user', 'entity-name'));
-      return { name: name ?? UNKNOWN, password: fields['password'] ?? UNKNOWN, mechanism };
+      const password = fields['password'];
+      return name && password ? { name, password, mechanism } : [];
     },
   );
   const bootstrapServer = configs === undefined ? service : bootstrapServerOf(configs);
   return users.length === 0 ? [] : [{ service, users, command: [], bootstrapServer }];
 }
 
-const CONNECTION_OPTION = /^(?:bootstrap-|command-config$|authorizer|zk-tls-config-file$)/;
+const CONNECTION_OPTION = /^(?:bootstrap-|broker-list$|zookeeper$|command-config$|authorizer|zk-tls-config-file$)/;
 
 function aclsOf(args: readonly string[], service: string): DeclaredGrant[] {
   const options = optionsOf(args, 'kafka-acls');

@@ -2,13 +2,13 @@
 import { posix } from 'node:path';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { ClusterError } from '../../cluster/layout.ts';
+import { splitWords } from '../document/command-words.ts';
 import { readEnvFile } from '../document/env-file.ts';
 import type { VariableLookup } from '../document/interpolation.ts';
 import { mountOf, type VolumeMount } from '../document/mounts.ts';
 import { excerpt, type ParseContext } from '../document/parse-context.ts';
 import { type PublishedPort, readPorts } from '../document/ports.ts';
 import { isMap, itemsOf, mapOf, namesOf, textOf, variablesOf, type YamlMap } from '../document/yaml-values.ts';
-import { splitWords } from '../shell/shell.ts';
 
 /** The parts of a service that matter for running a broker. */
 export interface ComposeService {
@@ -20,6 +20,9 @@ export interface ComposeService {
   readonly isOnHostNetwork: boolean;
   /** The host names of the service inside the compose network; the service name is the first. */
   readonly hostNames: readonly string[];
+  /** The container's own name, if the file gives it one. */
+  readonly hostName?: string | undefined;
+  readonly workingDirectory?: string | undefined;
   /** The `volumes`, also those of `volumes_from`, and the files of `secrets` and `configs`. */
   readonly mounts: readonly VolumeMount[];
   /** The paths of `tmpfs`, and of the `volumes` of that type. */
@@ -78,6 +81,8 @@ export class ServiceReader {
       ports: this.#ports(),
       isOnHostNetwork: service['network_mode'] === 'host',
       hostNames: this.#hostNames(),
+      hostName: textOf(service['hostname']) || undefined,
+      workingDirectory: service['working_dir'] ? posix.resolve('/', textOf(service['working_dir'])) : undefined,
       mounts: [...volumes, ...this.#files('secrets', '/run/secrets'), ...this.#files('configs', '/')],
       tmpfsPaths: this.#tmpfsPaths(),
       hasUnknownMounts,

@@ -35,6 +35,7 @@ interface DockerService {
   readonly profiles?: string[];
   readonly depends_on?: Record<string, unknown>;
   readonly networks?: Record<string, { aliases?: string[] } | null>;
+  readonly working_dir?: string;
   readonly hostname?: string;
   readonly container_name?: string;
   readonly network_mode?: string;
@@ -82,6 +83,8 @@ function viewOfDocker(json: string): unknown {
       profiles: sorted(service.profiles ?? []),
       dependsOn: sorted(Object.keys(service.depends_on ?? {})),
       hostNames: sorted([name, service.hostname ?? name, service.container_name ?? name, ...aliases]),
+      hostName: service.hostname,
+      workingDirectory: service.working_dir && posix.resolve('/', service.working_dir),
       isOnHostNetwork: service.network_mode === 'host',
       scale: service.scale ?? service.deploy?.replicas ?? 1,
     };

@@ -7,7 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../../../../src/cli/commands.ts';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
-import { commandsOf } from '../../../../../src/local/compose/shell/shell.ts';
+import { splitWords } from '../../../../../src/local/compose/document/command-words.ts';
 import { IS_FULL_RUN } from '../../../../support/full-run.ts';
 import { ottla } from '../../../../support/ottla.ts';
 import { seedOf } from '../../../../support/seeds.ts';
@@ -124,7 +124,7 @@ function lineOf(name: string): string[] {
   if (own !== undefined) return own.split(' ');
   const examples = (HELPS.get(name) ?? '').split('\n').filter((line) => /^ +[^ #]/.test(line));
   const example = examples.find((line) => line.includes(name))?.replace(new RegExp(`^.*?(?=${name})`), '') ?? '';
-  const [words = []] = commandsOf(['sh', '-c', example], {});
+  const words = splitWords(example.replace(/ (?:\|\|?|&&) .*/, ''));
   const isAddress = (word = ''): boolean => /^--(?:bootstrap-server|broker-list)$/.test(word);
   return words.slice(1).filter((word, at) => !isAddress(word) && !isAddress(words[at]));
 }

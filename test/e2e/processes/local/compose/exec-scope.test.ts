@@ -110,6 +110,19 @@ test('an init container does not shorten the retention in a cluster that it does
   expect((await at('west', 'kafka-topics --describe --topic orders')).stdout).not.toContain('retention.ms');
 });
 
+test('an init script sees the existing topics, deletes none, and sets a guessed retention only for new ones', async () => {
+  const script = `B='--bootstrap-server west:9092'
+    kafka-topics $B --list | grep -qx orders && kafka-topics $B --create --topic new
+    kafka-topics $B --delete --topic orders
+    if is-test; then for t in orders new; do kafka-configs $B --alter --topic $t --add-config retention.ms=1; done; fi`;
+  writeFile({ init: { image: 'cp-kafka', command: ['sh', '-c', script.replaceAll('$', '$$$$')] } });
+  expect((await run('compose run init')).stderr).toMatch(/is-test.*topic orders keeps its retention/s);
+  expect(await topicsOf('west')).toBe('new\norders\n');
+  expect((await at('west', 'kafka-topics --describe')).stdout.match(/^Topic: \w+(?=.*retention\.ms=1)/gm)).toEqual([
+    'Topic: new',
+  ]);
+});
+
 test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of the service', async () => {
   const before = running();
   const line = `exec ${process.execPath} ${repository}/bin/ottla compose exec -e MORE=x west bash`;

@@ -1,5 +1,5 @@
 /** Goal: the lines that tutorials run in a container work in `ottla compose exec`, and in its shell. */
-import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { usesZooKeeper } from '../../../../../src/cli/ottla/compose/exec-addresses.ts';
@@ -11,6 +11,7 @@ import {
   HAS_PTY,
   removeTempDir,
   repository,
+  run,
 } from '../../../../support/processes.ts';
 import { until } from '../../../../support/wait.ts';
 
@@ -103,6 +104,10 @@ test.each([
     'broker kafka-reassign-partitions --zookeeper zookeeper:2181 --generate --broker-list 1 --topics-to-move-json-file topics.json',
     'Proposed',
   ],
+  [
+    'registry kafka-reassign-partitions --bootstrap-server broker:9092 --generate --broker-list 1 --topics-to-move-json-file=/etc/tutorial/topics.json',
+    'Proposed',
+  ],
   ['zookeeper zookeeper-shell localhost:2181 ls /brokers/topics', 'first'],
   [
     'broker kafka-topics --zookeeper=zookeeper:2181 --alter --topic first --config retention.ms=9000000',
@@ -136,15 +141,61 @@ test('the schema tools find the registry by its name, as localhost, and without 
   expect(consumed).toMatchObject({ code: 0, stdout: '7\n7\n' });
 });
 
-test.each([
-  ['seq 3 | PRODUCE && echo done', 1],
-  ['PRODUCE < /data/lines', 1],
-  ["PRODUCE --property 'key.separator=<'", 0],
-])('the input in the script "%s" is not dropped in silence', async (script, code) => {
-  const line = script.replace('PRODUCE', 'kafka-console-producer --bootstrap-server :9092 --topic first');
-  const { stderr, ...result } = await ottla('ottla', [...PROJECT, 'exec', 'broker', 'bash', '-c', line], {
-    cwd,
-    input: '',
-  });
-  expect([result.code, stderr.includes('| ottla compose exec -T broker')]).toEqual([code, code === 1]);
+const PRODUCE = 'kafka-console-producer --bootstrap-server broker:9092 --topic';
+const CONSUME = 'kafka-console-consumer --bootstrap-server broker:9092 --partition 0 --offset earliest --topic';
+const scriptArgs = (script: string) => [...PROJECT, 'exec', '-T', 'registry', 'bash', '-c', script];
+const startScript = (script: string) =>
+  new BackgroundProcess(process.execPath, [`${repository}/bin/ottla`, ...scriptArgs(script)], { cwd });
+
+test('the tools of a script use its pipes, its own files and the mounts', async () => {
+  const script = `nc -z broker 9092 && echo parse.key=true > /tmp/reader &&
+    seq 2 | sed 's/^/k</' | ${PRODUCE} piped --reader-config /tmp/reader --reader-property 'key.separator=<' &&
+    ${CONSUME} piped --max-messages 2 > /etc/tutorial/dump && echo done`;
+  expect(await ottla('ottla', scriptArgs(script), { cwd })).toMatchObject({ code: 0, stdout: 'done\n' });
+  expect(readFileSync(join(cwd, 'dump'), 'utf8')).toBe('1\n2\n');
+});
+
+test("tools stream the script's stdin and stdout, and Ctrl-C ends the whole script", async () => {
+  const producer = startScript(`cat | ${PRODUCE} first`);
+  const consumer = startScript(`echo start; ${CONSUME} first 2>/dev/null; echo after`);
+  producer.child.stdin.write('typed\n');
+  await consumer.untilPrinted(/^start\n.*typed\n/s);
+  producer.child.stdin.end();
+  consumer.child.kill('SIGINT');
+  const exits = [
+    await until('the producer ends', () => producer.exit),
+    await until('the consumer ends', () => consumer.exit),
+  ];
+  expect([exits.map(({ code }) => code), consumer.stdout.includes('after')]).toEqual([[0, 130], false]);
+});
+
+test('Ctrl-C ends a busy loop', async () => {
+  const loop = startScript('echo start; while :; do while :; do :; done; done');
+  await loop.untilPrinted(/start/);
+  loop.child.kill('SIGINT');
+  expect(await until('the loop ends', () => loop.exit)).toMatchObject({ signal: 'SIGINT' });
+});
+
+test('only a script loads the interpreter', async () => {
+  const spy = join(base, 'spy.cjs');
+  writeFileSync(
+    spy,
+    `const fs = require('fs');
+    for (const [name, read] of Object.entries({ openSync: fs.openSync, readFileSync: fs.readFileSync }))
+      fs[name] = (path, ...rest) => (/just-bash/.test(path) && console.error('LOADED'), read(path, ...rest));`,
+  );
+  const loads = async (line: string) => {
+    const { code, stderr } = await run(
+      process.execPath,
+      ['-r', spy, `${repository}/bin/ottla`, ...PROJECT, ...line.split(' ')],
+      { cwd },
+    );
+    expect(code, stderr).toBe(0);
+    return stderr.includes('LOADED');
+  };
+  expect([
+    await loads('up -d'),
+    await loads('exec broker kafka-topics --version'),
+    await loads('exec broker sh -c :'),
+  ]).toEqual([false, false, true]);
 });

@@ -13,7 +13,7 @@ import { createCa, issueCertificate } from '../../../../../src/common/security/c
 import { nodeProperties } from '../../../../../src/local/cluster/spec/server-properties.ts';
 import { planCompose } from '../../../../../src/local/compose/planning/plan.ts';
 import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
-import { splitWords } from '../../../../../src/local/compose/shell/shell.ts';
+import { splitWords } from '../../../../../src/local/compose/document/command-words.ts';
 import { issue, rsaKeys } from '../../../../server/broker/tls/weak-certificates.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';

@@ -1,0 +1,114 @@
+/** Gives a tool of `ottla compose exec` the files that its arguments name in the container. */
+import { mkdtempSync, readdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { isAbsolute, join, posix, resolve } from 'node:path';
+import { attempt } from '../../../common/base/errors.ts';
+import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
+import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
+import type { ContainerFiles } from '../../../local/compose/container/container-files.ts';
+import { CommandError } from '../../framework/error.ts';
+
+export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
+const FILE_OPTION = /^--?(?:(?:[\w-]+-)?files?|(?:admin|reader|formatter)[.-]config)$/;
+const FILE_PROPERTY = /(?:schema\.file|\.location)=$/;
+
+interface FileScope {
+  readonly files: ContainerFiles;
+  /** The working directory in the container; undefined when relative paths mean this machine. */
+  readonly cwd: string | undefined;
+  /** Where a command that the user has typed also finds files of this machine. A script finds none. */
+  readonly hostCwd?: string;
+  /** Sees each file that exists only in memory. */
+  readonly onCopy?: (content: Buffer) => void;
+}
+
+export class ToolFiles {
+  readonly #scope: FileScope;
+  #directory: string | undefined;
+
+  constructor(scope: FileScope) {
+    this.#scope = scope;
+  }
+
+  /** The tool's working directory on this machine. */
+  get cwd(): string {
+    return this.#scope.hostCwd ?? this.#temporaryDirectory();
+  }
+
+  /** The path on this machine. */
+  find(path: string): string | undefined {
+    const { files, cwd, hostCwd, onCopy } = this.#scope;
+    const entry =
+      cwd !== undefined || path.startsWith('/')
+        ? attempt(() => files.find(posix.resolve(cwd ?? '/', path)))
+        : undefined;
+    if (entry?.host) return entry.host.path;
+    if (entry?.kind !== 'file')
+      return hostCwd !== undefined && nodeFileSystem.exists(resolve(hostCwd, path))
+        ? resolve(hostCwd, path)
+        : undefined;
+    const content = entry.content ?? Buffer.alloc(0);
+    onCopy?.(content);
+    return this.write(posix.basename(path), content);
+  }
+
+  /** Throws CommandError for a file that a script cannot reach. */
+  translate(path: string): string {
+    const { hostCwd } = this.#scope;
+    const found = path === '/dev/stdin' || path === '-' ? path : this.find(path);
+    if (hostCwd !== undefined) return found === undefined || found === resolve(hostCwd, path) ? path : found;
+    if (found !== undefined) return found;
+    throw new CommandError('FILE_ERROR', `${path} is neither mounted nor written by this script`, {
+      hint: 'Add it to the volumes of the service.',
+    });
+  }
+
+  /** Translates all files but the client config, which `credentialsOf` takes. */
+  translateArgs(args: readonly string[]): string[] {
+    const configIndex = args.findIndex((arg) => CONFIG_OPTION.test(arg));
+    return args.map((arg, i) => {
+      if (configIndex >= 0 && i === configIndex + 1) return arg;
+      const [, start = '', value = ''] = /^((?:[\w.-]+=){0,2})(.*)$/s.exec(arg) ?? [];
+      const option = start.slice(0, -1) || (args[i - 1] ?? '');
+      if (option === '--files')
+        return (
+          start +
+          value
+            .split(',')
+            .map((path) => this.translate(path))
+            .join()
+        );
+      const isFile =
+        (FILE_OPTION.test(option) && !value.startsWith('-')) || FILE_PROPERTY.test(start) || this.#isFile(value);
+      return isFile && value !== '' ? start + this.translate(value) : arg;
+    });
+  }
+
+  write(name: string, content: Buffer | string): string {
+    const directory = this.#temporaryDirectory();
+    const path = join(directory, `${readdirSync(directory).length}-${name}`);
+    nodeFileSystem.writeFileAtomically(path, content, OWNER_ONLY);
+    return path;
+  }
+
+  remove(): void {
+    if (this.#directory === undefined) return;
+    for (const name of readdirSync(this.#directory)) nodeFileSystem.remove(join(this.#directory, name));
+    nodeFileSystem.removeDirectory(this.#directory);
+  }
+
+  /** Options may be abbreviated, so every path of a file counts. */
+  #isFile(value: string): boolean {
+    if (!isAbsolute(value) && !/\.\.[\\/]/.test(value)) return false;
+    const onHost = resolve(this.cwd, value);
+    return (
+      attempt(() => this.#scope.files.find(value))?.kind === 'file' ||
+      (nodeFileSystem.exists(onHost) && !nodeFileSystem.isDirectory(onHost))
+    );
+  }
+
+  #temporaryDirectory(): string {
+    this.#directory ??= mkdtempSync(join(tmpdir(), 'ottla-exec-'));
+    return this.#directory;
+  }
+}

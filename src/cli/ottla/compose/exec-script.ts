@@ -1,0 +1,174 @@
+/** Runs the script of `ottla compose exec` or `run` with the streams of this process. */
+import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { TextError } from '../../../common/base/text/decode.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
+import { ContainerFiles, type MountGuard } from '../../../local/compose/container/container-files.ts';
+import type { ComposeService } from '../../../local/compose/project/service.ts';
+import type { Call, Result } from '../../../local/compose/script/call.ts';
+import { type GapKind, Gaps } from '../../../local/compose/script/gaps.ts';
+import { ScriptError, type ScriptHost } from '../../../local/compose/script/host.ts';
+import { runScript } from '../../../local/compose/script/run-script.ts';
+import { isEndless, isReadOnly, mayDestroy, type ToolCall } from '../../../local/compose/script/tools.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { CommandError, usageError } from '../../framework/error.ts';
+import { warn } from '../../framework/warnings.ts';
+import { ToolFiles } from './exec-files.ts';
+import { ScriptInput } from './exec-input.ts';
+import type { ToolResult, ToolStreams } from './exec-tool.ts';
+import type { ContainerVariables } from './exec-variables.ts';
+
+export interface ExecScript {
+  readonly io: Pick<CommandContext, 'stdin' | 'stdout' | 'stderr' | 'warnings' | 'clock'>;
+  readonly command: readonly string[];
+  readonly service: Pick<ComposeService, 'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory'>;
+  readonly variables: ContainerVariables;
+  /** The error for a command whose own program ottla lacks. */
+  readonly noContainer: () => Error;
+  readonly isListening: ScriptHost['isListening'];
+  readonly runTool: (tool: ToolCall, files: ToolFiles, streams: ToolStreams) => Promise<ToolResult>;
+}
+
+const SIGPIPE_EXIT_CODE = 141;
+
+/** Ends the script without a message. */
+class Interruption extends Error {
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super('interrupted');
+    this.exitCode = exitCode;
+  }
+}
+
+/** True for a call that would take the directories in a node's config as those of this machine. */
+function usesLogDirectories({ name, args }: ToolCall): boolean {
+  const tool = name === 'kafka-run-class' ? args.join(' ') : name;
+  return (
+    /server-start|kafka\.Kafka\b/.test(tool) ||
+    (/^kafka-storage|StorageTool/.test(tool) && args.some((arg) => /^(?:format|info)$/.test(arg)))
+  );
+}
+
+class ExecHost {
+  readonly #script: ExecScript;
+  readonly #gaps = new Gaps((name, kind) => this.#report(name, kind));
+  readonly #files: ContainerFiles;
+  readonly #input: ScriptInput;
+  /** Ends the script at its next command. */
+  #stop: Error | undefined;
+
+  constructor(script: ExecScript) {
+    this.#script = script;
+    this.#files = new ContainerFiles(script.service.mounts, (change) => this.#guardMount(change));
+    this.#input = new ScriptInput(script.io);
+  }
+
+  async run(): Promise<number> {
+    const { io, command, service, variables, isListening } = this.#script;
+    try {
+      return await runScript(command, {
+        service,
+        isListening,
+        env: variables.values,
+        hasServiceVariables: variables.hasServiceVariables,
+        files: this.#files,
+        gaps: this.#gaps,
+        clock: io.clock,
+        isInit: false,
+        runTool: (call, deadline) => this.#runTool(call, deadline),
+        read: (extent) => this.#input.read(extent),
+        async write(stream, data) {
+          io[stream].write(data);
+          await io[stream].drained();
+          if (io.stdout.closed) throw new Interruption(SIGPIPE_EXIT_CODE);
+        },
+        warn: (text) => warn(io, `${service.name}: ${text}`),
+        checkInterrupt: () => {
+          if (this.#stop !== undefined) throw this.#stop;
+        },
+      });
+    } catch (thrown) {
+      const error = this.#stop ?? thrown;
+      if (error instanceof Interruption) return error.exitCode;
+      throw error instanceof ScriptError || error instanceof TextError
+        ? new CommandError('FAILED', error.message)
+        : error;
+    } finally {
+      this.#input.close();
+    }
+  }
+
+  /** The script's redirections do not hide this. */
+  #report(name: string, kind: GapKind): void {
+    const { io, command, service, noContainer } = this.#script;
+    if (name === command[0]) this.#stop ??= noContainer();
+    else if (kind === 'missing') warn(io, `there is no container, and ottla cannot provide ${name}`);
+    else if (name.startsWith('$')) warn(io, `${name} counts as empty, because ${service.name} does not set it`);
+    else warn(io, `the script runs without ${name}`);
+  }
+
+  /** Ends the script if it has met a gap of this kind, or by default any. */
+  #refuseAfterGaps(refused: string, kind?: GapKind): void {
+    const names = this.#gaps.names(kind);
+    if (names.length === 0) return;
+    const { service, variables } = this.#script;
+    const variable = names.find((name) => /^\$\D/.test(name))?.slice(1);
+    const cause =
+      variables.hasServiceVariables || variable === undefined
+        ? ''
+        : `; the compose file is missing, or gives ${service.name} other variables than at up`;
+    const subject = names.every((name) => name.startsWith('$'))
+      ? `the value of ${names.join(', ')} is unknown`
+      : `it may depend on ${names.join(', ')}`;
+    const hint =
+      variable === undefined
+        ? 'Take that out of the script, or write its value into the command.'
+        : hintText`Pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service.name)} ...]]`;
+    this.#stop ??= usageError(`${refused}, because ${subject}${cause}`, hint);
+    throw this.#stop;
+  }
+
+  #guardMount({ path, content, isDestructive }: Parameters<MountGuard>[0]): void {
+    for (const data of [path, content]) this.#gaps.addFrom(data);
+    this.#refuseAfterGaps(`${this.#gaps.readable(path)} was not changed`, isDestructive ? undefined : 'missing');
+  }
+
+  async #runTool(call: Call, deadline: AbortSignal | undefined): Promise<Result> {
+    const { name, args, routes, cwd } = call;
+    const refused = `${name} was not run`;
+    const checkKnown = (data: Buffer | string): void => {
+      if (this.#gaps.addFrom(data) !== undefined) this.#refuseAfterGaps(refused, 'missing');
+    };
+    if (usesLogDirectories(call))
+      throw usageError(`${refused}, because a script cannot reach a node's log directories`);
+    for (const data of [args.join(), call.stdin]) checkKnown(data);
+    if (mayDestroy(call)) this.#refuseAfterGaps(refused);
+    else if (!isReadOnly(call)) this.#refuseAfterGaps(refused, 'missing');
+    if (deadline === undefined && isEndless(call)) this.#checkEndless(call);
+    const stdin =
+      routes.stdin !== 'stdin' ? call.stdin : name.endsWith('console-producer') ? this.#input.rest() : undefined;
+    const files = new ToolFiles({ files: this.#files, cwd, onCopy: checkKnown });
+    const { isInterrupted, ...result } = await this.#script.runTool(call, files, { routes, stdin, deadline });
+    // The output so far still reaches a file.
+    if (isInterrupted) this.#stop ??= new Interruption(result.code);
+    return result;
+  }
+
+  #checkEndless({ name, routes, variables }: Call): void {
+    const { io, service } = this.#script;
+    const limits = '--max-messages or --timeout-ms';
+    if (routes.stdout === 'pipe')
+      throw usageError(
+        `${name} would never end, and a pipe in a script passes its data on only then`,
+        hintText`Add ${limits}, or put the pipe outside: [[ottla compose exec -T ${shellWord(service.name)} ${name} ... | ...]]`,
+      );
+    if (variables.has('__ottla_is_job')) warn(io, `the script waits for ${name} despite the &; add ${limits}`);
+    else if (routes.stdout === 'file')
+      warn(io, `the file is written when ${name} ends; press Ctrl-C, or add ${limits}`);
+  }
+}
+
+/** Resolves to the exit code. */
+export function runExecScript(script: ExecScript): Promise<number> {
+  return new ExecHost(script).run();
+}

@@ -1,0 +1,160 @@
+/** Runs the command of a service with tools that only record their calls. */
+
+import { systemClock } from '../../../common/base/clock.ts';
+import { attempt } from '../../../common/base/errors.ts';
+import { isLocalhost } from '../../../common/base/hosts.ts';
+import { TextError } from '../../../common/base/text/decode.ts';
+import { ClusterError } from '../../cluster/layout.ts';
+import { ContainerFiles } from '../container/container-files.ts';
+import { serviceKindOf } from '../container/images.ts';
+import type { ComposeFile } from '../project/file.ts';
+import type { ComposeService } from '../project/service.ts';
+import { type Call, isBuffered, type Result, SUCCESS } from '../script/call.ts';
+import { Gaps } from '../script/gaps.ts';
+import { ScriptError } from '../script/host.ts';
+import { STARTS_BROKER } from '../script/image.ts';
+import { isReadOnly, toolOfCommand } from '../script/tools.ts';
+import { bootstrapServerOf, type CommandEffects, effectsOfCalls, optionsOf, type RecordedCall } from './topics.ts';
+
+export interface InitContext {
+  /** True for the host name of a service that ottla runs or replaces. */
+  readonly isKafkaHost: (host: string) => boolean;
+  /** The topics of the cluster at an address, before the script. */
+  readonly topicsAt: (bootstrapServer: string) => Promise<readonly string[]>;
+  /** Throws to end the script. */
+  readonly checkInterrupt?: (() => void) | undefined;
+}
+
+export interface InitResult extends CommandEffects {
+  readonly service: ComposeService;
+  readonly warnings: readonly string[];
+  /** False when the script has failed or lacks a value, so that it may have more users. */
+  readonly isComplete: boolean;
+  /** The bootstrap servers that the script has asked for their topics. */
+  readonly listedAt: ReadonlySet<string>;
+}
+
+/** The context before any broker runs. */
+export function initContextOf(
+  { allServices }: ComposeFile,
+  checkInterrupt: InitContext['checkInterrupt'],
+): InitContext {
+  const hosts = allServices.flatMap((service) => (serviceKindOf(service) === 'other' ? [] : service.hostNames));
+  return { isKafkaHost: (host) => isLocalhost(host) || hosts.includes(host), topicsAt: async () => [], checkInterrupt };
+}
+
+class ToolRecorder {
+  readonly calls: RecordedCall[] = [];
+  readonly gaps = new Gaps();
+  readonly listedAt = new Set<string>();
+  readonly #context: InitContext;
+  /** Whether each topic exists, by the bootstrap server at which the script has created or deleted it. */
+  readonly #changes = new Map<string, Map<string, boolean>>();
+
+  constructor(context: InitContext) {
+    this.#context = context;
+  }
+
+  async run(call: Call): Promise<Result> {
+    const words = [call.name, ...call.args];
+    if (!isReadOnly(call) && call.name !== 'kafka-storage') this.gaps.addFrom(words.join());
+    this.calls.push({ words, isGuess: this.gaps.hits > 0 });
+    const options = optionsOf(words, 'kafka-topics');
+    if (options !== undefined) return this.#topicsTool(call, options);
+    return { code: 0, stdout: this.#unknownOutput(call) };
+  }
+
+  /** The tab tells `grep` that the text is from a tool. */
+  #unknownOutput({ name, routes }: Call): string {
+    return isBuffered(routes.stdout) ? `\t${this.gaps.placeholder(`the output of ${name}`)}\n` : '';
+  }
+
+  /** Creating never fails, so that a second `up` reaches the topics that were added to the script. */
+  async #topicsTool(call: Call, options: ReadonlyMap<string, readonly string[]>): Promise<Result> {
+    const topic = options.get('topic')?.[0];
+    const address = bootstrapServerOf(options);
+    const changes = this.#changes.get(address) ?? new Map<string, boolean>();
+    this.#changes.set(address, changes);
+    if (topic !== undefined && (options.has('create') || options.has('delete')))
+      changes.set(topic, options.has('create'));
+    if (options.has('create')) return { code: 0, stdout: `Created topic ${topic}.\n` };
+    const needsTopic = options.has('describe') && topic !== undefined && !options.has('if-exists');
+    if (!isReadOnly(call) || !(needsTopic || isBuffered(call.routes.stdout))) return SUCCESS;
+    if (!options.has('list') && !options.has('describe')) return { code: 0, stdout: this.#unknownOutput(call) };
+    this.listedAt.add(address);
+    const all = new Set([...(await this.#context.topicsAt(address)), ...changes.keys()]);
+    const pattern = attempt(() => new RegExp(`^(?:${topic?.replaceAll(',', '|') ?? '.*'})$`));
+    const names = [...all].filter((name) => changes.get(name) !== false && pattern?.test(name)).sort();
+    if (needsTopic && names.length === 0)
+      return { code: 1, stdout: `Error while executing topic command : Topic '${topic}' does not exist as expected\n` };
+    const lineOf = (name: string): string =>
+      options.has('list') ? `${name}\n` : `Topic: ${name}${this.#unknownOutput(call)}`;
+    return { code: 0, stdout: names.map(lineOf).join('') };
+  }
+}
+
+/** Resolves to the reason when the script fails. */
+async function interpret(
+  service: ComposeService,
+  files: ContainerFiles,
+  recorder: ToolRecorder,
+  context: InitContext,
+  warnings: Set<string>,
+): Promise<string | undefined> {
+  const { runScript } = await import('../script/run-script.ts');
+  let shellError = '';
+  try {
+    const code = await runScript(service.command, {
+      service,
+      files,
+      env: service.environment,
+      hasServiceVariables: true,
+      gaps: recorder.gaps,
+      clock: systemClock,
+      isInit: true,
+      runTool: (call) => recorder.run(call),
+      isListening: (address) => context.isKafkaHost(address.replace(/:\d*$/, '')) || undefined,
+      read: async () => Buffer.alloc(0),
+      // The script's own output may have passwords.
+      async write(stream, data) {
+        if (stream === 'stderr') shellError = /^bash(: .*)\s*$/m.exec(String(data))?.[1] ?? shellError;
+      },
+      warn: (text) => warnings.add(text),
+      checkInterrupt: () => context.checkInterrupt?.(),
+    });
+    return code === 0 ? undefined : `its script has ended with exit code ${code}${shellError}`;
+  } catch (error) {
+    if (error instanceof ScriptError) return `its script has failed: ${error.message}`;
+    throw error instanceof TextError
+      ? new ClusterError(`${service.name} cannot start: its script ${error.message}`, { cause: error })
+      : error;
+  }
+}
+
+/** Finds what the command of a service creates. Nothing is changed, also not in its mounts. */
+export async function effectsOfCommand(service: ComposeService, context: InitContext): Promise<InitResult> {
+  const files = new ContainerFiles(service.mounts);
+  const recorder = new ToolRecorder(context);
+  const warnings = new Set<string>();
+  const tool = toolOfCommand(service.command, files, service.workingDirectory);
+  if (tool !== undefined) recorder.calls.push({ words: [tool.name, ...tool.args], isGuess: false });
+  const isScript =
+    tool === undefined && !service.command.every((word) => STARTS_BROKER.test(word) && files.isUnknown(word));
+  const failure = isScript ? await interpret(service, files, recorder, context, warnings) : undefined;
+  const effects = effectsOfCalls(recorder.calls, service.name);
+  const { topics, configs, grants, skipped } = effects;
+  const hasChanges = [topics, configs, grants, skipped].some(({ length }) => length > 0);
+  // The script of a broker mostly prepares the image, which is not needed.
+  const isRelevant = hasChanges || serviceKindOf(service) !== 'broker';
+  const [missing, assumed] = [recorder.gaps.names('missing').join(', '), recorder.gaps.names('assumed').join(', ')];
+  if (isRelevant && missing) warnings.add(`its script uses what ottla cannot provide: ${missing}`);
+  if (isRelevant && assumed) warnings.add(`its script has run without ${assumed}`);
+  if (failure !== undefined) warnings.add(failure);
+  return {
+    ...effects,
+    service,
+    warnings: [...warnings],
+    isComplete: failure === undefined && !skipped.some((name) => /^kafka-(?:configs|storage)/.test(name) && missing),
+    listedAt: recorder.listedAt,
+  };
+}

@@ -1,0 +1,149 @@
+/** The only module that loads just-bash. It gets no network, and no files but those of the container. */
+import { isUtf8 } from 'node:buffer';
+import {
+  Bash,
+  type CommandName,
+  type ExecResult,
+  getCommandNames,
+  type IFileSystem,
+  type ResolvedCommandContext,
+} from 'just-bash/browser';
+import { messageOf } from '../../../../common/base/errors.ts';
+import { type Call, MAX_BUFFER_BYTES, type Result, shellQuote, type Variables } from '../call.ts';
+import { ScriptError } from '../host.ts';
+import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX } from './prelude.ts';
+import { Rewriter } from './rewriter.ts';
+import { routesIn, routeVariables } from './routes.ts';
+import type { Script } from './tree.ts';
+
+export type InterpreterFiles = IFileSystem;
+
+/** The build leaves out the package of `html-to-markdown`. */
+export const TEXT_TOOLS = getCommandNames().filter((name) => name !== 'html-to-markdown');
+/** How many lines at the end of a script are searched for the start of a syntax error. */
+const MAX_BROKEN_LINES = 50;
+
+interface InterpreterOptions {
+  readonly files: InterpreterFiles;
+  readonly env: Variables;
+  readonly cwd: string;
+  readonly maxCommands: number;
+  readonly isUnknownVariable: (name: string) => boolean;
+  /** Runs every command that is neither a builtin nor a function. */
+  readonly run: (call: Call) => Promise<Result>;
+  /** Answers the probes that the rewriter has put into the script. */
+  readonly probe: (call: Call) => Promise<Result>;
+}
+
+/** The advice in these texts is for programmers who embed just-bash. */
+const withoutAdvice = (text: string): string => text.replaceAll(/, increase executionLimits\S*/g, '');
+
+/** just-bash rejects at some of its limits, and when a redirection cannot write. */
+async function resultOf(running: Promise<ExecResult>): Promise<Result> {
+  const { exitCode, stdout, stderr, stdoutKind, stdoutEncoding } = await running.catch((cause: unknown) => {
+    throw new ScriptError(withoutAdvice(messageOf(cause)), { cause });
+  });
+  const isBytes = stdoutKind === undefined ? stdoutEncoding === 'binary' : stdoutKind === 'bytes';
+  return { code: exitCode, stdout: isBytes ? Buffer.from(stdout, 'latin1') : stdout, stderr: withoutAdvice(stderr) };
+}
+
+function execResultOf({ code: exitCode, stdout = '', stderr = '' }: Result): ExecResult {
+  return typeof stdout === 'string' || isUtf8(stdout)
+    ? { exitCode, stderr, stdout: stdout.toString(), stdoutKind: 'text' }
+    : { exitCode, stderr, stdout: stdout.toString('latin1'), stdoutKind: 'bytes', stdoutEncoding: 'binary' };
+}
+
+export class Interpreter {
+  readonly rewriter: Rewriter;
+  readonly #bash: Bash;
+  /** The package exports its parser only through the plugins of an instance. */
+  readonly #parser = new Bash({ commands: [], defenseInDepth: false });
+
+  constructor({ files, env, cwd, maxCommands, isUnknownVariable, run, probe }: InterpreterOptions) {
+    const parse = (text: string): Script => this.#parser.transform(text).metadata['tree'] as Script;
+    this.#parser.registerTransformPlugin({
+      name: 'parse',
+      transform: ({ ast }) => ({ ast: { ...ast, statements: [] }, metadata: { tree: ast } }),
+    });
+    this.rewriter = new Rewriter(parse, new Set(TEXT_TOOLS), isUnknownVariable);
+    const execute = async (name: string, args: string[], context: ResolvedCommandContext): Promise<ExecResult> => {
+      const isProbe = name === HOOK && args[0] !== 'run';
+      const words = name === HOOK ? args.slice(isProbe ? 0 : 1) : [name, ...args];
+      return execResultOf(await (isProbe ? probe : run)(this.#callOf(words, context)));
+    };
+    this.#bash = new Bash({
+      fs: files,
+      env,
+      cwd,
+      commands: TEXT_TOOLS as CommandName[],
+      customCommands: [HOOK, ...TEXT_TOOLS].map((name) => ({ name, execute: execute.bind(undefined, name) })),
+      // It would patch the globals of this process.
+      defenseInDepth: false,
+      executionLimits: {
+        maxCommandCount: maxCommands,
+        maxExecutionTimeMs: Number.POSITIVE_INFINITY,
+        maxStringLength: MAX_BUFFER_BYTES,
+        maxLoopIterations: 1_000_000,
+        maxAwkIterations: 1_000_000,
+        maxSedIterations: 1_000_000,
+        maxBraceExpansionResults: 1_000_000,
+      },
+    });
+    this.#bash.registerTransformPlugin({
+      name: 'rewrite',
+      transform: ({ ast }) => ({ ast: this.rewriter.shell(ast) }),
+    });
+  }
+
+  run(command: readonly string[], signal: AbortSignal): Promise<Result> {
+    const env = routeVariables({ stdin: 'stdin', stdout: 'stdout', stderr: 'stderr' });
+    return resultOf(this.#bash.exec(command.map(shellQuote).join(' '), { env, signal, rawScript: true }));
+  }
+
+  /** The tree is undefined after a syntax error. Unlike `transform`, this keeps the indentation of continued lines. */
+  async parse(text: string): Promise<{ tree: Script | undefined; stderr: string }> {
+    const { metadata, stderr } = await this.#parser.exec(text.trim() ? text : ':', { rawScript: true });
+    return { tree: metadata?.['tree'] as Script | undefined, stderr };
+  }
+
+  /** bash runs the lines before a syntax error. */
+  async #untilSyntaxError(script: string): Promise<string> {
+    const { tree, stderr } = await this.parse(script);
+    if (tree !== undefined) return script;
+    const failure = `printf %s ${shellQuote(stderr)} >&2; builtin exit 2`;
+    const lines = script.split('\n');
+    for (let count = 1; count <= MAX_BROKEN_LINES; count++) {
+      const start = lines.slice(0, -count).join('\n');
+      if (!/(?:[\\|]|&&)\s*$/.test(start) && (await this.parse(start)).tree) return `${start}\n${failure}`;
+    }
+    return failure;
+  }
+
+  #callOf([name = '', ...args]: readonly string[], context: ResolvedCommandContext): Call {
+    const { cwd, env: variables, exportedEnv = {}, origCommand, exec } = context;
+    const routes = routesIn(variables);
+    const shell: Call['shell'] = async (call, script, [file = 'bash', ...argv]) => {
+      if (exec === undefined) throw new Error('just-bash cannot start a shell');
+      const names = Object.keys(call.env).filter((each) => /^[A-Za-z_]\w*$/.test(each));
+      const start = `export PATH ${names.join(' ')}; set -- ${argv.map(shellQuote).join(' ')}; `;
+      const own = { 0: file, [FILE_VARIABLE]: file, IFS: ' \t\n', OPTIND: '1', OSTYPE: 'linux-gnu', PWD: cwd };
+      const env = { PATH: '/usr/bin', ...call.env, ...own, ...routeVariables(call.routes) };
+      const stdin = call.stdin.toString('latin1');
+      const options = { cwd, env, replaceEnv: true, rawScript: true, stdin, stdinKind: 'bytes' } as const;
+      return resultOf(exec(start + (await this.#untilSyntaxError(script)), options));
+    };
+    return {
+      name,
+      args,
+      cwd,
+      variables,
+      routes,
+      shell,
+      env: Object.fromEntries(Object.entries(exportedEnv).filter(([each]) => !each.startsWith(PRIVATE_PREFIX))),
+      get stdin() {
+        return Buffer.from(routes.stdin === 'null' ? '' : String(context.stdin), 'latin1');
+      },
+      original: origCommand && ((given) => resultOf(origCommand([...given]))),
+    };
+  }
+}

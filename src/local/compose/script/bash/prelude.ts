@@ -1,0 +1,48 @@
+/** The shell code that rewritten scripts rely on. */
+
+export const PRIVATE_PREFIX = '__ottla';
+/** The program that calls back into ottla. Its first argument is `run` or the name of a probe. */
+export const HOOK = PRIVATE_PREFIX;
+export const HOOK_PATH = `/usr/bin/${HOOK}`;
+/** Stands for the text that the probe `eval` or `source` has just loaded. The builtins would bypass the rewriter. */
+export const LOADED = '__ottla_loaded';
+/** Stands in for BASH_SOURCE. */
+export const FILE_VARIABLE = '__ottla_file';
+
+/** The builtins that run no other command. */
+export const PLAIN_BUILTINS =
+  `: [ break compgen continue declare dirs exit export false getopts hash let local popd pushd
+  readonly return set shift shopt test true type typeset unset`.split(/\s+/);
+
+/** just-bash takes the first argument as the command when the name expands to nothing. It would not split `"$@"` there. */
+export const PRELUDE = `
+__ottla_status() { return "$1"; }
+__ottla_run() {
+  [ $# -gt 0 ] || return 0
+  case $1 in
+    ${PLAIN_BUILTINS.map((name) => `'${name}'`).join('|')}) \${__ottla_none-} "$@"; return ;;
+    source | .) shift; ${HOOK_PATH} source "$@" && ${LOADED}; return ;;
+    eval) shift; ${HOOK_PATH} eval "$@" && ${LOADED}; return ;;
+  esac
+  if declare -F -- "$1" >/dev/null; then \${__ottla_none-} "$@"; else ${HOOK_PATH} run "$@" || return; fi
+}
+__ottla_read() {
+  if [ "\${__ottla_stdin-}" = stdin ]; then \${__ottla_none-} "$@" < <(${HOOK_PATH} input "$@") && :
+  else \${__ottla_none-} "$@" && :; fi
+  ${HOOK_PATH} read "$?" "$@" || return
+}
+cd() { ${HOOK_PATH} directory "$@"; builtin cd "$@" || return; }
+wait() { [ $# -eq 0 ] || return "\${__ottla_job-0}"; }
+trap() {
+  [ "\${1-}" != -- ] || shift
+  case " \${*:2} " in *' ERR '*) ${HOOK_PATH} assume 'trap ERR' ;; esac
+  case " \${*:2} " in *' EXIT '* | *' exit '* | *' 0 '*) __ottla_trap=\${1#-} ;; esac
+}`;
+
+/** Runs the EXIT trap after BODY. The last command of a pipe survives `exit`, and with lastpipe keeps its variables. */
+export const WITH_EXIT_TRAP = `
+shopt -s lastpipe
+${HOOK_PATH} buffered | { shopt -u lastpipe; BODY; } && :
+__ottla_exit=$?
+${HOOK_PATH} eval "__ottla_status $__ottla_exit && :; \${__ottla_trap-}" && ${LOADED}
+exit "$__ottla_exit"`;

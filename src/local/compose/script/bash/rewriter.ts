@@ -1,0 +1,166 @@
+/** Prepares a syntax tree, so that ottla sees every command that the script runs. */
+import { type Routes, shellQuote } from '../call.ts';
+import { toolNameOf } from '../tools.ts';
+import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
+import { asSourced, repair } from './repairs.ts';
+import { withRoutes } from './routes.ts';
+import {
+  type Command,
+  command,
+  group,
+  literal,
+  mapChildren,
+  mapTree,
+  type Node,
+  nameOf,
+  nodesIn,
+  type Script,
+  type SimpleCommand,
+  type Statement,
+  statement,
+  type Template,
+  textOf,
+  type Word,
+} from './tree.ts';
+import { withValueProbes } from './value-probes.ts';
+
+export class Rewriter {
+  /** True when a script so far expands a variable. */
+  usesVariables = false;
+  readonly #parse: (text: string) => Script;
+  readonly #textTools: ReadonlySet<string>;
+  readonly #isUnknownVariable: (name: string) => boolean;
+  readonly #functions = new Set<string>();
+  /** The one node for {@link LOADED}. The interpreter takes its body when it enters it. */
+  readonly #loaded = group([]);
+  readonly #prelude: readonly Statement[];
+  #loopCount = 0;
+
+  constructor(
+    parse: (text: string) => Script,
+    textTools: ReadonlySet<string>,
+    isUnknownVariable: (name: string) => boolean,
+  ) {
+    this.#parse = parse;
+    this.#textTools = textTools;
+    this.#isUnknownVariable = isUnknownVariable;
+    this.#prelude = this.#linked(this.#template(PRELUDE));
+  }
+
+  /** Rewrites the whole script of a shell. */
+  shell(tree: Script): Script {
+    const BODY = this.#rewritten(tree).statements;
+    const mayTrap = nodesIn(tree).some((node) => /^(?:trap|eval|source|\.)$/.test(nameOf(node) ?? ''));
+    const statements = this.#linked(mayTrap ? this.#template(WITH_EXIT_TRAP, { BODY }) : BODY);
+    return { ...tree, statements: [...this.#prelude, ...statements] };
+  }
+
+  /** Rewrites the text of `eval`, or with `argv` a sourced file, to run next. */
+  load(tree: Script, routes: Routes, argv: readonly string[] = []): void {
+    this.#loaded.body = this.#linked(
+      this.#rewritten(argv.length > 0 ? asSourced(tree, argv, this.#template) : tree, routes).statements,
+    );
+  }
+
+  #linked(statements: Statement[]): Statement[] {
+    return mapTree({ statements }, (node) => (nameOf(node) === LOADED ? this.#loaded : node)).statements;
+  }
+
+  #rewritten(tree: Script, routes?: Routes): Script {
+    const ownFunctions = new Set<string>();
+    for (const node of nodesIn(tree)) {
+      if (node.type === 'FunctionDef') for (const names of [this.#functions, ownFunctions]) names.add(node.name);
+      this.usesVariables ||= node.type === 'ParameterExpansion' || node.type === 'ArithVariable';
+    }
+    const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
+    const probed = mapChildren(tree, (node) => withValueProbes(node, { isUnknownVariable: this.#isUnknownVariable }));
+    const hooked = mapTree(probed, (node) => this.#hooked(node, ownFunctions));
+    return mapChildren(
+      mapTree(hooked, (node) => repair(node, { template: this.#template, isTextTool })),
+      (node) => withRoutes(node, routes),
+    );
+  }
+
+  readonly #template: Template = (text, holes = {}) =>
+    mapTree(
+      this.#parse(text),
+      (node) => (node.type === 'Statement' && holes[nameOf(node.pipelines[0]?.commands[0]) ?? '']) || node,
+    ).statements;
+
+  #hooked(node: Node, ownFunctions: ReadonlySet<string>): Node {
+    switch (node.type) {
+      case 'SimpleCommand':
+        return ownFunctions.has(nameOf(node) ?? '') ? node : this.#hookedCommand(node);
+      case 'ArithCommandSubst':
+        return { ...node, command: `__ottla_stdout=pipe __ottla_run eval ${shellQuote(node.command)}` };
+      case 'While':
+      case 'Until':
+      case 'CStyleFor':
+        // A loop over lines ends with its input.
+        if (
+          node.type === 'While' &&
+          nodesIn({ condition: node.condition }).some((each) => nameOf(each) === '__ottla_read')
+        )
+          return node;
+        return { ...node, body: [...this.#template(`${HOOK_PATH} round ${this.#loopCount++} || break`), ...node.body] };
+      default:
+        return node;
+    }
+  }
+
+  #hookedCommand(node: SimpleCommand): Command {
+    if (node.name === null) return node;
+    const name = nameOf(node) ?? '';
+    const [first] = node.args;
+    const words = [node.name, ...node.args];
+    const through = (program: string, args: Word[]): SimpleCommand => ({ ...node, name: literal(program), args });
+    switch (name) {
+      case 'eval':
+      case 'source':
+      case '.': {
+        const LOAD = [statement(command(HOOK_PATH, name === 'eval' ? name : 'source', ...node.args))];
+        const SET = node.assignments.length > 0 ? [statement({ ...node, name: null, args: [], redirections: [] })] : [];
+        return group(this.#template(`SET; if LOAD; then ${LOADED}; fi`, { SET, LOAD }), node.redirections);
+      }
+      case 'exec':
+        if (first === undefined) return node;
+        return group([statement(through(HOOK_PATH, [literal('run'), ...node.args])), ...this.#template('exit $?')]);
+      case 'command':
+        if (!textOf(first)?.startsWith('-')) return through(HOOK_PATH, [literal('run'), ...node.args]);
+        return this.#lookUp(node);
+      case 'type':
+        return this.#lookUp(node);
+      case 'read':
+      case 'mapfile':
+      case 'readarray': {
+        // A function would not advance the descriptor.
+        const { target } = node.redirections.find(({ operator }) => operator === '<&') ?? {};
+        if (target?.type !== 'Word' || textOf(target) === '0') return through('__ottla_read', words);
+        return { ...through('__ottla_read', [node.name, literal('-u'), target, ...node.args]), redirections: [] };
+      }
+      case 'exit':
+      case 'return':
+        if (!/^[1-9]/.test(textOf(first) ?? '')) return node;
+        return group(
+          this.#template(`if ${HOOK_PATH} fail; then FAIL; ${name === 'return' ? 'else return 0; ' : ''}fi`, {
+            FAIL: [statement(node)],
+          }),
+        );
+      default: {
+        if ([HOOK_PATH, 'builtin', ...PLAIN_BUILTINS].includes(name) || this.#textTools.has(name)) return node;
+        const isProgram = name.includes('/') || (toolNameOf(name) !== undefined && !this.#functions.has(name));
+        return isProgram ? through(HOOK_PATH, [literal('run'), ...words]) : through('__ottla_run', words);
+      }
+    }
+  }
+
+  /** just-bash finds only its own programs. The output passes `printf`, to stay in order with that of programs. */
+  #lookUp(node: SimpleCommand): Command {
+    const text = `__ottla_found=$(OWN) || __ottla_found=$(OTHER) && printf '%s\\n' "$__ottla_found"; __ottla_status $?`;
+    const OWN = this.#template('{ FIND; } 2>/dev/null', { FIND: [statement({ ...node, redirections: [] })] });
+    return group(
+      this.#template(text, { OWN, OTHER: [statement(command(HOOK_PATH, 'find', ...node.args))] }),
+      node.redirections,
+    );
+  }
+}

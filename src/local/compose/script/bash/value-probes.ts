@@ -1,0 +1,104 @@
+/** Makes a script report the unset variables that it expands, the values that it cuts up, and the paths that it tests. */
+import { HOOK_PATH } from './prelude.ts';
+import {
+  assignment,
+  command,
+  mapChildren,
+  mapTree,
+  type Node,
+  nameOf,
+  nodesIn,
+  outputOf,
+  type Part,
+  quoted,
+  textOf,
+  variable,
+  type Word,
+  word,
+} from './tree.ts';
+
+const SHELL_VARIABLE = /^(?:[0_]|RANDOM|SECONDS|LINENO|E?UID|PPID|FUNCNAME|PIPESTATUS|BASH\w*)$/;
+/** No tool of ottla reads these. */
+const JVM_VARIABLE = /^(?:(?:KAFKA|JAVA)_(?:(?:HEAP|JMX|LOG4J|JVM_PERFORMANCE)_)?OPTS|CLASSPATH)(?:=|$)/;
+const FILE_TEST = /^-[defrsx]$/;
+const EMPTY_TEST = /^-[nz]$/;
+const HANDLES_UNSET = /^(?:DefaultValue|AssignDefault|UseAlternative|ErrorIfUnset)$/;
+
+interface Scope {
+  /** True for a variable that the container may have, although ottla has no value. */
+  readonly isUnknownVariable: (name: string) => boolean;
+  /** The arguments of a function are always known. */
+  readonly isInFunction?: boolean;
+  /** True where the script expects that a variable may be unset. */
+  readonly isOptional?: boolean;
+}
+
+const probe = (...words: (Word | string)[]): Part => outputOf(command(HOOK_PATH, ...words));
+const testedPath = (path: Word): Word => quoted(probe('path', path));
+
+/** Expands to the placeholder in a variable, or to nothing. */
+const placeholderOf = (name: string, ...ifUnset: Part[]): Part =>
+  probe('placeholder', quoted(variable(name, ...ifUnset)));
+
+function isProbed(name: string, { isInFunction }: Scope): boolean {
+  return /^\w+$/.test(name) && !SHELL_VARIABLE.test(name) && !(isInFunction && /^\d/.test(name));
+}
+
+function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, scope: Scope): Part[] {
+  const { parameter: name, operation } = node;
+  const array = /^(\w+)\[[^@*]/.exec(name)?.[1];
+  if (array !== undefined) return isProbed(array, scope) ? [placeholderOf(array), node] : [node];
+  if (scope.isOptional || HANDLES_UNSET.test(operation?.type ?? ''))
+    return isProbed(name, scope) && scope.isUnknownVariable(name) ? [probe('optional', name), node] : [node];
+  if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [node];
+  if (operation === null) return [variable(name, probe('unset', name))];
+  if (operation.type === 'Indirection' && !operation.innerOp) return [probe('unset', quoted(variable(name))), node];
+  return [placeholderOf(name, probe('unset', name)), node];
+}
+
+/** A probe must not change a `$?` after it. */
+function keepingStatus(node: Node): Node {
+  const status = nodesIn(node).find((each) => each.type === 'ParameterExpansion' && each.parameter === '?');
+  if (status?.type !== 'ParameterExpansion') return node;
+  const assignments = [assignment('__ottla_keep', word(status))];
+  return mapTree(node, (each) =>
+    each.type === 'SimpleCommand' && nameOf(each) === HOOK_PATH ? { ...each, assignments } : each,
+  );
+}
+
+export function withValueProbes(node: Node, scope: Scope): Node | Node[] {
+  const below = <T extends Node>(parent: T, change?: Partial<Scope>): T =>
+    mapChildren(parent, (child) => withValueProbes(child, { ...scope, ...change }));
+  const operand = (test: string, value: Word): Word =>
+    FILE_TEST.test(test) ? testedPath(below(value)) : below(value, { isOptional: EMPTY_TEST.test(test) });
+  switch (node.type) {
+    case 'FunctionDef':
+      return below(node, { isInFunction: true });
+    case 'CommandSubstitution':
+      return below(node, { isOptional: false });
+    case 'Assignment':
+      return below(node, { isOptional: JVM_VARIABLE.test(node.name) });
+    case 'CondUnary':
+      return { ...node, operand: operand(node.operator, node.operand) };
+    case 'SimpleCommand':
+      if (nameOf(node) === 'export')
+        return below(node, { isOptional: node.args.every(({ parts }) => JVM_VARIABLE.test(textOf(parts[0]) ?? '')) });
+      if (nameOf(node) !== '[' && nameOf(node) !== 'test') return keepingStatus(below(node));
+      return keepingStatus({ ...node, args: node.args.map((arg, i) => operand(textOf(node.args[i - 1]) ?? '', arg)) });
+    case 'ParameterExpansion':
+      return probedExpansion(below(node), scope);
+    case 'ArithmeticExpansion': {
+      const names = nodesIn(node).flatMap((each) =>
+        each.type === 'ArithVariable' ? each.name : each.type === 'ArithBracedExpansion' ? each.content : [],
+      );
+      const probed = [...new Set(names)].filter((name) => isProbed(name, scope));
+      const parts = [...probed.map((name) => placeholderOf(name, probe('unset', name))), node];
+      // The commands in it are only text in the tree.
+      return nodesIn(node).some(({ type }) => type === 'ArithCommandSubst')
+        ? [probe('mark'), ...parts, probe('since')]
+        : parts;
+    }
+    default:
+      return below(node);
+  }
+}

@@ -1,0 +1,48 @@
+/** What a program in a script gets and returns. */
+
+/** Where a standard stream leads: to one of the script's own, or to something that the interpreter buffers. */
+export type Route = 'stdin' | 'stdout' | 'stderr' | 'pipe' | 'file' | 'null';
+export type Routes = Readonly<Record<'stdin' | 'stdout' | 'stderr', Route>>;
+export type Variables = Readonly<Record<string, string>>;
+
+/** The limit of a pipe, a variable, and a file that is read or kept in memory. */
+export const MAX_BUFFER_BYTES = 64 * 1024 * 1024;
+
+export interface Result {
+  readonly code: number;
+  readonly stdout?: Buffer | string;
+  readonly stderr?: string;
+}
+
+export const SUCCESS: Result = { code: 0 };
+
+export interface Call {
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  /** The exported variables. */
+  readonly env: Variables;
+  /** All variables of the calling shell. */
+  readonly variables: Map<string, string>;
+  readonly routes: Routes;
+  /** The buffered input; empty when the route is `stdin`. */
+  readonly stdin: Buffer;
+  /** Runs a script in a new shell. `argv` starts with `$0`. */
+  shell(call: Call, script: string, argv: readonly string[]): Promise<Result>;
+  /** Runs the interpreter's own program of this name. */
+  readonly original?: ((args: readonly string[]) => Promise<Result>) | undefined;
+}
+
+/** The call of another command with the same streams and variables. */
+export function withCommand(call: Call, [name = '', ...args]: readonly string[]): Call {
+  return { ...call, name, args, original: undefined };
+}
+
+export function withInput(call: Call, stdin: Buffer): Call {
+  return { ...call, stdin, routes: { ...call.routes, stdin: 'pipe' }, original: undefined };
+}
+
+export const isBuffered = (route: Route): boolean => route === 'pipe' || route === 'file';
+
+/** Quotes for any POSIX shell. */
+export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;

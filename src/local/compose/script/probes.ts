@@ -1,0 +1,140 @@
+/** Answers the probes that bash/rewriter.ts puts into a script. */
+import { isUtf8 } from 'node:buffer';
+import { posix } from 'node:path';
+import { sleep } from '../../../common/base/clock.ts';
+import type { Interpreter } from './bash/interpreter.ts';
+import { type Call, type Result, SUCCESS } from './call.ts';
+import { ScriptError } from './host.ts';
+import type { ScriptRun } from './script-run.ts';
+import { toolNameOf } from './tools.ts';
+
+/** A busy loop lets signals and timers through after this many probes. */
+const PROBES_PER_TURN = 50;
+
+const print = (stdout: Buffer | string = ''): Result => ({ code: 0, stdout });
+const answer = (isTrue: boolean): Result => ({ code: isTrue ? 0 : 1 });
+
+function unsetValue({ variables, args: [name = ''] }: Call, run: ScriptRun): string {
+  const { gaps } = run.host;
+  if (variables.has(name) || !/^\w+$/.test(name)) return '';
+  if (run.isUnknownVariable(name) || run.hasUnknownSource) return gaps.add(`$${name}`, 'missing');
+  // just-bash would leave only the current function or loop.
+  if (variables.get('SHELLOPTS')?.includes('nounset')) throw new ScriptError(`${name}: unbound variable`);
+  gaps.add(`$${name}`, 'assumed');
+  return '';
+}
+
+/** After `read`, no field of an unknown line is empty. just-bash also leaves the fields undecoded. */
+function afterRead({ variables, args: [code, , ...args] }: Call, { host }: ScriptRun): Result {
+  const names = args.filter(
+    (name, i) => /^[A-Za-z_]/.test(name) && variables.has(name) && !/^-\w*[dp]$/.test(args[i - 1] ?? ''),
+  );
+  const placeholder = host.gaps.addFrom(names.map((name) => variables.get(name)).join());
+  for (const name of names) {
+    const value = variables.get(name) || (placeholder ?? '');
+    const bytes = Buffer.from(value, 'latin1');
+    variables.set(name, isUtf8(bytes) && bytes.toString('latin1') === value ? bytes.toString() : value);
+  }
+  return { code: Number(code) };
+}
+
+export class Probes {
+  readonly #run: ScriptRun;
+  readonly #interpreter: Interpreter;
+  #count = 0;
+  #markedHits = 0;
+  #hasInput = false;
+
+  constructor(run: ScriptRun, interpreter: Interpreter) {
+    this.#run = run;
+    this.#interpreter = interpreter;
+  }
+
+  async answer(call: Call): Promise<Result> {
+    if (++this.#count % PROBES_PER_TURN === 0) await sleep(this.#run.host.clock, 0);
+    const result = await this.#answer(call);
+    return { ...result, code: Number(call.variables.get('__ottla_keep') ?? result.code) };
+  }
+
+  async #answer(call: Call): Promise<Result> {
+    const run = this.#run;
+    const { gaps, files, isInit, hasServiceVariables } = run.host;
+    const last = call.args.at(-1) ?? '';
+    const path = posix.resolve(call.cwd, last);
+    switch (call.name) {
+      case 'unset':
+        return print(unsetValue(call, run));
+      case 'optional':
+        if (!call.variables.has(last)) gaps.add(`$${last}`, hasServiceVariables ? 'assumed' : 'missing');
+        return SUCCESS;
+      case 'placeholder':
+        return print(gaps.addFrom(last));
+      case 'mark':
+        this.#markedHits = gaps.hits;
+        return SUCCESS;
+      case 'since':
+        return print(gaps.hits > this.#markedHits ? gaps.placeholder('a calculation') : '');
+      case 'assume':
+        gaps.add(last, 'assumed');
+        return SUCCESS;
+      case 'find': {
+        const found = run.pathOf(call, last, false) ?? (toolNameOf(last) && last);
+        if (found === undefined) gaps.add(last, 'assumed');
+        return found === undefined ? answer(false) : print(found);
+      }
+      case 'path':
+        if (files.isUnknown(path) && toolNameOf(path) === undefined) gaps.add(path, 'assumed');
+        return print(last);
+      case 'directory':
+        if (last.startsWith('-') || !files.isUnknown(path)) return SUCCESS;
+        gaps.add(path, 'assumed');
+        files.makeDirectory(path);
+        return SUCCESS;
+      case 'buffered':
+        return print(call.stdin);
+      case 'input':
+        return print(await this.#inputOf(call.args));
+      case 'read':
+        return afterRead(call, run);
+      case 'eval':
+        return this.#load(call, call.args.join(' '));
+      case 'source':
+        return this.#load(call, this.#sourcedText(call), call.args);
+      case 'fail':
+        return answer(!isInit || !run.waits.isInVain);
+      case 'round':
+        return answer(!isInit || run.waits.mayRepeat(last));
+      default:
+        throw new ScriptError(`unknown probe ${call.name}`);
+    }
+  }
+
+  /** What `read` or `mapfile` takes from the script's own stdin. */
+  async #inputOf([builtin, ...args]: readonly string[]): Promise<Buffer | string> {
+    const { host } = this.#run;
+    if (args.some((arg) => /^-\w*u/.test(arg))) return '';
+    const input = await host.read(builtin === 'read' && !args.some((arg) => /^-\w*d/.test(arg)) ? 'line' : 'all');
+    if (input.length === 0 && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
+    this.#hasInput = true;
+    return input;
+  }
+
+  async #load({ routes }: Call, text: string, argv: readonly string[] = []): Promise<Result> {
+    const { tree } = await this.#interpreter.parse(text);
+    if (tree === undefined) throw new ScriptError(`${argv[0] ?? 'the text of eval'} has a syntax error`);
+    this.#interpreter.rewriter.load(tree, routes, argv);
+    return SUCCESS;
+  }
+
+  #sourcedText(call: Call): string {
+    const run = this.#run;
+    const [name = ''] = call.args;
+    const path = run.pathOf(call, name, true);
+    const text = path && run.scriptAt(path);
+    if (text !== undefined) return text;
+    run.hasUnknownSource = true;
+    if (this.#interpreter.rewriter.usesVariables) run.host.gaps.add(name, 'assumed');
+    else run.host.warn(`the script runs without ${name}`);
+    return String(run.host.isInit || run.host.files.isUnknown(posix.resolve(call.cwd, name)));
+  }
+}

@@ -1,0 +1,125 @@
+/** The programs that run other commands. Those of just-bash lose the variables and streams, and lack common options. */
+import { posix } from 'node:path';
+import { parseArgs } from 'node:util';
+import { attempt } from '../../../../common/base/errors.ts';
+import { splitFields } from '../../document/command-words.ts';
+import { SUCCESS, withCommand, withInput } from '../call.ts';
+import type { Program } from '../script-run.ts';
+
+/** Splits arguments at the first that is neither an option nor the value of one. */
+export function splitAtCommand(args: readonly string[], takesValue: RegExp): [options: string[], command: string[]] {
+  let i = 0;
+  while (/^[-+]/.test(args[i] ?? '') && args[i] !== '--') i += takesValue.test(args[i] ?? '') ? 2 : 1;
+  return [args.slice(0, i), args.slice(args[i] === '--' ? i + 1 : i)];
+}
+
+export const shell: Program = async (call, run) => {
+  const [options, [first, ...rest]] = splitAtCommand(call.args, /^[-+]\w*o$/);
+  const has = (flag: string): boolean => options.some((each) => /^-\w+$/.test(each) && each.includes(flag));
+  const flags = options
+    .map((each) => (each.startsWith('-') ? each.replaceAll(/^--.*|[cils]/g, '') : each))
+    .filter((each) => each.length > 1);
+  const start = flags.length > 0 ? `set ${flags.join(' ')}; ` : '';
+  if (has('c'))
+    return call.shell(call, start + (first ?? '').replaceAll('\r\n', '\n'), rest.length > 0 ? rest : [call.name]);
+  if (first === undefined || has('s'))
+    return call.shell(
+      withInput(call, Buffer.alloc(0)),
+      start + (await run.input(call)),
+      [call.name, first ?? [], rest].flat(),
+    );
+  const path = run.pathOf(call, posix.resolve(call.cwd, first), true);
+  const script = path && run.scriptAt(path);
+  return script
+    ? call.shell(call, start + script, [first, ...rest])
+    : run.dispatch(withCommand(call, [first, ...rest]));
+};
+
+const env: Program = (call, run) => {
+  const [options, words] = splitAtCommand(call.args, /^(?:-u|--unset)$/);
+  const variables = new Map(options.includes('-i') ? [] : Object.entries(call.env));
+  for (const option of options) variables.delete(option.replace(/^(?:-u|--unset=)/, ''));
+  while (words[0]?.includes('=')) {
+    const [name = '', ...value] = words.shift()?.split('=') ?? [];
+    variables.set(name, value.join('='));
+  }
+  if (words.length > 0) return run.dispatch({ ...withCommand(call, words), env: Object.fromEntries(variables) });
+  // A placeholder would make the whole list unknown.
+  if (run.host.service.hostName === undefined) variables.delete('HOSTNAME');
+  return { code: 0, stdout: Array.from(variables, (pair) => `${pair.join('=')}\n`).join('') };
+};
+
+const printenv: Program = (call, run) => {
+  if (call.args.length === 0) return env(call, run);
+  const unset = call.args.filter((name) => call.env[name] === undefined);
+  const unknown = unset.find((name) => run.isUnknownVariable(name));
+  if (unknown !== undefined) return run.missing(call, `$${unknown}`, 1);
+  for (const name of unset) run.host.gaps.add(`$${name}`, 'assumed');
+  return {
+    code: Math.sign(unset.length),
+    stdout: call.args.map((name) => (name in call.env ? `${call.env[name]}\n` : '')).join(''),
+  };
+};
+
+const XARGS_OPTIONS = {
+  replace: { type: 'string', short: 'I' },
+  'max-args': { type: 'string', short: 'n' },
+  'max-lines': { type: 'string', short: 'L' },
+  'max-procs': { type: 'string', short: 'P' },
+  delimiter: { type: 'string', short: 'd' },
+  null: { type: 'boolean', short: '0' },
+  'no-run-if-empty': { type: 'boolean', short: 'r' },
+  verbose: { type: 'boolean', short: 't' },
+} as const;
+
+function chunksOf<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
+}
+
+const xargs: Program = async (call, run) => {
+  const [options, given] = splitAtCommand(call.args, /^-[0rt]*[InLPd]$/);
+  const args = options.map((option) => (option === '-i' ? '-I{}' : option));
+  const values = attempt(() => parseArgs({ args, options: XARGS_OPTIONS }).values);
+  if (values === undefined) return run.missing(call, `xargs ${options.join(' ')}`);
+  const { replace, 'max-lines': maxLines } = values;
+  const command = given.length > 0 ? given : ['echo'];
+  const delimiter = values.null ? '\0' : values.delimiter?.replace('\\n', '\n');
+  const lines = String(await run.input(call))
+    .split(delimiter ?? '\n')
+    .filter((line) => line.trim() !== '')
+    .map((line) => (delimiter === undefined ? splitFields(line) : [line]));
+  const chunks = maxLines
+    ? chunksOf(lines, Number(maxLines) || 1).map((chunk) => chunk.flat())
+    : chunksOf(lines.flat(), Number(values['max-args']) || Number.MAX_SAFE_INTEGER);
+  if (chunks.length === 0 && !values['no-run-if-empty']) chunks.push([]);
+  const commands = replace
+    ? lines.map((line) => command.map((word) => word.replaceAll(replace, () => line.join(' '))))
+    : chunks.map((chunk) => [...command, ...chunk]);
+  const total = { code: 0, stdout: '', stderr: '' };
+  for (const words of commands) {
+    const { code, stdout = '', stderr = '' } = await run.dispatch(withInput(withCommand(call, words), Buffer.alloc(0)));
+    if (code !== 0) total.code = 123;
+    total.stdout += stdout;
+    total.stderr += stderr;
+  }
+  return total;
+};
+
+/** Changes something about a process that does not exist here. */
+const wrapper: Program = (call, run) => {
+  const [, command] = splitAtCommand(call.args, /^-[nuo]$/);
+  return command.length > 0 ? run.dispatch(withCommand(call, command)) : SUCCESS;
+};
+
+export const LAUNCHERS = {
+  sh: shell,
+  bash: shell,
+  env,
+  printenv,
+  xargs,
+  nohup: wrapper,
+  nice: wrapper,
+  stdbuf: wrapper,
+  sudo: wrapper,
+  time: wrapper,
+};

@@ -1,0 +1,80 @@
+/** Runs grep, sed and the other programs of just-bash, and keeps an unknown input or option from yielding a wrong value. */
+import { type Call, isBuffered, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
+import { ScriptError } from '../host.ts';
+import type { Program, ScriptRun } from '../script-run.ts';
+
+/** These read stdin unless they are given a file. */
+const FILTER =
+  /^(?:z?cat|head|tail|wc|[ef]?grep|rg|sed|awk|sort|uniq|cut|paste|tr|tee|rev|nl|fold|(?:un)?expand|strings|column|jq|base64|\w+sum|tac|od|g(?:un)?zip)$/;
+/** Their output is no value, so a failure is just a failure. */
+const FILE_TOOL = /^(?:mkdir|rmdir|touch|rm|cp|mv|ln|chmod)$/;
+const COSMETIC_OPTION = /^--(?:line-buffered|unbuffered|colou?r(?:=\w+)?)$/;
+
+/** Runs the interpreter's program, which only a call under its plain name can reach. */
+function inShell(call: Call): Promise<Result> {
+  return call.shell(call, [call.name, ...call.args].map(shellQuote).join(' '), []);
+}
+
+/** Spells options as just-bash knows them. */
+function knownArgs({ name, args }: Call): readonly string[] {
+  if (!FILTER.test(name)) return args;
+  const known = args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
+  if (name !== 'paste') return known;
+  return known.some((arg, i) => /^(?:-$|[^-])/.test(arg) && !/^-s?d$/.test(known[i - 1] ?? ''))
+    ? known
+    : [...known, '-'];
+}
+
+function readsStdin({ name, args }: Call, hasReadFile: boolean): boolean {
+  if (name === 'jq' && args.some((arg) => /^(?:-[a-z]*n[a-z]*|--null-input)$/.test(arg))) return false;
+  if (name === 'awk' && args.some((arg) => /^\s*BEGIN\s*\{(?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*\}\s*$/.test(arg)))
+    return false;
+  return FILTER.test(name) && (!hasReadFile || name === 'tee' || args.includes('-'));
+}
+
+/** just-bash lacks `seq -f`. */
+async function formattedSeq(call: Call, run: ScriptRun, original: NonNullable<Call['original']>): Promise<Result> {
+  const [, format = '', ...range] = call.args;
+  const [, before, zero, width, after] = /^([^%]*)%(0?)(\d*)(?:g|\.0?f)([^%]*)$/s.exec(format) ?? [];
+  if (before === undefined) return run.missing(call, `seq -f ${format}`);
+  const result = await original(range);
+  return {
+    ...result,
+    stdout: String(result.stdout).replaceAll(/.+/g, (n) => before + n.padStart(Number(width), zero || ' ') + after),
+  };
+}
+
+export const textTool: Program = async (call, run) => {
+  const { name, original, routes } = call;
+  const { gaps, isInit } = run.host;
+  if (original === undefined) return inShell(call);
+  if (name === 'echo') return original(call.args);
+  if (name === 'tail' && call.args.some((arg) => /^(?:-\w*[fF]|--follow)/.test(arg))) {
+    if (isInit) return SUCCESS;
+    throw new ScriptError('tail -f would never end; run it outside, and pipe it into ottla compose exec -T');
+  }
+  const touched: ScriptRun['touched'] = {};
+  run.touched = touched;
+  const result = await (name === 'seq' && call.args[0] === '-f'
+    ? formattedSeq(call, run, original)
+    : original(knownArgs(call)));
+  const hasInput = readsStdin(call, touched.hasRead === true);
+  // The run without input has shown that it needs some.
+  if (hasInput && routes.stdin === 'stdin' && !result.stderr) return inShell(withInput(call, await run.input(call)));
+  const placeholder =
+    touched.placeholder ?? gaps.addFrom(call.args.join()) ?? (hasInput ? gaps.addFrom(call.stdin) : undefined);
+  if (placeholder !== undefined) {
+    // An init script that searches a tool's output finds nothing unknown, and so goes on to create it.
+    const isSearch = name.endsWith('grep') && !isBuffered(routes.stdout) && call.stdin.includes(`\t${placeholder}`);
+    const keepsPlaceholder =
+      /^(?:cat|tee|printf)$/.test(name) && isBuffered(routes.stdout) && result.stdout?.includes(placeholder);
+    return isSearch || keepsPlaceholder ? result : run.unknown(call, placeholder, 1);
+  }
+  if (name === 'which' && result.code !== 0) gaps.add(call.args.join(' '), 'assumed');
+  if (result.code === 0 || !result.stderr) return result;
+  if (touched.unknownPath !== undefined && (isInit || !FILE_TOOL.test(name)))
+    return run.missing(call, touched.unknownPath, result.code);
+  if (FILE_TOOL.test(name) || /no such file/i.test(result.stderr)) return result;
+  // The program of the image may well understand these arguments.
+  return run.missing(call, `this use of ${name} (${result.stderr.split('\n', 1)[0]})`, result.code);
+};

@@ -1,0 +1,78 @@
+/** Runs the command of a container in the interpreter. Import this module with `import()`: it loads just-bash. */
+import { interpreterFiles } from './bash/file-adapter.ts';
+import { Interpreter } from './bash/interpreter.ts';
+import { HOOK } from './bash/prelude.ts';
+import { type Call, isBuffered, type Result, type Route } from './call.ts';
+import type { ScriptHost } from './host.ts';
+import { setUpImage } from './image.ts';
+import { Probes } from './probes.ts';
+import { dispatch, PROGRAMS } from './programs/dispatch.ts';
+import { ScriptRun } from './script-run.ts';
+import { isShell } from './tools.ts';
+
+const MAX_INIT_COMMANDS = 100_000;
+const TERMINATED: Result = { code: 143 };
+
+/** Compose files often leave the script of `sh -c` unquoted, so its words are joined unless they are meant as arguments. */
+function withJoinedScript(command: readonly string[], isInit: boolean): readonly string[] {
+  const start = command.findIndex((word, i) => /^-\w*c$/.test(word) && command.slice(0, i).some(isShell)) + 1;
+  const script = command[start] ?? '';
+  if (start === 0 || /^-|\$\{?[\d@*]/.test(script) || (!isInit && /\s/.test(script))) return command;
+  return [...command.slice(0, start), command.slice(start).join(' ')];
+}
+
+/** Writes output that leads to the script's own streams at once. Returns what the interpreter has to pass on. */
+async function deliver<T extends Buffer | string>(
+  host: ScriptHost,
+  route: Route,
+  data: T | undefined,
+): Promise<T | ''> {
+  if (!data?.length) return '';
+  if (route === 'stdout' || route === 'stderr')
+    await host.write(route, Buffer.from(host.gaps.addFrom(data) ? host.gaps.readable(String(data)) : data));
+  return isBuffered(route) ? data : '';
+}
+
+/** Resolves to the exit code. Rejects with a ScriptError, or with an error of the host. */
+export async function runScript(command: readonly string[], host: ScriptHost): Promise<number> {
+  const failure = new AbortController();
+  // The interpreter would turn an error into an exit code, which the script could ignore.
+  const guarded =
+    (work: (call: Call) => Promise<Result> | Result) =>
+    async (call: Call): Promise<Result> => {
+      run.isTimedOut = run.deadline?.aborted === true;
+      if (failure.signal.aborted || run.isTimedOut) return TERMINATED;
+      try {
+        host.checkInterrupt();
+        return await work(call);
+      } catch (error) {
+        failure.abort(error);
+        return TERMINATED;
+      }
+    };
+  const runProgram = guarded(async (call) => {
+    const { code, stdout, stderr } = await dispatch(call, run);
+    return {
+      code,
+      stdout: await deliver(host, call.routes.stdout, stdout),
+      stderr: await deliver(host, call.routes.stderr, stderr),
+    };
+  });
+  const run: ScriptRun = new ScriptRun(host, runProgram);
+  const interpreter = new Interpreter({
+    ...setUpImage(host, [HOOK, ...PROGRAMS.keys()]),
+    files: interpreterFiles(host.files, run),
+    maxCommands: host.isInit ? MAX_INIT_COMMANDS : Number.POSITIVE_INFINITY,
+    isUnknownVariable: (name) => run.isUnknownVariable(name),
+    run: runProgram,
+    probe: guarded((call) => probes.answer(call)),
+  });
+  const probes: Probes = new Probes(run, interpreter);
+  const { code, stdout, stderr } = await interpreter.run(withJoinedScript(command, host.isInit), failure.signal);
+  failure.signal.throwIfAborted();
+  await deliver(host, 'stdout', stdout);
+  await deliver(host, 'stderr', stderr);
+  host.checkInterrupt();
+  host.files.finish();
+  return code;
+}

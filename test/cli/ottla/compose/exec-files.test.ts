@@ -1,0 +1,100 @@
+/** Goal: a script and its tools reach the mounts of their service, and no file beside them. */
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import type { VolumeMount } from '../../../../src/local/compose/document/mounts.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
+import { bindMount, execScript, initScript, serviceWith } from '../../../support/scripts.ts';
+
+let base: string;
+let mounts: VolumeMount[];
+const text = (path: string): string => readFileSync(join(base, path), 'utf8');
+
+beforeEach(() => {
+  base = createTempDir();
+  mkdirSync(join(base, 'data'));
+  writeFileSync(join(base, 'beside'), 'secret');
+  writeFileSync(join(base, 'data/file'), 'mounted');
+  const links = {
+    relative: '../beside',
+    absolute: join(base, 'beside'),
+    parent: '..',
+    dangling: '../new',
+    inner: 'file',
+  };
+  for (const [name, target] of Object.entries(links)) symlinkSync(target, join(base, 'data', name));
+  mounts = [
+    bindMount(join(base, 'data'), '/data'),
+    bindMount(join(base, 'data'), '/ro', true),
+    bindMount(join(base, 'data/file'), '/etc/one'),
+  ];
+  return () => removeTempDir(base);
+});
+
+/** Each tool prints the file in its last argument. */
+const exec = (script: string) =>
+  execScript(script, {
+    service: serviceWith({ mounts }),
+    async runTool({ args }, files) {
+      try {
+        return { code: 0, stdout: readFileSync(resolve(files.cwd, files.translateArgs(args).at(-1) ?? '')) };
+      } finally {
+        files.remove();
+      }
+    },
+  });
+
+test.each([
+  '/data/../beside',
+  '/data/relative',
+  '/data/absolute',
+  '/data/parent/beside',
+  '/data/dangling',
+  '/etc/one/../../beside',
+  'BASE/beside',
+])('%s does not leave the mount', async (written) => {
+  const path = `'${written.replace('BASE', base)}'`;
+  for (const use of [
+    'cat @',
+    'ln -s @ /tmp/l; cat /tmp/l',
+    'kafka-acls --file @',
+    'kafka-acls --fi @',
+    'echo x > @',
+    'echo x >> @',
+    'cp /data/file @',
+    'rm -r @',
+  ])
+    expect(JSON.stringify(await exec(use.replace('@', path)))).not.toContain('secret');
+  expect([text('beside'), readdirSync(base).sort()]).toEqual(['secret', ['beside', 'data']]);
+});
+
+test('a script and its tools read mounted files and written ones', async () => {
+  const script =
+    'cat /data/inner; cd /ro; kafka-acls --file file; echo -n " own " > /tmp/a; kafka-acls --file /tmp/a; kafka-acls --file <(cat /etc/one)';
+  expect(await exec(script)).toMatchObject({ code: 0, stdout: 'mountedmounted own mounted' });
+});
+
+test('exec writes to a mount', async () => {
+  await exec('mkdir /data/d; echo a > /data/d/new; echo b >> /data/d/new; : > /etc/one');
+  expect([text('data/d/new'), text('data/file')]).toEqual(['a\nb\n', '']);
+});
+
+test.each([
+  'echo a > /ro/file',
+  'rm /ro/file',
+  'curl a > /data/file',
+  'jps 2> /data/file',
+  'rm -rf /data/$UNSET',
+  'echo "$UNSET" > /data/file',
+  'mv /data/file /ro/other',
+])('%s fails, and the file stays', async (script) => {
+  expect([(await exec(script)).code, text('data/file')]).toEqual([1, 'mounted']);
+});
+
+test('the writes of an init script stay in memory', async () => {
+  const before = readdirSync(join(base, 'data'));
+  const script = `echo -2 >> /data/file; cp /data/file /data/new; rm -r /data/file /data/parent; mkdir /data/parent
+    kafka-topics --create --topic "$(cat /data/new /data/parent/beside)"`;
+  expect((await initScript({ command: ['sh', '-c', script], mounts })).topics).toMatchObject([{ name: 'mounted-2' }]);
+  expect([text('data/file'), readdirSync(join(base, 'data'))]).toEqual(['mounted', before]);
+});

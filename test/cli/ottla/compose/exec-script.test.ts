@@ -1,0 +1,135 @@
+/** Goal: a script in `compose exec` gives its tool the values that the container's shell would, or the tool does not run. */
+
+import { expect, test } from 'vitest';
+import { containerVariables, environmentAtUp } from '../../../../src/cli/ottla/compose/exec-variables.ts';
+import type { ComposeService } from '../../../../src/local/compose/project/service.ts';
+import { execScript } from '../../../support/scripts.ts';
+
+const SERVICE = { PREFIX: 'tmp-', EMPTY: '' };
+
+async function argsOf(script: string, args: readonly string[] = [], options: readonly string[] = []) {
+  const variables = containerVariables(SERVICE, options, { OF_CALLER: 'mine' });
+  const { calls, error } = await execScript(['bash', '-c', script, ...args], { variables });
+  if (calls.length === 0) throw new Error(error);
+  return calls[0]?.slice(1);
+}
+
+test.each([
+  ['kafka-topics "$PREFIX.*"', 'tmp-.*'],
+  ['kafka-topics "a$EMPTY"', 'a'],
+  [`kafka-topics \${OTHER:-b}`, 'b'],
+  [`P=\${P:-c}; kafka-topics $P "$@"`, 'c'],
+  ['export PATH=$PATH:/x; $KAFKA_HOME/bin/kafka-topics.sh d', 'd'],
+  ['kafka-topics $HOSTNAME:9092', 'localhost:9092'],
+  [`env PREFIX=e sh -c 'kafka-topics $PREFIX'`, 'e'],
+])('%s', async (script, expected) => {
+  expect(await argsOf(script)).toEqual([expected]);
+});
+
+test('the words after the script are its arguments', async () => {
+  expect(await argsOf('kafka-topics "$0" "$2" "$@"', ['sh', 'a b', 'c'])).toEqual(['sh', 'c', 'a b', 'c']);
+  expect(await argsOf('kafka-topics --list', ['sh'])).toEqual(['--list']);
+  expect(await argsOf('kafka-topics', ['--list'])).toEqual(['--list']);
+});
+
+test('-e beats the service, and takes the value of the caller for a bare name', async () => {
+  expect(await argsOf('kafka-topics $PREFIX $OF_CALLER', [], ['PREFIX=a=b', 'OF_CALLER'])).toEqual(['a=b', 'mine']);
+  await expect(argsOf('kafka-topics "$PREFIX.*" --delete', [], ['PREFIX'])).rejects.toThrow('$PREFIX is unknown');
+});
+
+test.each([
+  ['kafka-topics "$OTHER.*"', '$OTHER'],
+  ['kafka-topics $OTHER', '$OTHER'],
+  [`kafka-topics "\${OTHER%%-*}.*"`, '$OTHER'],
+  [`kafka-topics \${#OTHER}`, '$OTHER'],
+  [`kafka-topics "\${EMPTY:-$OTHER}.*"`, '$OTHER'],
+  ['P=$(echo $OTHER); kafka-topics "$P.*"', '$OTHER'],
+  ['P=x echo; kafka-topics "$P.*"', '$P'],
+  ['kafka-topics "$HOSTNAME.*"', '$HOSTNAME'],
+  ['kafka-topics "$1.*"', '$1'],
+  ['kafka-topics $((OTHER + 1))', '$OTHER'],
+  [`N=OTHER; kafka-topics "\${!N}.*"`, '$OTHER'],
+  ['[ "$OTHER" = prod ] || kafka-topics', '$OTHER'],
+])('%s is rejected with --delete', async (script, subject) => {
+  await expect(argsOf(`${script} --delete`)).rejects.toThrow(`the value of ${subject} is unknown`);
+});
+
+test("a default does not stand in for a service's variables that are unknown", async () => {
+  const command = ['sh', '-c', `kafka-topics "\${PREFIX:-}.*"`];
+  const runWith = (...options: string[]) =>
+    execScript(command, { variables: containerVariables(undefined, options, {}) });
+  expect(await runWith()).toMatchObject({ calls: [], error: expect.stringContaining('$PREFIX is unknown') });
+  expect((await runWith('PREFIX=a')).calls).toEqual([['kafka-topics', 'a.*']]);
+});
+
+test('an empty variable is unknown in a project of an earlier release, whose up may have had a value', () => {
+  const service: Partial<ComposeService> = { name: 'kafka', environment: SERVICE };
+  expect(environmentAtUp(service as ComposeService, [])).toEqual({ PREFIX: 'tmp-' });
+});
+
+test('a variable that the service lacks is empty for a call that deletes and alters nothing', async () => {
+  expect(await execScript('kafka-topics --list $EXTRA $PREFIX')).toMatchObject({
+    calls: [['kafka-topics', '--list', 'tmp-']],
+    stderr: expect.stringContaining('$EXTRA counts as empty'),
+  });
+  for (const call of [
+    'kafka-configs --alter',
+    'kafka-consumer-groups --execute',
+    'kafka-acls --remove',
+    'kafka-delete-records',
+  ])
+    await expect(argsOf(`${call} $EXTRA`)).rejects.toThrow('$EXTRA is unknown');
+});
+
+test.each([
+  [`P=\${EMPTY:?}`, 'EMPTY'],
+  ['read P', 'read'],
+  ['P=$(curl a 2>/dev/null || true)', 'curl'],
+  ['if jps >/dev/null 2>&1; then exit; fi', 'jps'],
+  ['jps | grep -q a && exit', 'jps'],
+  ['eval "jps -l" && exit', 'jps'],
+  ['echo a | xargs jps && exit', 'jps'],
+  ['command -v jps && exit', 'jps'],
+  ['P=$(cat /not/mounted 2>/dev/null)', '/not/mounted'],
+  ['[ -f /etc/keep ] && exit', '/etc/keep'],
+  ['. /etc/image.env', '/etc/image.env'],
+  ['nc -z db 5432 && exit', 'db:5432'],
+  ['P=$(hostname | cut -c40-)', '$HOSTNAME'],
+  ['trap "exit 1" ERR; false', 'trap ERR'],
+])('nothing is deleted after %s', async (start, named) => {
+  const result = await execScript(`P=; ${start}; kafka-topics --delete --topic "$P.*" || true; echo on`);
+  expect(result).toMatchObject({ calls: [], code: 1, stdout: '', stderr: expect.stringContaining(named) });
+});
+
+test('after a missing program, tools may read but not create or produce', async () => {
+  expect(await execScript('jps; echo $?; kafka-topics --list; kafka-topics --create')).toMatchObject({
+    stdout: '127\norders\ntmp-1\n',
+    error: 'kafka-topics was not run, because it may depend on jps',
+  });
+  expect((await execScript('hostname | kafka-console-producer')).calls).toEqual([]);
+});
+
+test.each([
+  'export KAFKA_OPTS="$KAFKA_OPTS -Da=b"',
+  '. /etc/image.env',
+  'cd /opt/kafka/bin',
+  '[ -z "$P" ] && P=a',
+  'cub kafka-ready -b kafka:9092 1 1',
+])('%s does not prevent a deletion', async (start) => {
+  expect(await argsOf(`${start}; kafka-topics --delete`)).toEqual(['--delete']);
+});
+
+test.each([
+  ['kafka-console-consumer --topic a | grep b', 'would never end'],
+  ['f() { kafka-console-consumer --topic a; }; x=$(f)', 'would never end'],
+  ['tail -f /dev/null | kafka-console-producer', 'would never end'],
+  ['kafka-storage format -c /tmp/c', 'log directories'],
+])('%s is rejected', async (script, text) => {
+  expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(text) });
+});
+
+test('timeout ends a sleep and a busy loop, and the script goes on', async () => {
+  const script =
+    'timeout 0.01 sleep infinity; echo $?; timeout 0.01 sh -c "while :; do :; done; kafka-topics"; echo $?';
+  expect(await execScript(script)).toMatchObject({ calls: [], stdout: '124\n124\n' });
+});
