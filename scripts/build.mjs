@@ -87,6 +87,8 @@ const built = await Promise.all([
       '@inquirer/external-editor': './scripts/build/no-editor.mjs',
       turndown: './scripts/build/no-turndown.mjs',
     },
+    // just-bash reads this global as it loads, which makes Node load its HTTP client. Scripts have no network.
+    define: { 'globalThis.Headers': 'undefined' },
   }),
   buildPage(),
 ]);

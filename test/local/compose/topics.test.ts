@@ -45,6 +45,9 @@ test.each([
     ['a', 'b', 'c'],
   ],
   ['variables', 'P=p-; kafka-topics --create --topic "${P}${NAME:-none}"', ['p-none']],
+  ['a topic twice', 'kafka-topics --create --topic a; kafka-topics --create --topic a', ['a']],
+  ['a failed check', '[ "$P" = "" ] && exit 1; kafka-topics --create --topic a', []],
+  ['a failed check after a gap', 'curl; [ -z "$P" ] && exit 1; kafka-topics --create --topic "a$P"', []],
   ['a shell in a shell', 'bash -c "kafka-topics --create --topic a"', ['a']],
   [
     'other commands',
@@ -190,6 +193,7 @@ test.each([
   ['until [ "$(kafka-broker-api-versions | grep -c id)" -ge 3 ]; do sleep 1; done;', 'kafka-broker-api-versions'],
   ['kafka-acls --list | grep -q User:a ||', 'kafka-acls'],
   ['. /opt/lib.sh; info "$0"; sed -i s/a/b/ /etc/x; cp /etc/y /tmp; chmod +x /etc/z; cd /opt/app;', '/opt/lib.sh'],
+  ['command -v kcat || exit 1; [ -f /etc/kafka/c ] || exit 1;', 'kcat'],
   ['wait-for-it db:5432 --', 'wait-for-it'],
 ])('the script goes on after %s', async (start, named) => {
   const { topics, warnings } = await results(['bash', '-ec', `${start} ${CREATE} a`]);

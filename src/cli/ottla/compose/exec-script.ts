@@ -145,6 +145,8 @@ class ExecHost {
     if (mayDestroy(call)) this.#refuseAfterGaps(refused);
     else if (!isReadOnly(call)) this.#refuseAfterGaps(refused, 'missing');
     if (deadline === undefined && isEndless(call)) this.#checkEndless(call);
+    if (call.variables.has('__ottla_is_job') && name.includes('consumer'))
+      warn(this.#script.io, `the script waits for ${name} despite the &; to run it alongside, use a second exec`);
     const stdin =
       routes.stdin !== 'stdin' ? call.stdin : name.endsWith('console-producer') ? this.#input.rest() : undefined;
     const files = new ToolFiles({ files: this.#files, cwd, onCopy: checkKnown });
@@ -154,7 +156,7 @@ class ExecHost {
     return result;
   }
 
-  #checkEndless({ name, routes, variables }: Call): void {
+  #checkEndless({ name, routes }: Call): void {
     const { io, service } = this.#script;
     const limits = '--max-messages or --timeout-ms';
     if (routes.stdout === 'pipe')
@@ -162,9 +164,7 @@ class ExecHost {
         `${name} would never end, and a pipe in a script passes its data on only then`,
         hintText`Add ${limits}, or put the pipe outside: [[ottla compose exec -T ${shellWord(service.name)} ${name} ... | ...]]`,
       );
-    if (variables.has('__ottla_is_job')) warn(io, `the script waits for ${name} despite the &; add ${limits}`);
-    else if (routes.stdout === 'file')
-      warn(io, `the file is written when ${name} ends; press Ctrl-C, or add ${limits}`);
+    if (routes.stdout === 'file') warn(io, `the file is written when ${name} ends; press Ctrl-C, or add ${limits}`);
   }
 }
 

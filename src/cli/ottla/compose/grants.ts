@@ -88,12 +88,15 @@ function usersOfFile(
   { path, services }: ComposeFile,
 ): { users: ScramUser[]; removed: string[]; current: NonNullable<ProjectCluster['metadata']['users']> } {
   const previous = metadata.users ?? [];
-  // A service keeps its users when this `up` leaves it out, or when it belongs to another file of the project.
+  // A service keeps its users when this `up` leaves it out or its script fails, or when it belongs to another file of the project.
   const retained = previous.filter((user) =>
     services.some(({ name }) => name === user.service) ? !grantServices.includes(user.service) : user.path !== path,
   );
   const current = [
-    ...retained,
+    ...retained.filter(
+      (user) =>
+        !grants.some(({ service, users }) => service === user.service && users.some(({ name }) => name === user.name)),
+    ),
     ...grants.flatMap(({ service, users }) => users.map(({ name }) => ({ name, path, service }))),
   ];
   const removed = [...new Set(previous.map(({ name }) => name))].filter((name) =>

@@ -58,8 +58,11 @@ class ToolRecorder {
   async run(call: Call): Promise<Result> {
     const words = [call.name, ...call.args];
     if (!isReadOnly(call) && call.name !== 'kafka-storage') this.gaps.addFrom(words.join());
-    this.calls.push({ words, isGuess: this.gaps.hits > 0 });
     const options = optionsOf(words, 'kafka-topics');
+    // The first call that creates a topic decides its configs.
+    const isRepeated =
+      options?.has('create') && this.#changes.get(bootstrapServerOf(options))?.get(options.get('topic')?.[0] ?? '');
+    if (!isRepeated) this.calls.push({ words, isGuess: this.gaps.hits > 0 });
     if (options !== undefined) return this.#topicsTool(call, options);
     return { code: 0, stdout: this.#unknownOutput(call) };
   }

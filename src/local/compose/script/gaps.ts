@@ -15,6 +15,7 @@ export const placeholderIn = (text: string): string | undefined => text.match(PL
 export class Gaps {
   /** Counts repeated gaps too. */
   hits = 0;
+  lastName = '';
   readonly #kinds = new Map<string, GapKind>();
   readonly #placeholders: string[] = [];
   readonly #onGap: (name: string, kind: GapKind) => void;
@@ -26,6 +27,7 @@ export class Gaps {
   /** Returns the placeholder. */
   add(name: string, kind: GapKind): string {
     this.hits++;
+    this.lastName = name;
     if (this.#kinds.get(name) !== 'missing') this.#kinds.set(name, kind);
     this.#onGap(name, kind);
     return this.placeholder(name);

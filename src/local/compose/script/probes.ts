@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { sleep } from '../../../common/base/clock.ts';
 import type { Interpreter } from './bash/interpreter.ts';
-import { type Call, type Result, SUCCESS } from './call.ts';
+import { type Call, isBuffered, type Result, SUCCESS } from './call.ts';
 import { ScriptError } from './host.ts';
 import type { ScriptRun } from './script-run.ts';
 import { toolNameOf } from './tools.ts';
@@ -17,7 +17,7 @@ const answer = (isTrue: boolean): Result => ({ code: isTrue ? 0 : 1 });
 function unsetValue({ variables, args: [name = ''] }: Call, run: ScriptRun): string {
   const { gaps } = run.host;
   if (variables.has(name) || !/^\w+$/.test(name)) return '';
-  if (run.isUnknownVariable(name) || run.hasUnknownSource) return gaps.add(`$${name}`, 'missing');
+  if (run.isUnknownVariable(name) || run.distrustsUnset) return gaps.add(`$${name}`, 'missing');
   // just-bash would leave only the current function or loop.
   if (variables.get('SHELLOPTS')?.includes('nounset')) throw new ScriptError(`${name}: unbound variable`);
   gaps.add(`$${name}`, 'assumed');
@@ -36,6 +36,19 @@ function afterRead({ variables, args: [code, , ...args] }: Call, { host }: Scrip
     variables.set(name, isUtf8(bytes) && bytes.toString('latin1') === value ? bytes.toString() : value);
   }
   return { code: Number(code) };
+}
+
+/** An init script leaves a loop that would never end. Any other fails. */
+function mayRepeat({ args, routes }: Call, { host, waits, deadline }: ScriptRun): boolean {
+  if (host.isInit) return waits.mayRepeat(args.join());
+  if (deadline !== undefined) return true;
+  if (args[0] === 'endless' && isBuffered(routes.stdout))
+    throw new ScriptError(
+      'the loop would never end, and a script passes its output on only then; run it outside, and pipe it into ottla compose exec -T',
+    );
+  const missing = host.gaps.names('missing');
+  if (missing.length === 0 || waits.mayRepeat(args.join())) return true;
+  throw new ScriptError(`the script would wait forever for ${missing.join(', ')}`);
 }
 
 export class Probes {
@@ -74,6 +87,8 @@ export class Probes {
         return SUCCESS;
       case 'since':
         return print(gaps.hits > this.#markedHits ? gaps.placeholder('a calculation') : '');
+      case 'unsupported':
+        throw new ScriptError(`ottla's bash does not support ${last}`);
       case 'assume':
         gaps.add(last, 'assumed');
         return SUCCESS;
@@ -101,9 +116,12 @@ export class Probes {
       case 'source':
         return this.#load(call, this.#sourcedText(call), call.args);
       case 'fail':
-        return answer(!isInit || !run.waits.isInVain);
+        if (!isInit || !(last === 'exit' ? run.waits.hasMetGap : run.waits.isInVain)) return SUCCESS;
+        // The script goes on, although the check may have been for a required variable.
+        run.distrustsUnset = true;
+        return answer(false);
       case 'round':
-        return answer(!isInit || run.waits.mayRepeat(last));
+        return answer(mayRepeat(call, run));
       default:
         throw new ScriptError(`unknown probe ${call.name}`);
     }
@@ -132,7 +150,7 @@ export class Probes {
     const path = run.pathOf(call, name, true);
     const text = path && run.scriptAt(path);
     if (text !== undefined) return text;
-    run.hasUnknownSource = true;
+    run.distrustsUnset = true;
     if (this.#interpreter.rewriter.usesVariables) run.host.gaps.add(name, 'assumed');
     else run.host.warn(`the script runs without ${name}`);
     return String(run.host.isInit || run.host.files.isUnknown(posix.resolve(call.cwd, name)));

@@ -1,8 +1,10 @@
 /** Runs the command of a container in the interpreter. Import this module with `import()`: it loads just-bash. */
+
 import { interpreterFiles } from './bash/file-adapter.ts';
 import { Interpreter } from './bash/interpreter.ts';
 import { HOOK } from './bash/prelude.ts';
 import { type Call, isBuffered, type Result, type Route } from './call.ts';
+import { placeholderIn } from './gaps.ts';
 import type { ScriptHost } from './host.ts';
 import { setUpImage } from './image.ts';
 import { Probes } from './probes.ts';
@@ -29,7 +31,10 @@ async function deliver<T extends Buffer | string>(
 ): Promise<T | ''> {
   if (!data?.length) return '';
   if (route === 'stdout' || route === 'stderr')
-    await host.write(route, Buffer.from(host.gaps.addFrom(data) ? host.gaps.readable(String(data)) : data));
+    await host.write(
+      route,
+      Buffer.from(placeholderIn(data.toString('latin1')) ? host.gaps.readable(String(data)) : data),
+    );
   return isBuffered(route) ? data : '';
 }
 

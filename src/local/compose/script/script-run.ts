@@ -21,13 +21,15 @@ export class ScriptRun implements FileAccess {
   deadline: AbortSignal | undefined;
   /** True from the first program after the deadline until `timeout` returns. */
   isTimedOut = false;
-  /** True after `source` of a file that ottla lacks. It may have set any variable. */
-  hasUnknownSource = false;
+  /** True when an unset variable is unknown and not empty, as after `source` of a file that ottla lacks. */
+  distrustsUnset: boolean;
   /** What the current text tool has met in files. */
   touched: { hasRead?: boolean; placeholder?: string | undefined; unknownPath?: string } = {};
 
   constructor(host: ScriptHost, dispatch: Program) {
     this.host = host;
+    // A Dockerfile may set any variable.
+    this.distrustsUnset = host.service.image === '';
     this.waits = new Waits(host.gaps);
     this.dispatch = async (call) => dispatch(call, this);
   }

@@ -2,7 +2,7 @@ import type { Gaps } from './gaps.ts';
 
 const MAX_IDLE_ROUNDS = 10;
 
-/** Notices that an init script waits for something that will not happen here. */
+/** Notices that a script waits for something that will not happen here. */
 export class Waits {
   readonly #gaps: Gaps;
   readonly #calls = new Set<string>();
@@ -19,6 +19,11 @@ export class Waits {
   /** True after retries of something that ottla cannot provide. The script must not give up because of them. */
   get isInVain(): boolean {
     return this.#sleeps > 1 && this.#gaps.hits - this.#earlierHits > 1;
+  }
+
+  /** True when a check may have failed only because ottla lacks a program, a file or a service. */
+  get hasMetGap(): boolean {
+    return this.#gaps.hits > this.#earlierHits && !this.#gaps.lastName.startsWith('$');
   }
 
   onSleep(): void {

@@ -113,6 +113,7 @@ test.each([
   'export KAFKA_OPTS="$KAFKA_OPTS -Da=b"',
   '. /etc/image.env',
   'cd /opt/kafka/bin',
+  'echo $HOSTNAME',
   '[ -z "$P" ] && P=a',
   'cub kafka-ready -b kafka:9092 1 1',
 ])('%s does not prevent a deletion', async (start) => {
@@ -123,6 +124,9 @@ test.each([
   ['kafka-console-consumer --topic a | grep b', 'would never end'],
   ['f() { kafka-console-consumer --topic a; }; x=$(f)', 'would never end'],
   ['tail -f /dev/null | kafka-console-producer', 'would never end'],
+  ['until pg_isready; do :; done', 'would wait forever for pg_isready'],
+  ['declare a=1 b=($(echo c)); kafka-topics', 'does not support'],
+  ['while true; do echo a; done | kafka-console-producer', 'would never end'],
   ['kafka-storage format -c /tmp/c', 'log directories'],
 ])('%s is rejected', async (script, text) => {
   expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(text) });
@@ -132,4 +136,10 @@ test('timeout ends a sleep and a busy loop, and the script goes on', async () =>
   const script =
     'timeout 0.01 sleep infinity; echo $?; timeout 0.01 sh -c "while :; do :; done; kafka-topics"; echo $?';
   expect(await execScript(script)).toMatchObject({ calls: [], stdout: '124\n124\n' });
+});
+
+test('set -x shows the commands of the script', async () => {
+  expect((await execScript(`set -x; T=kafka-topics; $T \${PREFIX%-} | cat`)).stderr).toBe(
+    '+ T=kafka-topics\n+ kafka-topics tmp\n+ cat\n',
+  );
 });

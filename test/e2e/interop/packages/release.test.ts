@@ -154,7 +154,17 @@ for path in sys.argv[2:]: print(xml.parse(sys.argv[1]).findtext('{*}' + path.rep
 
   test('the check of licenses sees into bundles, archives and native files, and finds each gap', () => {
     const namesIn = (name: string): string[] => shippedWorks(filesOf(name)).map((work) => work.split(' ')[0] ?? '');
-    const portable = ['commander', 'inquirer', 'preact', 'uplot', 're2js', '@bokuweb/zstd-wasm', 'Zstandard'];
+    const portable = [
+      'commander',
+      'inquirer',
+      'just-bash',
+      'file-type',
+      'preact',
+      'uplot',
+      're2js',
+      '@bokuweb/zstd-wasm',
+      'Zstandard',
+    ];
     expect(namesIn(`${NAME}.jar`)).toEqual(expect.arrayContaining(portable));
     expect(namesIn(LINUX)).toEqual(
       expect.arrayContaining([...portable, 'snappy', 'snap', 'tokio', 'libmimalloc', 'libuv']),

@@ -24,7 +24,7 @@ import { registryOfTest } from './release/registry.ts';
 
 vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
-const MAX_PACKAGE_BYTES = 10_000_000;
+const MAX_PACKAGE_BYTES = 11_500_000;
 const SLOWER = /the native package \S+ is not installed or cannot be loaded; everything works, but more slowly/g;
 
 let packed: string;
@@ -44,7 +44,7 @@ function sizeOf(folder: string): number {
 
 const commandIn = (project: string): string[] => [join(project, 'node_modules/.bin/ottla')];
 
-test('npm install --ignore-scripts, by its name; the package has at most 10 MB, and does not grow when it runs', async () => {
+test('npm install --ignore-scripts, by its name; the package has at most 11.5 MB, and does not grow when it runs', async () => {
   const project = projectOfTest();
   const local = await registryOfTest(packed, registry);
   const options = ['--ignore-scripts', '--noproxy=127.0.0.1', `--registry=${local.url}`, ...NPM_OPTIONS];

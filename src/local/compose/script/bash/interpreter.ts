@@ -1,4 +1,5 @@
 /** The only module that loads just-bash. It gets no network, and no files but those of the container. */
+
 import { isUtf8 } from 'node:buffer';
 import {
   Bash,
@@ -11,7 +12,8 @@ import {
 import { messageOf } from '../../../../common/base/errors.ts';
 import { type Call, MAX_BUFFER_BYTES, type Result, shellQuote, type Variables } from '../call.ts';
 import { ScriptError } from '../host.ts';
-import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX } from './prelude.ts';
+import { disguiseDeclarations } from './declared-arrays.ts';
+import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude.ts';
 import { Rewriter } from './rewriter.ts';
 import { routesIn, routeVariables } from './routes.ts';
 import type { Script } from './tree.ts';
@@ -44,7 +46,11 @@ async function resultOf(running: Promise<ExecResult>): Promise<Result> {
     throw new ScriptError(withoutAdvice(messageOf(cause)), { cause });
   });
   const isBytes = stdoutKind === undefined ? stdoutEncoding === 'binary' : stdoutKind === 'bytes';
-  return { code: exitCode, stdout: isBytes ? Buffer.from(stdout, 'latin1') : stdout, stderr: withoutAdvice(stderr) };
+  return {
+    code: exitCode,
+    stdout: isBytes ? Buffer.from(stdout, 'latin1') : stdout,
+    stderr: withoutOwnTraces(withoutAdvice(stderr)),
+  };
 }
 
 function execResultOf({ code: exitCode, stdout = '', stderr = '' }: Result): ExecResult {
@@ -102,7 +108,9 @@ export class Interpreter {
 
   /** The tree is undefined after a syntax error. Unlike `transform`, this keeps the indentation of continued lines. */
   async parse(text: string): Promise<{ tree: Script | undefined; stderr: string }> {
-    const { metadata, stderr } = await this.#parser.exec(text.trim() ? text : ':', { rawScript: true });
+    const { metadata, stderr } = await this.#parser.exec(text.trim() ? disguiseDeclarations(text) : ':', {
+      rawScript: true,
+    });
     return { tree: metadata?.['tree'] as Script | undefined, stderr };
   }
 
@@ -130,7 +138,7 @@ export class Interpreter {
       const env = { PATH: '/usr/bin', ...call.env, ...own, ...routeVariables(call.routes) };
       const stdin = call.stdin.toString('latin1');
       const options = { cwd, env, replaceEnv: true, rawScript: true, stdin, stdinKind: 'bytes' } as const;
-      return resultOf(exec(start + (await this.#untilSyntaxError(script)), options));
+      return resultOf(exec(start + disguiseDeclarations(await this.#untilSyntaxError(script)), options));
     };
     return {
       name,

@@ -18,8 +18,8 @@ export const PLAIN_BUILTINS =
 export const PRELUDE = `
 __ottla_status() { return "$1"; }
 __ottla_run() {
-  [ $# -gt 0 ] || return 0
-  case $1 in
+  case \${1-} in
+    '') return $(($# ? 127 : 0)) ;;
     ${PLAIN_BUILTINS.map((name) => `'${name}'`).join('|')}) \${__ottla_none-} "$@"; return ;;
     source | .) shift; ${HOOK_PATH} source "$@" && ${LOADED}; return ;;
     eval) shift; ${HOOK_PATH} eval "$@" && ${LOADED}; return ;;
@@ -46,3 +46,10 @@ ${HOOK_PATH} buffered | { shopt -u lastpipe; BODY; } && :
 __ottla_exit=$?
 ${HOOK_PATH} eval "__ottla_status $__ottla_exit && :; \${__ottla_trap-}" && ${LOADED}
 exit "$__ottla_exit"`;
+
+/** Takes the commands that ottla has added out of the output of `set -x`. */
+export function withoutOwnTraces(stderr: string): string {
+  return stderr
+    .replaceAll(`+ ${HOOK_PATH} run `, '+ ')
+    .replaceAll(/^\++ (?:\S*__ottla|declare -F -- |test \S+ -v ).*\n/gm, '');
+}

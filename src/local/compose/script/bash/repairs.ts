@@ -10,6 +10,7 @@ import {
   mapTree,
   type Node,
   nameOf,
+  nodesIn,
   type Pipeline,
   type Script,
   type SimpleCommand,
@@ -51,6 +52,27 @@ function withConditions(node: Statement, context: RepairContext): Statement[] {
         ? { ...each, pipelines: each.pipelines.with(1, last), operators: node.operators.slice(-1) }
         : each,
     );
+}
+
+/**
+ * After a failed `a && b`, `set -e` spares an enclosing loop, but not the call of an enclosing function, subshell or
+ * substitution. just-bash has it the other way round.
+ */
+function withErrorExit(node: Statement, context: RepairContext): Statement {
+  const last = node.pipelines.at(-1);
+  const [only, ...others] = last?.commands ?? [];
+  if (last === undefined || only === undefined || others.length > 0 || last.negated) return node;
+  const isLoop = /^(?:While|Until|CStyleFor)$/.test(only.type);
+  const isCall =
+    /^(?:SimpleCommand|Subshell)$/.test(only.type) &&
+    nameOf(only) !== 'exec' &&
+    (hasStatements(last, context) ||
+      nodesIn(only).some((each) => each.type === 'Statement' && each.operators.length > 0));
+  if (!isLoop && !isCall) return node;
+  const body = context
+    .template(isLoop ? ': && :' : ': || __ottla_status $?')
+    .map((each) => ({ ...each, pipelines: each.pipelines.with(0, last) }));
+  return { ...node, pipelines: [...node.pipelines.slice(0, -1), ...statement(group(body)).pipelines] };
 }
 
 /** In `A=new command $A`, the argument has the old value. */
@@ -98,7 +120,7 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
     case 'Pipeline':
       return repairPipeline(node);
     case 'Statement': {
-      const BODY = withConditions({ ...node, background: false }, context);
+      const BODY = withConditions(withErrorExit({ ...node, background: false }, context), context);
       // A job runs to its end at once, but neither its `exit` nor its failure ends the script.
       return node.background
         ? context.template('(__ottla_is_job=1; BODY) </dev/null && :; __ottla_job=$?', { BODY })
@@ -107,6 +129,8 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
     case 'CommandSubstitution': {
       // It does not inherit `set -e`.
       const BODY = node.body.statements;
+      // The probes have no line, and do not fail.
+      if (nodesIn(BODY).every(({ line }) => line === undefined)) return node;
       if (BODY.length < 2 && !BODY[0]?.pipelines.some((each) => hasStatements(each, context))) return node;
       const statements = context.template(': && (set +e; BODY)', { BODY });
       return { ...node, body: { ...node.body, statements } };

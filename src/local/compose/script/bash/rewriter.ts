@@ -1,6 +1,8 @@
 /** Prepares a syntax tree, so that ottla sees every command that the script runs. */
+
 import { type Routes, shellQuote } from '../call.ts';
 import { toolNameOf } from '../tools.ts';
+import { restoreDeclaration } from './declared-arrays.ts';
 import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
@@ -24,6 +26,16 @@ import {
 } from './tree.ts';
 import { withValueProbes } from './value-probes.ts';
 
+/** True for `while true` without a way out. */
+function isEndless(loop: Node): boolean {
+  const namesIn = (root: object): string[] => nodesIn(root).flatMap((node) => nameOf(node) ?? []);
+  return (
+    loop.type === 'While' &&
+    /^(?:true|:|sleep)$/.test(namesIn(loop.condition).join()) &&
+    !namesIn(loop.body).some((name) => /^(?:break|exit|return)$/.test(name))
+  );
+}
+
 export class Rewriter {
   /** True when a script so far expands a variable. */
   usesVariables = false;
@@ -34,6 +46,8 @@ export class Rewriter {
   /** The one node for {@link LOADED}. The interpreter takes its body when it enters it. */
   readonly #loaded = group([]);
   readonly #prelude: readonly Statement[];
+  /** The definitions of the functions that `export -f` gives to later shells. */
+  readonly #exported: Statement[] = [];
   #loopCount = 0;
 
   constructor(
@@ -49,17 +63,32 @@ export class Rewriter {
 
   /** Rewrites the whole script of a shell. */
   shell(tree: Script): Script {
-    const BODY = this.#rewritten(tree).statements;
-    const mayTrap = nodesIn(tree).some((node) => /^(?:trap|eval|source|\.)$/.test(nameOf(node) ?? ''));
+    const BODY = this.#rewritten(mapTree(tree, restoreDeclaration)).statements;
+    const nodes = nodesIn(tree);
+    const mayTrap = nodes.some((node) => /^(?:trap|eval|source|\.)$/.test(nameOf(node) ?? ''));
     const statements = this.#linked(mayTrap ? this.#template(WITH_EXIT_TRAP, { BODY }) : BODY);
-    return { ...tree, statements: [...this.#prelude, ...statements] };
+    const all = [...this.#prelude, ...this.#exported, ...statements];
+    this.#keepExported(nodes, BODY);
+    return { ...tree, statements: all };
   }
 
   /** Rewrites the text of `eval`, or with `argv` a sourced file, to run next. */
-  load(tree: Script, routes: Routes, argv: readonly string[] = []): void {
-    this.#loaded.body = this.#linked(
-      this.#rewritten(argv.length > 0 ? asSourced(tree, argv, this.#template) : tree, routes).statements,
+  load(parsed: Script, routes: Routes, argv: readonly string[] = []): void {
+    const tree = mapTree(parsed, restoreDeclaration);
+    const { statements } = this.#rewritten(argv.length > 0 ? asSourced(tree, argv, this.#template) : tree, routes);
+    this.#keepExported(nodesIn(tree), statements);
+    this.#loaded.body = this.#linked(statements);
+  }
+
+  #keepExported(nodes: readonly Node[], rewritten: Statement[]): void {
+    const names = nodes.flatMap((node) =>
+      node.type === 'SimpleCommand' && nameOf(node) === 'export' && textOf(node.args[0]) === '-f'
+        ? node.args.map(textOf)
+        : [],
     );
+    for (const node of names.length > 0 ? nodesIn(rewritten) : [])
+      if (node.type === 'FunctionDef' && names.includes(node.name))
+        this.#exported.push(...this.#linked([statement(node)]));
   }
 
   #linked(statements: Statement[]): Statement[] {
@@ -102,7 +131,13 @@ export class Rewriter {
           nodesIn({ condition: node.condition }).some((each) => nameOf(each) === '__ottla_read')
         )
           return node;
-        return { ...node, body: [...this.#template(`${HOOK_PATH} round ${this.#loopCount++} || break`), ...node.body] };
+        return {
+          ...node,
+          body: [
+            ...this.#template(`${HOOK_PATH} round ${isEndless(node) ? 'endless' : ''} ${this.#loopCount++} || break`),
+            ...node.body,
+          ],
+        };
       default:
         return node;
     }
@@ -122,6 +157,8 @@ export class Rewriter {
         const SET = node.assignments.length > 0 ? [statement({ ...node, name: null, args: [], redirections: [] })] : [];
         return group(this.#template(`SET; if LOAD; then ${LOADED}; fi`, { SET, LOAD }), node.redirections);
       }
+      case 'export':
+        return textOf(first) === '-f' ? command(':') : node;
       case 'exec':
         if (first === undefined) return node;
         return group([statement(through(HOOK_PATH, [literal('run'), ...node.args])), ...this.#template('exit $?')]);
@@ -142,7 +179,7 @@ export class Rewriter {
       case 'return':
         if (!/^[1-9]/.test(textOf(first) ?? '')) return node;
         return group(
-          this.#template(`if ${HOOK_PATH} fail; then FAIL; ${name === 'return' ? 'else return 0; ' : ''}fi`, {
+          this.#template(`if ${HOOK_PATH} fail ${name}; then FAIL; ${name === 'return' ? 'else return 0; ' : ''}fi`, {
             FAIL: [statement(node)],
           }),
         );

@@ -35,12 +35,12 @@ export function mapTree<T extends object>(root: T, map: (node: Node) => Node | N
   return mapChildren(root, (node) => map(mapTree(node, map)));
 }
 
-export function nodesIn(root: object): Node[] {
-  const nodes: Node[] = [];
-  mapTree(root, (node) => {
-    nodes.push(node);
-    return node;
-  });
+export function nodesIn(root: object, nodes: Node[] = []): Node[] {
+  for (const value of Object.values(root)) {
+    if (typeof value !== 'object' || value === null) continue;
+    if ('type' in value) nodes.push(value);
+    nodesIn(value, nodes);
+  }
   return nodes;
 }
 

@@ -11,6 +11,7 @@ import {
   outputOf,
   type Part,
   quoted,
+  statement,
   textOf,
   variable,
   type Word,
@@ -31,6 +32,8 @@ interface Scope {
   readonly isInFunction?: boolean;
   /** True where the script expects that a variable may be unset. */
   readonly isOptional?: boolean;
+  /** True in a command that expands `$?`. */
+  readonly keepsStatus?: boolean;
 }
 
 const probe = (...words: (Word | string)[]): Part => outputOf(command(HOOK_PATH, ...words));
@@ -53,12 +56,29 @@ function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, sc
   if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [node];
   if (operation === null) return [variable(name, probe('unset', name))];
   if (operation.type === 'Indirection' && !operation.innerOp) return [probe('unset', quoted(variable(name))), node];
+  // Cutting at punctuation keeps a placeholder whole, so only an unset variable needs the costly probe.
+  if (
+    operation.type === 'PatternRemoval' &&
+    !scope.keepsStatus &&
+    operation.pattern.parts.some((part) => /^[:,;=|/._ -]+$/.test(textOf(part) ?? ''))
+  ) {
+    const clauses = [
+      {
+        condition: [statement(command('test', '!', '-v', name))],
+        body: [statement(command(HOOK_PATH, 'unset', name))],
+      },
+    ];
+    return [outputOf({ type: 'If', clauses, elseBody: null, redirections: [] }), node];
+  }
   return [placeholderOf(name, probe('unset', name)), node];
 }
 
+const statusIn = (node: Node) =>
+  nodesIn(node).find((each) => each.type === 'ParameterExpansion' && each.parameter === '?');
+
 /** A probe must not change a `$?` after it. */
 function keepingStatus(node: Node): Node {
-  const status = nodesIn(node).find((each) => each.type === 'ParameterExpansion' && each.parameter === '?');
+  const status = statusIn(node);
   if (status?.type !== 'ParameterExpansion') return node;
   const assignments = [assignment('__ottla_keep', word(status))];
   return mapTree(node, (each) =>
@@ -66,7 +86,8 @@ function keepingStatus(node: Node): Node {
   );
 }
 
-export function withValueProbes(node: Node, scope: Scope): Node | Node[] {
+export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
+  const scope = node.type === 'SimpleCommand' && statusIn(node) ? { ...outer, keepsStatus: true } : outer;
   const below = <T extends Node>(parent: T, change?: Partial<Scope>): T =>
     mapChildren(parent, (child) => withValueProbes(child, { ...scope, ...change }));
   const operand = (test: string, value: Word): Word =>

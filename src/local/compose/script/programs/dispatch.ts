@@ -46,7 +46,7 @@ function unknownProgram(call: Call, run: ScriptRun): Promise<Result> | Result {
   const { name, args } = call;
   const { isInit, gaps } = run.host;
   // As in `eval "$(program)"`.
-  if (placeholderIn(name) !== undefined) run.hasUnknownSource = true;
+  if (placeholderIn(name) !== undefined) run.distrustsUnset = true;
   const result = isInit && STARTS_BROKER.test(name) ? SUCCESS : run.missing(call, gaps.readable(name));
   // As in `wait-for-it kafka:9092 -- COMMAND`. A host may have the name of a tool, too.
   const start = args.findIndex(

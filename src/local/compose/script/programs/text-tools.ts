@@ -1,5 +1,6 @@
 /** Runs grep, sed and the other programs of just-bash, and keeps an unknown input or option from yielding a wrong value. */
-import { type Call, isBuffered, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
+import { systemRandom } from '../../../../common/base/random.ts';
+import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
 import { ScriptError } from '../host.ts';
 import type { Program, ScriptRun } from '../script-run.ts';
 
@@ -16,7 +17,19 @@ function inShell(call: Call): Promise<Result> {
 }
 
 /** Spells options as just-bash knows them. */
-function knownArgs({ name, args }: Call): readonly string[] {
+function knownArgs({ name, args }: Call, { host }: ScriptRun): readonly string[] {
+  if (name === 'date') {
+    const nanos = String((Math.floor(host.clock.nowMs()) % 1000) * 1e6).padStart(9, '0');
+    return args.flatMap((arg) =>
+      /^(?:-I|--iso-8601=)s/.test(arg)
+        ? ['-u', '+%FT%T+00:00']
+        : arg.replaceAll(/%(\d?)N/g, (_, digits) => nanos.slice(0, digits || 9)),
+    );
+  }
+  if (name === 'tr')
+    return args.map((arg) =>
+      arg.replaceAll(/\\([0-7]{1,3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8))),
+    );
   if (!FILTER.test(name)) return args;
   const known = args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
   if (name !== 'paste') return known;
@@ -44,11 +57,23 @@ async function formattedSeq(call: Call, run: ScriptRun, original: NonNullable<Ca
   };
 }
 
+/** `head -c COUNT /dev/zero`, with which scripts make large records. No other command can read an endless device. */
+function deviceBytes(call: Call, run: ScriptRun): Result {
+  const [, count, unit = ''] = /^-c ?(\d+)([KM]?) \S+$/i.exec(call.args.join(' ')) ?? [];
+  const size = Number(count) * 1024 ** ' KM'.indexOf(unit.toUpperCase());
+  if (!(size <= MAX_BUFFER_BYTES)) return run.missing(call, `head ${call.args.join(' ')}`, 1);
+  return {
+    code: 0,
+    stdout: call.args.includes('/dev/zero') ? Buffer.alloc(size) : systemRandom.bytes(size),
+  };
+}
+
 export const textTool: Program = async (call, run) => {
   const { name, original, routes } = call;
   const { gaps, isInit } = run.host;
   if (original === undefined) return inShell(call);
-  if (name === 'echo') return original(call.args);
+  if (name === 'echo') return isInit && !isBuffered(routes.stdout) ? SUCCESS : original(call.args);
+  if (name === 'head' && /^\/dev\/(?:zero|u?random)$/.test(call.args.at(-1) ?? '')) return deviceBytes(call, run);
   if (name === 'tail' && call.args.some((arg) => /^(?:-\w*[fF]|--follow)/.test(arg))) {
     if (isInit) return SUCCESS;
     throw new ScriptError('tail -f would never end; run it outside, and pipe it into ottla compose exec -T');
@@ -57,7 +82,7 @@ export const textTool: Program = async (call, run) => {
   run.touched = touched;
   const result = await (name === 'seq' && call.args[0] === '-f'
     ? formattedSeq(call, run, original)
-    : original(knownArgs(call)));
+    : original(knownArgs(call, run)));
   const hasInput = readsStdin(call, touched.hasRead === true);
   // The run without input has shown that it needs some.
   if (hasInput && routes.stdin === 'stdin' && !result.stderr) return inShell(withInput(call, await run.input(call)));
@@ -65,7 +90,8 @@ export const textTool: Program = async (call, run) => {
     touched.placeholder ?? gaps.addFrom(call.args.join()) ?? (hasInput ? gaps.addFrom(call.stdin) : undefined);
   if (placeholder !== undefined) {
     // An init script that searches a tool's output finds nothing unknown, and so goes on to create it.
-    const isSearch = name.endsWith('grep') && !isBuffered(routes.stdout) && call.stdin.includes(`\t${placeholder}`);
+    const isQuiet = routes.stdout === 'null' || call.args.some((arg) => /^-\w*q|^--quiet/.test(arg));
+    const isSearch = name.endsWith('grep') && isQuiet && call.stdin.includes(`\t${placeholder}`);
     const keepsPlaceholder =
       /^(?:cat|tee|printf)$/.test(name) && isBuffered(routes.stdout) && result.stdout?.includes(placeholder);
     return isSearch || keepsPlaceholder ? result : run.unknown(call, placeholder, 1);

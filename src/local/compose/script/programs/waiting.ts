@@ -17,7 +17,7 @@ const sleep: Program = async ({ args, routes }, { host, waits, deadline }) => {
   if (Number.isNaN(durationMs(args[0]))) return { code: 1, stderr: 'sleep: invalid time interval\n' };
   if (routes.stdout === 'pipe')
     host.warn(
-      'a pipe in a script passes its data on only when the writer has ended; put an endless loop outside, and pipe it into ottla compose exec -T',
+      'a pipe in a script passes its data on only when the writer has ended; to stream, pipe into ottla compose exec -T',
     );
   await new Promise<void>((resolve) => {
     const end = (): void => {
