@@ -1,4 +1,5 @@
 /** Runs the scripts of compose services in this process, with tools that record their calls. */
+
 import { Readable } from 'node:stream';
 import { NULL_OUTPUT } from '../../src/cli/framework/context.ts';
 import { type ExecScript, runExecScript } from '../../src/cli/ottla/compose/exec-script.ts';
@@ -6,6 +7,9 @@ import { systemClock } from '../../src/common/base/clock.ts';
 import { messageOf } from '../../src/common/base/errors.ts';
 import type { VolumeMount } from '../../src/local/compose/document/mounts.ts';
 import { effectsOfCommand } from '../../src/local/compose/planning/init-script.ts';
+import { type ExistingCluster, type PlanContext, planCompose } from '../../src/local/compose/planning/plan.ts';
+import { planInit } from '../../src/local/compose/planning/plan-init.ts';
+import type { ComposeFile } from '../../src/local/compose/project/file.ts';
 import type { ComposeService } from '../../src/local/compose/project/service.ts';
 
 export const bindMount = (source: string, target: string, isReadOnly = false): VolumeMount => ({
@@ -33,6 +37,13 @@ export function initScript(fields: Partial<ComposeService>, existing: readonly s
     isKafkaHost: (host) => host === 'kafka',
     topicsAt: async () => existing,
   });
+}
+
+/** All that `up` plans. */
+export async function planWithScripts<F extends ExistingCluster>(file: ComposeFile, context: PlanContext<F>) {
+  const plan = await planCompose(file, context);
+  const init = await planInit(file, plan);
+  return { ...plan, ...init, warnings: [...plan.warnings, ...init.warnings] };
 }
 
 /** The recording tool of {@link execScript} for a real shell. It appends its calls to $CALLS. */

@@ -1,13 +1,15 @@
 /** Goal: variables and mounted files become the properties that the images make of them, and a missing file stops the start. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
-import { type ExistingCluster, planCompose } from '../../../src/local/compose/planning/plan.ts';
+import type { ExistingCluster } from '../../../src/local/compose/planning/plan.ts';
 import { readComposeFile } from '../../../src/local/compose/project/file.ts';
 import { selectServices } from '../../../src/local/compose/project/selection.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
+import { planWithScripts } from '../../support/scripts.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 const JAAS = 'listener.name.sasl_plaintext.plain.sasl.jaas.config';
@@ -32,7 +34,7 @@ function write(files: Readonly<Record<string, string | Buffer>>): void {
 
 function planOf(document: object, existing: readonly ExistingCluster[] = [], names: string[] = []) {
   write({ 'compose.yml': JSON.stringify(document) });
-  return planCompose(selectServices(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), names), {
+  return planWithScripts(selectServices(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), names), {
     random: seededRandom(1),
     existing,
     heldPorts: new Set(),

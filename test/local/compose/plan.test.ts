@@ -6,15 +6,11 @@ import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { nodeProperties } from '../../../src/local/cluster/spec/server-properties.ts';
-import {
-  type ComposePlan,
-  type ExistingCluster,
-  type PlannedCluster,
-  planCompose,
-} from '../../../src/local/compose/planning/plan.ts';
+import type { ComposePlan, ExistingCluster, PlannedCluster } from '../../../src/local/compose/planning/plan.ts';
 import { readComposeFile } from '../../../src/local/compose/project/file.ts';
 import { selectServices } from '../../../src/local/compose/project/selection.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
+import { planWithScripts } from '../../support/scripts.ts';
 
 interface Surroundings {
   readonly env?: Record<string, string>;
@@ -35,7 +31,7 @@ async function plan(
     mkdirSync(join(folder, 'scripts'));
     writeFileSync(join(folder, 'scripts', 'create.sh'), 'kafka-topics --create --topic of-script');
     const file = readComposeFile([join(folder, 'docker-compose.yml')], nodeFileSystem, env, { profiles });
-    return await planCompose(selectServices(file, select, served), {
+    return await planWithScripts(selectServices(file, select, served), {
       random: seededRandom(existing.length + 1),
       existing,
       heldPorts: new Set(),

@@ -7,14 +7,14 @@ import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
 import { storeUsers } from '../../../local/cluster/security/users.ts';
-import type { ComposePlan } from '../../../local/compose/planning/plan.ts';
+import type { InitPlan } from '../../../local/compose/planning/plan-init.ts';
 import type { DeclaredGrant } from '../../../local/compose/planning/topics.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
 import { type ProjectCluster, toHostAddress, writeComposeMetadata } from './project.ts';
 
 /** Stores the users, then the ACLs and quotas. Returns messages about removed users and failed commands. */
 export async function applyGrants(
-  { grants, grantServices }: ComposePlan,
+  { grants, grantServices }: InitPlan,
   file: ComposeFile,
   clusters: readonly ProjectCluster[],
   isCancelled: () => boolean,
@@ -53,7 +53,7 @@ function grantsOf(
  */
 export function existingUserChanges(
   projectCluster: ProjectCluster,
-  { grants, grantServices }: ComposePlan,
+  { grants, grantServices }: InitPlan,
   file: ComposeFile,
   clusters: readonly ProjectCluster[],
 ): UserChanges | undefined {

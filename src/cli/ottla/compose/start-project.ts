@@ -1,7 +1,9 @@
 /** Starts the brokers of a compose project. */
+
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { sleep } from '../../../common/base/clock.ts';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { isLocalhost } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
@@ -25,6 +27,7 @@ import {
   planCompose,
   quorumSettings,
 } from '../../../local/compose/planning/plan.ts';
+import { type InitPlan, planInit } from '../../../local/compose/planning/plan-init.ts';
 import { type ComposeFile, normalizeProjectName } from '../../../local/compose/project/file.ts';
 import { selectServices } from '../../../local/compose/project/selection.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
@@ -125,7 +128,6 @@ async function planFor(
   orphans: readonly ProjectCluster[],
   onFileWarning: (text: string) => void,
   hasContainers?: boolean,
-  isCancelled = (): boolean => false,
 ): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
   const registryServices = registriesOf(nodesOf(context, [])).map(({ service }) => service);
   const existing = context.project
@@ -145,9 +147,6 @@ async function planFor(
     resolvesToLoopback,
     onFileWarning,
     hasContainers,
-    checkInterrupt() {
-      if (isCancelled()) throw new CommandError('CANCELLED', 'interrupted', { exitCode: 130 });
-    },
   });
   return { file, plan };
 }
@@ -176,6 +175,21 @@ const configOverridesOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
   ...nodes.map((node) => node.overrides ?? {}),
 ];
 
+/** Returns false when there is nothing to do. Throws ClusterError when ottla runs none of the services, or not a required one. */
+function checkWork(file: ComposeFile, { clusters }: ComposePlan, plan: InitPlan, required: readonly string[]): boolean {
+  const unsupportedService = plan.skippedServices.find((name) => required.includes(name));
+  if (unsupportedService !== undefined)
+    throw new ClusterError(
+      `${unsupportedService} cannot run: ottla runs only Kafka brokers and commands that create topics`,
+    );
+  const hasWork = [clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
+  if (!hasWork && plan.notices.length > 0) {
+    const serviceLabels = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
+    throw new ClusterError(`no service of the file is a Kafka broker to start: ${serviceLabels.join(', ')}`);
+  }
+  return hasWork;
+}
+
 async function startAll(
   context: ComposeContext,
   services: readonly string[],
@@ -189,50 +203,47 @@ async function startAll(
   reportFreshStart(instance, context.lifecycle);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const warnOfFile = (text: string): void => warnAll(io, [text]);
-  const { file, plan } = await planFor(
-    context,
-    fullFile,
-    services,
-    orphans,
-    warnOfFile,
-    options.containers,
-    isCancelled,
-  );
+  const { file, plan } = await planFor(context, fullFile, services, orphans, warnOfFile, options.containers);
   warnAll(io, plan.warnings);
-  const unsupportedService =
-    options.mustRun === true ? plan.skippedServices.find((name) => services.includes(name)) : undefined;
-  if (unsupportedService !== undefined)
-    throw new ClusterError(
-      `${unsupportedService} cannot run: ottla runs only Kafka brokers and commands that create topics`,
-    );
-  const hasWork = [plan.clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
-  if (!hasWork && plan.notices.length > 0) {
-    const serviceLabels = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
-    throw new ClusterError(`no service of the file is a Kafka broker to start: ${serviceLabels.join(', ')}`);
-  }
+  let running: Promise<InitPlan> | undefined;
+  const runScripts = (): Promise<InitPlan> => {
+    running ??= planInit(file, plan, () => {
+      if (isCancelled()) throw new CommandError('CANCELLED', 'interrupted', { exitCode: 130 });
+    }).then((init) => {
+      warnAll(io, init.warnings);
+      return init;
+    });
+    return running;
+  };
+  // The scripts run while the brokers start, unless the start depends on them.
+  const hasUsers = plan.clusters.some(({ existing }) => existing?.metadata.users?.length);
+  const early = options.mustRun || plan.clusters.length === 0 || hasUsers ? await runScripts() : undefined;
+  const hasWork = early === undefined || checkWork(file, plan, early, options.mustRun ? services : []);
   printNotes(io, ...legacyDataNotes(context, plan.clusters));
   const removal = await removeClusters(orphans, false, context);
   if (removal.hasRetainedData) printNotes(io, `orphans ${removal.message}`);
   const started: StartedCluster[] = [];
   const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
-    existingUserChanges(projectCluster, plan, fullFile, project.clusters());
+    early && existingUserChanges(projectCluster, early, fullFile, project.clusters());
   await keepingUptime(instance ?? { nodes: [] }, io.env, async () => {
-    for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
+    for (const planned of plan.clusters)
+      started.push(await startOne(context, planned, options, isCancelled, { usersOf, runScripts }));
   });
   const clusters = started.map(({ projectCluster }) => projectCluster);
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, directories);
-  if (isCancelled()) return clusters;
-  const grants = options.start === false ? [] : await applyGrants(plan, fullFile, project.clusters(), isCancelled);
-  const topics = await createMissingTopics(plan, project.clusters());
-  if (plan.grants.length + plan.configs.length > 0)
+  const init = await runScripts().catch((error: unknown) => (isCancelled() ? undefined : Promise.reject(error)));
+  if (init === undefined || isCancelled()) return clusters;
+  const grants = options.start === false ? [] : await applyGrants(init, fullFile, project.clusters(), isCancelled);
+  const topics = await createMissingTopics(init, project.clusters());
+  if (init.grants.length + init.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(clusters));
   const compatibilityProblems = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
     printNotes(
       io,
-      ...plan.notices,
+      ...init.notices,
       allNodes(clusters)
         .flatMap(warningsOfNode)
         .find(({ subject }) => subject?.kind === 'missing-native')?.message,
@@ -241,7 +252,7 @@ async function startAll(
   }
   printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
   for (const { projectCluster, wasRunning } of started) {
-    const containers = composeContainers(projectCluster, file, plan.skippedServices);
+    const containers = composeContainers(projectCluster, file, init.skippedServices);
     const json = readyJson(projectCluster.cluster, containers?.addresses);
     const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
     const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, containers?.text ?? '');
@@ -283,7 +294,10 @@ async function startOne(
   planned: PlannedCluster<ProjectCluster>,
   options: UpOptions,
   isCancelled: () => boolean,
-  usersOf: (projectCluster: ProjectCluster) => UserChanges | undefined,
+  {
+    usersOf,
+    runScripts,
+  }: { usersOf(projectCluster: ProjectCluster): UserChanges | undefined; runScripts(): Promise<unknown> },
 ): Promise<StartedCluster> {
   const { existing } = planned;
   const spec = { ...planned.spec, nodeFlags: withFlags(existing?.spec.nodeFlags, nodeFlagsOf(options)) };
@@ -339,11 +353,21 @@ async function startOne(
   if (options.start === false) return { projectCluster, isNew, wasRunning };
   projectCluster.cluster.allowsTestApi = options.allowControl === true;
   projectCluster.cluster.securityDowngradeFlags = securityDowngradeFlags;
-  await launchNodes(
+  let isLaunching = true;
+  const launching = launchNodes(
     projectCluster.cluster,
     { isNew: !existing, users: usersOf(projectCluster), isCancelled },
     context.lifecycle,
-  );
+  ).finally(() => {
+    isLaunching = false;
+  });
+  // A script keeps this process busy, so the nodes are spawned first. The caller gets its error later.
+  const afterSpawn = async (): Promise<void> => {
+    while (isLaunching && projectCluster.cluster.runningIds().length < spec.nodes.length)
+      await sleep(context.io.clock, 5);
+    if (isLaunching) await runScripts().catch(() => {});
+  };
+  await Promise.all([launching, afterSpawn()]);
   return { projectCluster, isNew, wasRunning };
 }
 

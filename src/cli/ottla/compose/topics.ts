@@ -10,7 +10,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { clusterAdminClient } from '../../../local/cluster/cluster-client.ts';
 import { waitForTopics } from '../../../local/cluster/readiness.ts';
-import type { ComposePlan } from '../../../local/compose/planning/plan.ts';
+import type { InitPlan } from '../../../local/compose/planning/plan-init.ts';
 import type { DeclaredConfigs, DeclaredTopic } from '../../../local/compose/planning/topics.ts';
 import { type ProjectCluster, toHostAddress } from './project.ts';
 
@@ -31,7 +31,7 @@ async function topicNamesOf(cluster: Cluster | undefined): Promise<string[]> {
 }
 
 /** Each script sees the existing topics, and those that the services before it create. */
-async function declaredFor({ topicSteps, warnings }: ComposePlan, clusters: readonly ProjectCluster[]) {
+async function declaredFor({ topicSteps, warnings }: InitPlan, clusters: readonly ProjectCluster[]) {
   const topics: DeclaredTopic[] = [];
   const configs: DeclaredConfigs[] = [];
   const problems: string[] = [];
@@ -56,10 +56,7 @@ async function declaredFor({ topicSteps, warnings }: ComposePlan, clusters: read
 }
 
 /** Creates the topics that do not exist yet, then sets the configs. */
-export async function createMissingTopics(
-  plan: ComposePlan,
-  clusters: readonly ProjectCluster[],
-): Promise<TopicResults> {
+export async function createMissingTopics(plan: InitPlan, clusters: readonly ProjectCluster[]): Promise<TopicResults> {
   const { topics, configs, problems } = await declaredFor(plan, clusters);
   const results: TopicResults = { created: [], problems };
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);

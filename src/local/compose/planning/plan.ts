@@ -1,7 +1,5 @@
 import type { Random } from '../../../common/base/random.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
-import { shellWord } from '../../../common/base/system/shell-word.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
 import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
 import { Container } from '../container/container.ts';
 import {
@@ -19,16 +17,15 @@ import { scramUsersOfImage } from '../container/sasl.ts';
 import type { ComposeFile } from '../project/file.ts';
 import { warningsOf } from '../project/problems.ts';
 import type { ComposeService } from '../project/service.ts';
-import { classifyServices } from './classify-services.ts';
+import { activeServices } from './classify-services.ts';
 import { assignContainerPorts } from './container-ports.ts';
-import { effectsOfCommand, type InitContext, type InitResult, initContextOf } from './init-script.ts';
 import { servicePortsOf, withProxiedPorts } from './listeners.ts';
 import { type KafkaService, mergeListenerProperties, planCluster, roleOf } from './plan-nodes.ts';
 import { PortAllocator } from './port-allocator.ts';
 import { clustersOf, publishedZooKeeper, type QuorumSettings, quorumKeysOf } from './quorums.ts';
 import { assignRegistries, registryNotices } from './schema-registry.ts';
 import { planListeners } from './served-listeners.ts';
-import { type DeclaredConfigs, type DeclaredGrant, type DeclaredTopic, topicsOfVariable } from './topics.ts';
+import { type DeclaredGrant, type DeclaredTopic, topicsOfVariable } from './topics.ts';
 
 /** Maps the addresses of a compose service to those of its broker on this machine. */
 export interface ServiceAddress {
@@ -66,26 +63,15 @@ export interface PlannedCluster<F extends ExistingCluster = ExistingCluster> ext
   readonly dataLocation: DataLocation;
 }
 
-type TopicStep = (topicsAt: InitContext['topicsAt']) => Promise<Pick<ComposePlan, 'topics' | 'configs' | 'warnings'>>;
-
-/** The result of reading a compose file. */
+/** The result of reading a compose file, without its scripts. */
 export interface ComposePlan<F extends ExistingCluster = ExistingCluster> {
   readonly clusters: readonly PlannedCluster<F>[];
-  /** The topics for empty clusters. */
+  /** The topics and the users in the variables of the brokers. */
   readonly topics: readonly DeclaredTopic[];
-  /** Configs to set when the topics exist. */
-  readonly configs: readonly DeclaredConfigs[];
-  /** The topics and configs of each service for the running clusters. A script that asks for their topics runs again. */
-  readonly topicSteps: readonly TopicStep[];
-  /** Users, ACLs and quotas to create. */
   readonly grants: readonly DeclaredGrant[];
-  /** The names of the services all of whose grants are known. */
-  readonly grantServices: readonly string[];
-  /** Messages about listeners that are disabled or incomplete, and about skipped commands. */
+  /** Messages about listeners that are disabled or incomplete. */
   readonly warnings: readonly string[];
-  /** The names of the services that are not run. */
-  readonly skippedServices: readonly string[];
-  /** Messages about services that are not run and settings without effect. */
+  /** Messages about settings without effect. */
   readonly notices: readonly string[];
 }
 
@@ -98,7 +84,6 @@ export interface PlanContext<F extends ExistingCluster> {
   readonly fileSystem: FileSystem;
   /** Receives the warnings about the file at once, because they may explain why the plan fails. */
   readonly onFileWarning?: (text: string) => void;
-  readonly checkInterrupt?: InitContext['checkInterrupt'];
   /** True after `--containers`; undefined to keep what the clusters had. */
   readonly hasContainers?: boolean | undefined;
   readonly resolvesToLoopback: (host: string) => Promise<boolean>;
@@ -171,10 +156,8 @@ export async function planCompose<F extends ExistingCluster>(
   const ports = new PortAllocator(context.heldPorts);
   for (const warning of warningsOf(file)) context.onFileWarning?.(warning);
   const warnings: string[] = [];
-  const initContext = initContextOf(file, context.checkInterrupt);
-  const { brokers, results, registries, skippedServices, notices } = await classifyServices(file, (service) =>
-    effectsOfCommand(service, initContext),
-  );
+  const brokers = activeServices(file, 'broker');
+  const registries = activeServices(file, 'registry');
   const kafkaServices = await readKafkaServices(brokers, file, context, ports);
   const settingsOf = quorumSettings(context);
   const names = new Set(file.services.map(({ name }) => name));
@@ -222,36 +205,12 @@ export async function planCompose<F extends ExistingCluster>(
   };
   for (const cluster of await assignRegistries(registries, clusters, ports))
     served.push(await assignContainerPorts(cluster, containerContext));
-  for (const result of results) warnings.push(...scriptWarnings(result, brokers));
   return {
     clusters: served,
-    topics: [...brokers.flatMap(topicsOfVariable), ...results.flatMap(({ topics }) => topics)],
-    configs: results.flatMap(({ configs }) => configs),
-    grants: [...grants, ...results.flatMap((result) => result.grants)],
-    grantServices: results.flatMap(({ service, isComplete }) => (isComplete ? service.name : [])),
-    topicSteps: [
-      async () => ({ topics: brokers.flatMap(topicsOfVariable), configs: [], warnings: [] }),
-      ...results.map((result) => topicStepOf(result, brokers, initContext)),
-    ],
+    topics: brokers.flatMap(topicsOfVariable),
+    grants,
     warnings: [...new Set([...warnings, ...kafkaServices.flatMap(({ container }) => [...container.warnings])])],
-    skippedServices,
-    notices: [...notices, ...kafkaServices.flatMap(proxyNotices), ...registryNotices(registries, served)],
-  };
-}
-
-function scriptWarnings({ service, skipped, warnings }: InitResult, brokers: readonly ComposeService[]): string[] {
-  const hint = hintText`to run a tool, use: [[ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...]]`;
-  return [...warnings, ...(skipped.length > 0 ? [`skipped: ${skipped.join(', ')}; ${hint}`] : [])].map(
-    (text) => `${service.name}: ${text}`,
-  );
-}
-
-function topicStepOf(planned: InitResult, brokers: readonly ComposeService[], { isKafkaHost }: InitContext): TopicStep {
-  return async (topicsAt) => {
-    const answers = [];
-    for (const address of planned.listedAt) answers.push(...(await topicsAt(address)));
-    const result = answers.length > 0 ? await effectsOfCommand(planned.service, { isKafkaHost, topicsAt }) : planned;
-    return { ...result, warnings: scriptWarnings(result, brokers) };
+    notices: [...kafkaServices.flatMap(proxyNotices), ...registryNotices(registries, served)],
   };
 }
 

@@ -29,7 +29,7 @@ export function setUpImage(
   const kafkaHome = service.image.includes('bitnami') ? '/opt/bitnami/kafka' : '/opt/kafka';
   const home = /confluent|cp-|apache/.test(service.image) ? '/home/appuser' : '/';
   const cwd = service.workingDirectory ?? (service.image.includes('apache') ? '/' : home);
-  for (const path of [cwd, home, '/tmp', '/dev/fd']) files.provide(path, { kind: 'directory' });
+  for (const path of [cwd, home, '/tmp', '/etc/kafka', '/dev/fd']) files.provide(path, { kind: 'directory' });
   files.provide('/dev/null', { kind: 'file' });
   files.provide('/bin', { kind: 'link', content: Buffer.from('/usr/bin') });
   for (const name of [...programs, ...TOOLS]) files.provide(`/usr/bin/${name}`, PROGRAM_FILE);

@@ -11,13 +11,13 @@ import { seededRandom, systemRandom } from '../../../../../src/common/base/rando
 import { nodeFileSystem } from '../../../../../src/common/base/system/files/file-system.ts';
 import { createCa, issueCertificate } from '../../../../../src/common/security/certificates/certificates.ts';
 import { nodeProperties } from '../../../../../src/local/cluster/spec/server-properties.ts';
-import { planCompose } from '../../../../../src/local/compose/planning/plan.ts';
-import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
 import { splitWords } from '../../../../../src/local/compose/document/command-words.ts';
+import { readComposeFile } from '../../../../../src/local/compose/project/file.ts';
 import { issue, rsaKeys } from '../../../../server/broker/tls/weak-certificates.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { saslProperties, visibleTopics } from '../../../../support/sasl-clients.ts';
+import { planWithScripts } from '../../../../support/scripts.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 
@@ -48,7 +48,7 @@ async function plan(protocol: string, variables: Record<string, string>, more: o
   const volumes = ['./secrets:/etc/kafka/secrets', './secrets:/bitnami/kafka/config/certs'];
   const kafka = { image: 'apache/kafka', ports: ['9092'], volumes, environment, ...more };
   write({ 'compose.yml': JSON.stringify({ services: { kafka } }) });
-  const planned = await planCompose(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), {
+  const planned = await planWithScripts(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), {
     random: seededRandom(1),
     existing: [],
     heldPorts: new Set(),
