@@ -176,7 +176,13 @@ test.each([
   'until (echo > /dev/tcp/kafka/9092) 2>/dev/null; do sleep 1; done; timeout 1 bash -c "</dev/tcp/kafka/9092"',
   '/etc/confluent/docker/run & pid=$!; trap "kill $pid" TERM',
 ])('waiting for Kafka needs no warning: %s', async (wait) => {
-  for (const end of ['tail -f /dev/null', 'sleep infinity', 'while true; do sleep 1; done', 'wait'])
+  for (const end of [
+    'tail -f /dev/null',
+    'sleep infinity',
+    'while :; do :; done',
+    'while true; do sleep 1; done',
+    'wait',
+  ])
     expect(await results(['bash', '-ec', `${wait}; ${CREATE} a; ${end}`])).toMatchObject({
       topics: [{ name: 'a' }],
       warnings: [],

@@ -40,6 +40,7 @@ function afterRead({ variables, args: [code, , ...args] }: Call, { host }: Scrip
 
 /** An init script leaves a loop that would never end. Any other fails. */
 function mayRepeat({ args, routes }: Call, { host, waits, deadline }: ScriptRun): boolean {
+  if (host.isInit && args[0] === 'endless') waits.onSleep();
   if (host.isInit) return waits.mayRepeat(args.join());
   if (deadline !== undefined) return true;
   if (args[0] === 'endless' && isBuffered(routes.stdout))
