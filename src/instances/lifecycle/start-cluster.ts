@@ -201,7 +201,7 @@ async function findOrCreate(
   cluster.allowsTestApi = options.allowControl ?? last?.allowControl === true;
   if (options.allowControl === false && last?.allowControl && runningBefore > 0)
     context.warn('--no-allow-control has no effect while the cluster is running');
-  cluster.unpinnedPorts.push(...unpinnedPorts(plan));
+  cluster.unpinnedPorts.push(...unpinnedPorts(plan, !found && !last?.spec));
   cluster.initialFaults.push(...(options.faults ?? []));
   // The name is recorded first, because the nodes outlive a launcher that is killed.
   if (name !== undefined && name !== existing?.name)

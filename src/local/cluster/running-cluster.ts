@@ -82,10 +82,9 @@ export async function launchCluster(
   };
   const isEphemeral = options.ephemeral ?? options.dataDir === undefined;
   const { dataDir, lock } = await claimDirectory(options.dataDir, isEphemeral, environment);
-  const testPlan = { port: 0, ...plan, isForTests: true };
   let cluster: Cluster;
   try {
-    cluster = await openOrCreate(dataDir, testPlan, environment);
+    cluster = await openOrCreate(dataDir, { port: 0, ...plan, isForTests: true }, environment);
   } catch (error) {
     lock?.release();
     // A user-supplied directory is not deleted: its files were there before.
@@ -93,7 +92,6 @@ export async function launchCluster(
     throw error;
   }
   cluster.allowsTestApi = isEphemeral || options.allowControl === true;
-  cluster.unpinnedPorts.push(...unpinnedPorts(testPlan));
   cluster.initialFaults.push(...(options.faults ?? []));
   const running = new OwnedCluster(cluster, isEphemeral, lock);
   try {
@@ -140,7 +138,9 @@ async function claimDirectory(
 
 async function openOrCreate(dataDir: string, plan: ClusterPlan, environment: ClusterEnvironment): Promise<Cluster> {
   const existing = Cluster.find(dataDir, environment);
-  if (existing === undefined) return Cluster.create(dataDir, plan, environment);
+  const cluster = existing ?? (await Cluster.create(dataDir, plan, environment));
+  cluster.unpinnedPorts.push(...unpinnedPorts(plan, existing === undefined));
+  if (existing === undefined) return cluster;
   if (existing.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);
   const brokerCount = existing.nodes.filter((node) => node.port !== undefined).length;
   const checkCount = (name: string, count: number, requested = count): void => {

@@ -5,8 +5,9 @@ import { freePorts, isPortFree } from './ports.ts';
 
 export type ClientPortField = 'port' | 'containerPort';
 
-/** The ports for clients for which a plan takes any free one. */
-export function unpinnedPorts({ port, containersPort = port }: ClusterPlan): ClientPortField[] {
+/** The ports for clients for which a plan takes any free one. Port 0 does not apply to the container ports of a stored cluster. */
+export function unpinnedPorts(plan: ClusterPlan, isNew: boolean): ClientPortField[] {
+  const { port, containersPort = isNew ? port : undefined } = plan;
   return [...(port === 0 ? (['port'] as const) : []), ...(containersPort === 0 ? (['containerPort'] as const) : [])];
 }
 
