@@ -485,3 +485,18 @@ describe('the cleaner', () => {
     manager.close(1);
   });
 });
+
+test('compaction does not restart the retention of records without timestamps', () => {
+  const { open, clock } = setUp();
+  const log = open({ cleanupPolicy: ['compact', 'delete'], retentionMs: 1000 });
+  for (const key of ['a', 'b']) {
+    const builder = new BatchBuilder();
+    builder.append(batch.NO_TIMESTAMP, Buffer.from(key), Buffer.from('v'));
+    add(log, builder.finish());
+    clock.advance(1000);
+  }
+  clean(log);
+  expect(log.applyRetention()).toBe(0);
+  clock.advance(1);
+  expect(log.applyRetention()).toBe(1);
+});

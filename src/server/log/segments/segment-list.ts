@@ -250,6 +250,7 @@ export class SegmentList {
     const [first] = replaced;
     const at = first === undefined ? -1 : this.#segments.indexOf(first);
     if (at < 0) throw new RangeError('the segments that were compacted no longer exist');
+    cleaned.lastModifiedMs = replaced.reduce((latest, { lastModifiedMs }) => Math.max(latest, lastModifiedMs), 0);
     // After a crash in between, the next start completes or undoes the change (log-loader.ts).
     cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
     this.#segments.splice(at, replaced.length, cleaned);
