@@ -1,4 +1,5 @@
 /** Goal: the page shows who is connected and what they say, without secrets; wrong bytes harm nobody; nothing runs when nobody looks. */
+
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
 import { encodeRequest, encodeResponse } from '../../../src/common/protocol/header.ts';
@@ -27,6 +28,7 @@ import { TappedExchange } from '../../../src/services/web-ui/clients/exchange.ts
 import { RequestTap } from '../../../src/services/web-ui/clients/request-tap.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { createKafka } from '../../support/kafkajs.ts';
+import { messageOf } from '../../support/message-sets.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
 
@@ -269,6 +271,18 @@ describe('an exchange', () => {
           ],
         },
       ],
+    });
+  });
+
+  test.each([0, 1])('shows a response with a large message set of format %i, and its errors', (magic) => {
+    const records = messageOf(magic, { value: 'x'.repeat(300_000) });
+    const body = { responses: [{ topic: 't', partitions: [{ records }, { partitionIndex: 1, errorCode: 6 }] }] };
+    const frame = Buffer.concat(encodeRequest(fetchRequest, 2 * magic, 1, 'client', {})).subarray(4);
+    const response = encodeResponse(fetchResponse, 2 * magic, 1, body);
+    expect(new TappedExchange(frame, noNames).complete(response, undefined)).toMatchObject({
+      request: { topics: [] },
+      errors: ['NOT_LEADER_OR_FOLLOWER (t-1)'],
+      response: { responses: [{ partitions: [{ records: `${records.length} bytes` }, {}] }] },
     });
   });
 

@@ -1,5 +1,7 @@
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import { attempt } from '../../../common/base/errors.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
+import { MessageCursor } from '../../../common/records/message-sets/message.ts';
 import { isBatch } from './bytes-text.ts';
 
 /** The broker copies smaller records into the response. */
@@ -51,9 +53,15 @@ export class SparseReader extends Reader {
   }
 }
 
-/** True for a large chunk that begins with a record batch. Other chunks are copied. */
+/** True for a large chunk that begins with a record batch or a message. Other chunks are copied. */
 function isRecords(chunk: Uint8Array): boolean {
-  return chunk.length >= MIN_RECORDS_BYTES && isBatch(asBuffer(chunk), 0);
+  return chunk.length >= MIN_RECORDS_BYTES && (isBatch(asBuffer(chunk), 0) || beginsWithMessage(asBuffer(chunk)));
+}
+
+/** Only the CRC tells a message from other fields, because its magic is 0 or 1. */
+function beginsWithMessage(bytes: Buffer): boolean {
+  const message = new MessageCursor(bytes);
+  return attempt(() => message.next()) === true && message.hasValidCrc;
 }
 
 function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
