@@ -1,10 +1,12 @@
 /** Goal: no message set makes the conversion fail unexpectedly, exceed its limits, or hide damage. */
+
 import CRC32 from 'crc-32';
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/common/configs/topic-configs.ts';
 import { validateAndAssign } from '../../../src/common/records/batch-validator.ts';
+import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
 import { crc32 } from '../../../src/common/records/message-sets/crc32.ts';
 import { downConvert } from '../../../src/common/records/message-sets/down-conversion.ts';
 import { upConvert } from '../../../src/common/records/message-sets/up-conversion.ts';
@@ -100,4 +102,18 @@ test.each(['none', 'gzip'] as const)('a fetch from the compacted end of a batch 
   ]);
   const { messageSet, nextOffset } = downConvert(compacted, 0, baseOffset + 1, Infinity);
   expect([messageSet.length, nextOffset]).toEqual([0, baseOffset + 5]);
+});
+
+// Otherwise the diagnostics would take the consumer's next fetch for a rewind.
+test.each(['none', 'gzip'] as const)('the next offset follows the last message, not a dropped marker (%s)', (codec) => {
+  const marker = buildEndTransactionMarker(T0, {
+    producerId: 1,
+    producerEpoch: 0,
+    isCommit: true,
+    coordinatorEpoch: 0,
+  });
+  marker.writeBigInt64BE(5n);
+  const batches = Buffer.concat([batchOf(['kept'], { codec, lastOffsetDelta: 4 }), marker]);
+  expect(downConvert(batches, 1, 0, Infinity).nextOffset).toBe(1);
+  expect(downConvert(batches, 1, 1, Infinity).nextOffset).toBe(6);
 });

@@ -13,7 +13,7 @@ import { MessageSetWriter } from './message-set-writer.ts';
 export interface DownConverted {
   readonly messageSet: Buffer;
   readonly recordCount: number;
-  /** The offset after all that was converted or dropped. */
+  /** The offset after the last message, where the consumer goes on. Without a message: the offset after the dropped batches. */
   readonly nextOffset: number;
   /** The size of the messages before compression, as a measure of the work. */
   readonly uncompressedBytes: number;
@@ -90,7 +90,7 @@ class Conversion implements DownConverted {
         codec === 'none' ? this.#addMessages(attributes, maxBytes) : this.#addWrapper(codec, attributes, maxBytes);
       if (!fits) return false;
     }
-    this.nextOffset = batch.lastOffset(batches, at) + 1;
+    if (this.recordCount === 0) this.nextOffset = batch.lastOffset(batches, at) + 1;
     return true;
   }
 
@@ -131,6 +131,7 @@ class Conversion implements DownConverted {
     const payload = { buffer, keyStart: 0, keyLength: -1, valueStart: 0, valueLength: buffer.length };
     if (!this.#writer.append(record.offset, attributes | codecId(codec), maxTimestamp, payload, maxBytes)) return false;
     this.recordCount += count;
+    this.nextOffset = record.offset + 1;
     return true;
   }
 }
