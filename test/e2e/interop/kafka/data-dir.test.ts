@@ -10,6 +10,7 @@ import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { seedFile } from '../../../services/test-api/seeds/harness.ts';
 import { ottla } from '../../../support/built-ottla.ts';
 import type { DataDirState, WrittenState } from '../../../support/data-dir-state.ts';
+import { messageSetOf, OLD_CODECS } from '../../../support/message-sets.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -22,7 +23,7 @@ import {
   serve,
 } from '../../../support/processes.ts';
 import { untilMetadataPropagated } from '../../../support/settled.ts';
-import { expectSameRecording } from '../../../support/side-by-side.ts';
+import { expectSameRecording, sendRawRequest, sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 import { shareGroupState } from './coordinator-state/share-groups.ts';
 import { streamsState } from './coordinator-state/streams.ts';
@@ -32,6 +33,11 @@ const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** kcat learns of the end from an empty response, for which it would wait half a second. */
 const TO_THE_END = ['-e', '-q', '-X', 'fetch.wait.max.ms=10'];
 const STATES: readonly DataDirState[] = [shareGroupState, streamsState, transactionState];
+const REMOVED_CONFIGS = {
+  'message.downconversion.enable': 'false',
+  'message.format.version': '0.10.2',
+  'message.timestamp.difference.max.ms': '86400000',
+};
 const CONFIG = [
   'share.coordinator.snapshot.update.records.per.snapshot=1',
   'group.initial.rebalance.delay.ms=0',
@@ -161,6 +167,34 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       .join('\n');
   }
 
+  /** Writes what only the clients of Kafka 3 can. Returns a check that a broker serves it. */
+  async function fillAsOldClient(bootstrap: string): Promise<(bootstrap: string) => Promise<void>> {
+    const [name, groupId, timestamp] = ['kept-old', 'old-group', Date.now()];
+    const configs = Object.entries(REMOVED_CONFIGS).map(([name, value]) => ({ name, value }));
+    const topic = { name, numPartitions: 1, replicationFactor: 1, configs };
+    await sendUntilSuccess(bootstrap, [19, 0, { topics: [topic], timeoutMs: 60_000 }]);
+    const lines: string[] = [];
+    for (const magic of [0, 1]) {
+      for (const codec of OLD_CODECS) {
+        const messages = ['a', 'b'].map((key) => ({ key, value: codec, timestamp }));
+        const partitionData = [{ index: 0, records: messageSetOf(magic, codec, messages) }];
+        await sendUntilSuccess(bootstrap, [0, 2 * magic, { acks: 1, topicData: [{ name, partitionData }] }]);
+        for (const { key } of messages) lines.push(`${lines.length} ${key} ${codec} ${magic === 0 ? -1 : timestamp}\n`);
+      }
+    }
+    const partitions = [{ committedOffset: 3, commitTimestamp: timestamp }];
+    await sendUntilSuccess(bootstrap, [8, 1, { groupId, topics: [{ name, partitions }] }]);
+    return async (address) => {
+      const { stdout } = await run('kcat', ['-b', address, '-C', '-t', name, ...TO_THE_END, '-f', '%o %k %s %T\n']);
+      expect(stdout).toBe(lines.join(''));
+      const offsetFetch = [9, 5, { groupId, topics: null }] as const;
+      await sendUntilSuccess(address, offsetFetch);
+      expect(await sendRawRequest(address, offsetFetch)).toMatchObject({
+        topics: [{ name, partitions: [{ committedOffset: 3 }] }],
+      });
+    };
+  }
+
   /** Each run of the tool starts a JVM, so it gets many files at once. */
   async function dumpEveryFile(dataDir: string): Promise<void> {
     const paths = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
@@ -211,6 +245,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     const ours = await startOttla(dataDir, '--seed', seedFile('topics: [seeded]'));
     expect(existsSync(join(dataDir, 'ottla-seeds.json'))).toBe(true);
     const states = await writeStates(ours.bootstrap);
+    const expectOldData = await fillAsOldClient(ours.bootstrap);
     const { contents, topics } = await fill(ours.bootstrap);
     const offsets = await committed(ours.bootstrap);
     expect(contents.split('\n')).toHaveLength(5 * 5000 + 1);
@@ -220,7 +255,13 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     const { theirs, goOn } = await startBoth(directory, states);
     const { bootstrap, process } = theirs;
     expect(await contentsOf(bootstrap)).toBe(contents);
-    expect(await describeTopics(bootstrap)).toBe(topics);
+    // Kafka 4 ignores the configs that it has removed.
+    const removed = Object.entries(REMOVED_CONFIGS)
+      .map((entry) => entry.join('='))
+      .join();
+    expect(topics).toContain(removed);
+    expect(await describeTopics(bootstrap)).toBe(topics.replace(new RegExp(`${removed},?`), ''));
+    await expectOldData(bootstrap);
     expect(await committed(bootstrap)).toBe(offsets);
     const complaints = process.stdout
       .split('\n')
@@ -231,6 +272,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
 
     const back = await serve([], { dataDir });
     expect(await contentsOf(back.bootstrap)).toBe(contents);
+    await expectOldData(back.bootstrap);
     await back.stop();
   }, 300_000);
 
