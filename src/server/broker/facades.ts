@@ -101,7 +101,7 @@ function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
     commitTimeMs(groupId, topic, partition) {
       for (const { offsets } of coordinator.runtime.activeStates) {
         const committed = offsets.get(groupId, topic, partition)?.committed;
-        if (committed) return committed.commitTimestampMs;
+        if (committed) return committed.recordTimestampMs;
       }
       return undefined;
     },

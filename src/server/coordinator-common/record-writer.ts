@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { Logger } from '../../common/base/logger.ts';
-import type { AppendRecords, CommitCallback, CoordinatorRecord, CoordinatorWrite } from './types.ts';
+import type { AppendRecords, CommitCallback, CoordinatorState, CoordinatorWrite } from './types.ts';
 
 /** A request that waits until a write is committed. */
 interface Waiter {
@@ -26,7 +26,7 @@ export interface RecordWriterOptions {
   readonly commitTimeoutMs: number;
   readonly append: AppendRecords;
   /** Applies a record to the state; see {@link CoordinatorState.apply}. */
-  readonly apply: (record: CoordinatorRecord, recordOffset: number, producerId: number) => (() => void) | undefined;
+  readonly apply: CoordinatorState['apply'];
   /** Runs an operation that changes the state. Responses are sent after it ends. */
   readonly run: (operation: () => void) => void;
 }
@@ -58,7 +58,7 @@ export class RecordWriter {
       finish(new KafkaError('NOT_COORDINATOR'));
       return;
     }
-    const { partition, append, apply } = this.#options;
+    const { partition, append, apply, clock } = this.#options;
     const write: PendingWrite = { waiters: undefined, onCommitted: [], earlyOutcome: null, isApplied: false };
     let baseOffset: number;
     try {
@@ -71,8 +71,9 @@ export class RecordWriter {
     this.#last = write;
     if (result.applyRecords ?? true) {
       const producerId = result.transaction?.producerId ?? -1;
+      const nowMs = clock.nowMs();
       result.records.forEach((record, i) => {
-        const onCommitted = apply(record, baseOffset + i, producerId);
+        const onCommitted = apply(record, baseOffset + i, producerId, nowMs);
         if (onCommitted !== undefined) write.onCommitted.push(onCommitted);
       });
     }

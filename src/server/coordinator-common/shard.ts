@@ -161,7 +161,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
       onSkipped?.(cursor.offset, message);
       return;
     }
-    this.#apply({ key, value: cursor.value() }, cursor.offset, producerId, onSkipped)?.();
+    this.#apply({ key, value: cursor.value() }, cursor.offset, producerId, cursor.timestamp, onSkipped)?.();
   }
 
   /**
@@ -183,10 +183,11 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     record: CoordinatorRecord,
     recordOffset: number,
     producerId: number,
+    timestampMs: number,
     onSkipped?: SkipListener,
   ): (() => void) | undefined {
     try {
-      return this.state.apply(record, recordOffset, producerId);
+      return this.state.apply(record, recordOffset, producerId, timestampMs);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       const message = `skipped the record at offset ${recordOffset} of ${this}: it cannot be read`;

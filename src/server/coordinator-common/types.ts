@@ -57,11 +57,16 @@ export type CoordinatorResult = CoordinatorWrite | null;
 /** The state that a partition's records build. The rest (loading, writing and replication) is done by the runtime. */
 export interface CoordinatorState {
   /**
-   * Applies a record with its offset. `producerId` is the producer of the transaction, or -1 outside a transaction.
+   * Applies a record with its offset and timestamp. `producerId` is the producer of the transaction, or -1 outside a transaction.
    * Returns a callback for the time when the record is committed. When it throws KafkaError, the record is logged and
    * skipped.
    */
-  apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined;
+  apply(
+    record: CoordinatorRecord,
+    recordOffset: number,
+    producerId: number,
+    timestampMs: number,
+  ): (() => void) | undefined;
   /** Ends a transaction that wrote records to the partition. */
   endTransaction(producerId: number, isCommit: boolean): void;
   /** Starts timers. Called after all records of the log are applied, before the first request. */

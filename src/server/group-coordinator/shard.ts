@@ -86,7 +86,12 @@ export class GroupShard implements ShardContext, CoordinatorState {
   }
 
   /** Applies a record; see {@link CoordinatorState.apply}. Readers of replicated offsets see an offset after its commit. */
-  apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
+  apply(
+    record: CoordinatorRecord,
+    recordOffset: number,
+    producerId: number,
+    timestampMs: number,
+  ): (() => void) | undefined {
     const keyReader = new Reader(record.key);
     const replay = replayerFor(keyReader.int16());
     if (replay !== undefined && valueVersion(record.value) === 0) {
@@ -96,7 +101,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     const decoded = decodeRecord(record.key, record.value);
     switch (decoded.kind) {
       case 'offsetCommit':
-        return this.#applyOffset(decoded, recordOffset, producerId);
+        return this.#applyOffset(decoded, recordOffset, producerId, timestampMs);
       case 'groupMetadata':
         replaceGroup(this.groups, decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
         this.#dropHistoryIfDeleted(decoded.groupId);
@@ -114,13 +119,18 @@ export class GroupShard implements ShardContext, CoordinatorState {
   }
 
   // An offset commit without members creates a group that has only offsets.
-  #applyOffset(record: OffsetRecord, recordOffset: number, producerId: number): (() => void) | undefined {
+  #applyOffset(
+    record: OffsetRecord,
+    recordOffset: number,
+    producerId: number,
+    timestampMs: number,
+  ): (() => void) | undefined {
     const { groupId, topic, partition, value } = record;
     const { offsets } = this;
     if (value !== null && !this.groups.has(groupId)) {
       this.groups.set(groupId, new ClassicGroup(groupId, { currentStateTimestampMs: this.clock.nowMs() }));
     }
-    const offset: StoredOffset | null = value && { ...value, recordOffset };
+    const offset: StoredOffset | null = value && { ...value, recordOffset, recordTimestampMs: timestampMs };
     if (offset !== null && producerId >= 0) {
       offsets.putPending(producerId, groupId, topic, partition, offset);
       return undefined;

@@ -1,9 +1,11 @@
 /** Goal: the versions that KIP-896 removed work like any other, and `likeKafka` rejects them. `removed-versions.test.ts` compares with Kafka 3.9. */
+
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
 import { type FetchRequestInput, fetchRequest, fetchResponse } from '../../../src/common/protocol/messages/01-fetch.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../../src/common/protocol/messages/08-offset-commit.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../src/common/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/common/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../src/common/protocol/messages/20-delete-topics.ts';
@@ -14,15 +16,18 @@ import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import { batchOf, NO_RETENTION_CHECK, T0 } from '../../support/batches.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { consumedMessages, messageOf, messageSetOf, OLD_CODECS } from '../../support/message-sets.ts';
+import { ottla } from '../../support/ottla.ts';
 import { QuotaClient } from '../../support/quota-client.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { seedsOf } from '../../support/seeds.ts';
-import { sendRawRequest } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
+import { skipTime } from '../../support/skip-time.ts';
 import { NEVER_MS, until } from '../../support/wait.ts';
+import { temporaryFolder } from '../log/harness.ts';
 import { clusters } from './cluster-harness.ts';
 import { brokers } from './harness.ts';
 
-const { connect, withTopic } = brokers();
+const { start, connect, withTopic } = brokers();
 const cluster = clusters();
 const config = NO_RETENTION_CHECK;
 
@@ -45,6 +50,28 @@ async function fetch(connection: KafkaConnection, version: number, fetchOffset: 
     errorCode: partitions[0]?.errorCode,
     records: partitions[0]?.records ?? Buffer.alloc(0),
   };
+}
+
+async function produceInTransaction(address: string): Promise<void> {
+  const producer = createKafka(address).producer({ transactionalId: 'id' });
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: 't', messages: [{ value: 'first' }] });
+  await transaction.commit();
+  await producer.disconnect();
+}
+
+/** Commits offset 1 for the group `g`. */
+async function commit(connection: KafkaConnection, address: string, commitTimestamp = -1): Promise<void> {
+  await sendUntilSuccess(address, [10, 0, { key: 'g' }]);
+  await sendUntilSuccess(address, [9, 2, { groupId: 'g' }]);
+  const body = { groupId: 'g', topics: [{ name: 't', partitions: [{ committedOffset: 1, commitTimestamp }] }] };
+  const { topics } = await connection.send(offsetCommitRequest, offsetCommitResponse, 1, body);
+  expect(topics).toMatchObject([{ partitions: [{ errorCode: 0 }] }]);
+}
+
+async function describeGroup(address: string): Promise<unknown> {
+  return JSON.parse((await ottla('groups describe g --json', { address })).stdout)[0];
 }
 
 test.each(seedsOf(8400, 3))(
@@ -128,12 +155,7 @@ test('a controller rejects removed versions, so a broker forwards them in a curr
 describe('Fetch', () => {
   test('a long poll at a transaction marker waits for the next record', async () => {
     const { broker, connection } = await withTopic();
-    const producer = createKafka(broker.bootstrapServers).producer({ transactionalId: 'id' });
-    await producer.connect();
-    const transaction = await producer.transaction();
-    await transaction.send({ topic: 't', messages: [{ value: 'first' }] });
-    await transaction.commit();
-    await producer.disconnect();
+    await produceInTransaction(broker.bootstrapServers);
     expect((await fetch(connection, 2, 1)).records).toHaveLength(0);
     const waiting = fetch(connection, 2, 1, { minBytes: 1, maxWaitMs: NEVER_MS });
     const other = await connect(broker);
@@ -142,12 +164,23 @@ describe('Fetch', () => {
     expect(consumedMessages((await waiting).records)).toMatchObject([{ offset: 2, value: 'second' }]);
   });
 
+  test('a group that stays before the last transaction marker has no lag', async () => {
+    const { broker, connection } = await withTopic();
+    await produceInTransaction(broker.bootstrapServers);
+    for (const offset of [0, 1, 1]) await fetch(connection, 2, offset);
+    await commit(connection, broker.bootstrapServers);
+    const records = { read: 1, waiting: 0, skipped: 0, unknown: 0 };
+    expect(await describeGroup(broker.bootstrapServers)).toMatchObject({ lag: 0, records });
+  });
+
   test('the doctor names a batch that is too large for a consumer before v3', async () => {
     const { broker, connection } = await withTopic();
     await produceBatch(connection, 't', 0, ['x'.repeat(40_000)]);
     expect((await fetch(connection, 2, 0)).records).toHaveLength(0);
     const sentence = expect.stringMatching(/stuck in t-0 at a batch of 40072 bytes.* fetch size of 30000/);
     expect(await broker.doctor()).toContainEqual(expect.objectContaining({ rule: 'old-client', sentence }));
+    skipTime(301_000);
+    expect(await broker.doctor()).not.toContainEqual(expect.objectContaining({ sentence }));
   });
 
   test('one response converts a limited amount, however well the batches are compressed', async () => {
@@ -192,3 +225,55 @@ test.each([0, 1])(
     expect(await losses()).toEqual([]);
   },
 );
+
+test('a consumer makes progress under a quota that its converted messages exceed', async () => {
+  const { broker, connection } = await withTopic({ config });
+  for (let i = 0; i < 3; i++) await produce(connection, 7, batchOf(Array(80).fill('v')));
+  await new QuotaClient(await connect(broker), 'admin').setQuotas({ 'client-id': 'raw' }, { consumer_byte_rate: 100 });
+  for (const offset of [0, 80, 160]) {
+    expect(consumedMessages((await fetch(connection, 2, offset)).records)).toHaveLength(80);
+    skipTime(30_000);
+  }
+});
+
+test.each([0, 1, 2, 3])('a request of version %i keeps its records while a fault delays it', async (version) => {
+  const { broker, connection } = await withTopic({ config, topics: [{ name: 't', partitions: 2 }] });
+  const other = Object.assign(await connect(broker), { clientId: 'other' });
+  const value = 'a'.repeat(20_000);
+  const delayed = async <T>(api: 'Produce' | 'Fetch', send: () => Promise<T>): Promise<T> => {
+    const fault = await broker.fault({ api, clientId: 'raw', delayMs: 600_000 });
+    const response = send();
+    await until('the fault is hit', async () => (await broker.faults())[0]?.hits === 1);
+    await produce(other, 0, messageOf(0, { value: 'b'.repeat(20_000) }), 1);
+    await fault.remove();
+    return response;
+  };
+  await delayed('Produce', () => produce(connection, Math.min(version, 2), messageOf(0, { value })));
+  const { records } = await delayed('Fetch', () => fetch(connection, version, 0));
+  expect(consumedMessages(records)).toMatchObject([{ offset: 0, value }]);
+});
+
+test('the test API reads, compacts and restores records without timestamps', async () => {
+  const topics = [{ name: 't', configs: { 'cleanup.policy': 'compact', 'message.format.version': '0.9.0' } }];
+  const { broker, connection } = await withTopic({ topics });
+  const state = await broker.remember();
+  await produce(connection, 0, messageSetOf(0, 'gzip', [{}, { key: 'other' }, { value: null }]));
+  await broker.waitForRecords('t', 3);
+  await broker.compact('t');
+  expect(await broker.records('t')).toMatchObject([1, 2].map((offset) => ({ offset, timestamp: -1 })));
+  await broker.restore(state);
+  expect(await broker.records('t')).toEqual([]);
+});
+
+test("a group's status ignores the commit time that its client sets, also after a restart", async () => {
+  const dataDir = temporaryFolder();
+  const { broker, connection } = await withTopic({ dataDir });
+  await produceBatch(connection, 't', 0, ['a', 'b']);
+  await commit(connection, broker.bootstrapServers, Date.now() * 1000);
+  skipTime(600_000);
+  const stopped = { verdict: { kind: 'stopped' } };
+  expect(await describeGroup(broker.bootstrapServers)).toMatchObject(stopped);
+  await broker.close();
+  const { bootstrapServers } = await start({ dataDir });
+  expect(await describeGroup(bootstrapServers)).toMatchObject(stopped);
+});

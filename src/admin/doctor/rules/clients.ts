@@ -68,8 +68,9 @@ function isReported({ kind, clientId, lastMs, subject }: ClientProblem, nowMs: n
   if (clientId === 'ottla-ui' && subject.denied?.operation.startsWith('DESCRIBE')) return false;
   // A client creates its topic only once, so that note stays. One that does not leave its group repeats that until it is fixed.
   const isPermanent = kind === 'relies-on-kindness' && subject.leniency !== 'disconnected-members';
-  // An old client often fails silently, so its user asks much later.
-  return isPermanent || kind === 'old-client' || nowMs - lastMs <= REJECTION_RETENTION_MS;
+  // An old client often fails silently, so its user asks much later. One that is stuck in a topic keeps fetching.
+  const isOutdated = kind === 'old-client' && subject.topic === undefined;
+  return isPermanent || isOutdated || nowMs - lastMs <= REJECTION_RETENTION_MS;
 }
 
 function severityOf({ kind, lastMs, subject }: ClientProblem, nowMs: number): Finding['severity'] {

@@ -87,6 +87,9 @@ export class MessageSetFetch {
     const { connection, clientId, apiVersion } = this.#context;
     const describe = () =>
       `is stuck in ${partition} at a batch of ${sizeBytes} bytes, because Fetch version ${apiVersion} gets none above its fetch size of ${maxBytes}. Raise that size`;
-    listeners.problems.log(logger, listeners.problems.record('old-client', connection, clientId, describe));
+    listeners.problems.log(
+      logger,
+      listeners.problems.record('old-client', connection, clientId, describe, { topic: partition.topic }),
+    );
   }
 }

@@ -6,6 +6,8 @@ import type { RecentCommits } from './recent-commits.ts';
 /** A committed offset, with the log offset of its record. */
 export interface StoredOffset extends OffsetCommitFields {
   readonly recordOffset: number;
+  /** The broker's time of the commit. In OffsetCommit v1, the client may set any `commitTimestampMs`. */
+  readonly recordTimestampMs: number;
 }
 
 /** The offset of one group for one partition. */
@@ -78,7 +80,7 @@ export class OffsetStore {
     if (offset === null && this.get(groupId, topic, partition) === undefined) return;
     const slot = this.#slot(groupId, topic, partition);
     if (offset !== null && offset.offset !== slot.committed?.offset)
-      this.#recentCommits.beforeCommit(slot, offset.commitTimestampMs, offset.offset);
+      this.#recentCommits.beforeCommit(slot, offset.recordTimestampMs, offset.offset);
     slot.committed = offset;
     if (offset !== null && offset.offset > slot.peakOffset) slot.peakOffset = offset.offset;
     this.#removeIfUnused(groupId, topic, partition, slot);
