@@ -117,3 +117,15 @@ test.each(['none', 'gzip'] as const)('the next offset follows the last message, 
   expect(downConvert(batches, 1, 0, Infinity).nextOffset).toBe(1);
   expect(downConvert(batches, 1, 1, Infinity).nextOffset).toBe(6);
 });
+
+test('a set that is too large as a batch leaves no record in the next one', () => {
+  const set = Buffer.concat(Array(3).fill(messageOf(1, { value: 'x'.repeat(400) })));
+  expect(() => upConvert(set, { ...rules, maxMessageBytes: 1000 })).toThrow(error('MESSAGE_TOO_LARGE'));
+  const next = upConvert(messageOf(1), rules);
+  expect(next && recordCount(next.batch, 0)).toBe(1);
+});
+
+test('uncompressed batches also count towards the limit of a conversion', () => {
+  const batches = Buffer.concat([0, 1, 2].map((baseOffset) => batchOf(['x'.repeat(100)], { baseOffset })));
+  expect(downConvert(batches, 1, 0, 200).recordCount).toBe(2);
+});

@@ -5,6 +5,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
 import { type FetchRequestInput, fetchRequest, fetchResponse } from '../../../src/common/protocol/messages/01-fetch.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../src/common/protocol/messages/02-list-offsets.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../src/common/protocol/messages/08-offset-commit.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../src/common/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/common/protocol/messages/19-create-topics.ts';
@@ -13,6 +14,7 @@ import { apis } from '../../../src/common/protocol/messages/all.ts';
 import { APIS_WITH_REMOVED_VERSIONS } from '../../../src/common/protocol/removed-versions.ts';
 import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
 import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
+import { decodeRecord } from '../../../src/server/group-coordinator/group-records.ts';
 import { batchOf, NO_RETENTION_CHECK, T0 } from '../../support/batches.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { consumedMessages, messageOf, messageSetOf, OLD_CODECS } from '../../support/message-sets.ts';
@@ -183,6 +185,26 @@ describe('Fetch', () => {
     expect(await broker.doctor()).not.toContainEqual(expect.objectContaining({ sentence }));
   });
 
+  test('a long poll at such a batch waits, here for another partition', async () => {
+    const { broker, connection } = await withTopic({ topics: [{ name: 't', partitions: 2 }] });
+    await produceBatch(connection, 't', 0, ['x'.repeat(2000)]);
+    const topics = [{ topic: 't', partitions: [0, 1].map((partition) => ({ partition, partitionMaxBytes: 1000 })) }];
+    const waiting = fetch(connection, 2, 0, { topics, minBytes: 1, maxWaitMs: NEVER_MS });
+    const other = await connect(broker);
+    await readAll(other, 't', 0);
+    await produceBatch(other, 't', 1, ['small']);
+    expect((await waiting).partitions[1]?.records?.toString()).toContain('small');
+  });
+
+  test('the partitions of a response do not share a pooled buffer', async () => {
+    const { connection } = await withTopic({ topics: [{ name: 't', partitions: 3 }] });
+    const values = ['a', 'b', 'c'].map((letter) => letter.repeat(20_000));
+    for (const [index, value] of values.entries()) await produceBatch(connection, 't', index, [value]);
+    const all = values.map((_, partition) => ({ partition, partitionMaxBytes: 1e6 }));
+    const { partitions } = await fetch(connection, 2, 0, { topics: [{ topic: 't', partitions: all }] });
+    expect(partitions.map(({ records }) => records && consumedMessages(records)[0]?.value)).toEqual(values);
+  });
+
   test('one response converts a limited amount, however well the batches are compressed', async () => {
     const { connection } = await withTopic({ config, topics: [{ name: 't', partitions: 2 }] });
     const records = batchOf(['x'.repeat(5_000_000)], { codec: 'gzip' });
@@ -276,4 +298,32 @@ test("a group's status ignores the commit time that its client sets, also after 
   await broker.close();
   const { bootstrapServers } = await start({ dataDir });
   expect(await describeGroup(bootstrapServers)).toMatchObject(stopped);
+});
+
+test("a commit without a time stores the broker's, from which it expires", async () => {
+  const { broker, connection } = await withTopic({ config: { 'offsets.topic.num.partitions': '1' } });
+  const startMs = Date.now();
+  for (const timestamp of [T0, -1]) await commit(connection, broker.bootstrapServers, timestamp);
+  const topics = [{ topic: '__consumer_offsets', partitions: [{ partitionMaxBytes: 1e6 }] }];
+  const times: unknown[] = [];
+  forEachRecord((await fetch(connection, 4, 0, { topics })).records, (it) => {
+    const record = decodeRecord(it.key() ?? Buffer.alloc(0), it.value());
+    if (record.kind === 'offsetCommit') times.push(record.value?.commitTimestampMs);
+  });
+  expect(times[0]).toBe(T0);
+  expect(times[1]).toBeGreaterThanOrEqual(startMs);
+});
+
+test('the diagnostics see that an old consumer starts at the end, and count its records', async () => {
+  const node = await (await cluster.plan([{ id: 1, roles: 'broker,controller' }])).start(1);
+  const connection = await cluster.connect(node);
+  await new QuotaClient(connection, 'app').create(0, { t: 1 });
+  await until('the topic has a leader', () => node.internals.replicaManager.get('t', 0)?.isLeader);
+  const topics = [{ name: 't', partitions: [{ timestamp: -1 }] }];
+  await connection.send(listOffsetsRequest, listOffsetsResponse, 0, { replicaId: -1, topics });
+  await produceBatch(connection, 't', 0, ['a', 'b', 'c']);
+  await fetch(connection, 0, 0);
+  const partition = node.internals.replicaManager.getOrThrow('t', 0);
+  expect(partition.deliveries.all).toMatchObject([{ isFromEnd: true, endOffset: 3 }]);
+  expect(partition.recentOffsets.totals.recordsOut).toBe(3);
 });

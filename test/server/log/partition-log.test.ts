@@ -412,3 +412,9 @@ describe('a fetch larger than a segment', () => {
     expect(contentsOf(follower)).toEqual(contentsOf(leader));
   });
 });
+
+test('ListOffsets v0 gets no offset above the high watermark', () => {
+  const log = setUp().open();
+  for (const value of ['a', 'b']) log.appendAsLeader(keyedBatchOf([value]), 0);
+  expect(log.segmentOffsetsBefore(-1, 10, 1)).toEqual([1, 0]);
+});

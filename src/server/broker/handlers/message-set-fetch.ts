@@ -45,7 +45,6 @@ export class MessageSetFetch {
     const { compressionType, isDownConversionEnabled } = partition.log.config;
     if (compressionType === 'zstd') throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd needs message format 2');
     if (!isDownConversionEnabled) throw new KafkaError('UNSUPPORTED_VERSION', 'message.downconversion.enable is false');
-    if (isFirst) this.#budgetBytes = MAX_CONVERTED_BYTES;
     const { apiVersion } = this.#context;
     const { buffers } = this.#services.listeners.memory;
     const format = apiVersion >= FIRST_VERSION_WITH_FORMAT_1 ? 1 : 0;

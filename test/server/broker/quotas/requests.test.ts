@@ -176,6 +176,9 @@ describe('controller_mutation_rate', () => {
     expect(await isWaiting(next)).toBe(true);
     advance(2000);
     await next;
+    // Version 0 has no field for the throttle time.
+    expect(await first.create(0, { d: 1 })).toMatchObject({ topics: done });
+    expect(await isWaiting(first.metadata().catch(() => {}))).toBe(true);
   });
 
   test('counts topics that are created automatically', async () => {

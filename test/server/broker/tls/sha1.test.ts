@@ -1,17 +1,19 @@
 /** Goal: certificates that are signed with SHA-1 work as in Kafka, and let in nothing else that is weak. */
 
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer as createHttpsServer } from 'node:https';
-import { type ConnectionOptions, connect, createServer } from 'node:tls';
+import { type ConnectionOptions, connect, createSecureContext, createServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClientConfig } from '../../../../src/client/client-config.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
+import { clientTlsOf } from '../../../../src/common/network/tls/handshake.ts';
+import { peerWeakness, sha1Options } from '../../../../src/common/network/tls/sha1.ts';
 import { httpConnectOptionsOf, sendRequest } from '../../../../src/http/client.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { alter, Log, secured, showing, stores, tlsBrokers } from './harness.ts';
-import { type Issued, issue, rsaKeys, withoutChain } from './weak-certificates.ts';
+import { type Issued, issue, PUBLIC_CA, rsaKeys, withoutChain } from './weak-certificates.ts';
 
 const { plan, start, connectTls } = tlsBrokers();
 const [middleKeys, smallKeys] = [rsaKeys(), rsaKeys(768)];
@@ -168,4 +170,45 @@ test.each<[string, Issued, string, boolean]>([
   });
   const { code, stderr } = await ottla(['schemas', 'list', ...flags], { address: `${host}:${port}` });
   expect([code, paths.length > 0], stderr).toEqual([isAccepted ? 0 : 1, isAccepted]);
+});
+
+test('the listener keeps to its configured suites and protocols', async () => {
+  const limits = {
+    'ssl.cipher.suites': 'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA',
+    'ssl.enabled.protocols': 'TLSv1.2,TLSv1.1,TLSv1',
+  };
+  const { broker } = await start({}, { ...storesOf(sha1), ...limits });
+  await connectTls(broker, { ...LAX, ciphers: 'ECDHE-RSA-AES128-SHA:@SECLEVEL=0' });
+  const offers: ConnectionOptions[] = [
+    { maxVersion: 'TLSv1.1' },
+    { minVersion: 'TLSv1.3' },
+    { ciphers: 'ECDHE-RSA-AES128-GCM-SHA256:@SECLEVEL=0' },
+  ];
+  for (const offer of offers)
+    await expect(connectTls(broker, { ...LAX, ...offer }), JSON.stringify(offer)).rejects.toThrow();
+});
+
+test.each(['aNULL', 'eNULL'])("a client's own list of suites cannot bring %s", (suites) => {
+  expect(() => createSecureContext(sha1Options(suites))).toThrow(/no cipher match/);
+});
+
+test('a public CA may not sign with SHA-1', () => {
+  const authority = issue(PUBLIC_CA, 'sha256', undefined, middleKeys);
+  const weaknessOf = (digest: 'sha1' | 'sha256') =>
+    peerWeakness({ raw: new X509Certificate(issue('node', digest, authority).certificate).raw }, [
+      new X509Certificate(authority.certificate),
+    ]);
+  expect([weaknessOf('sha256'), weaknessOf('sha1')]).toEqual([undefined, expect.stringContaining('public CA')]);
+});
+
+test.each([true, false])('only a client with a trust store learns to accept SHA-1 (%s)', (hasTrustStore) => {
+  const properties = {
+    'bootstrap.servers': 'localhost:1',
+    'security.protocol': 'SSL',
+    ...(hasTrustStore && storesOf(undefined)),
+  };
+  const tls = clientTlsOf(new ClientConfig('admin', new Map(Object.entries(properties))).values);
+  const { options } = tls;
+  tls.onError(new Error('CA signature digest algorithm too weak'));
+  expect(tls.options !== options).toBe(hasTrustStore);
 });

@@ -1,5 +1,7 @@
 /** RSA certificates with any digest and key, which ottla's own CA does not issue. */
+
 import { generateKeyPairSync, type KeyPairKeyObjectResult, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { rootCertificates } from 'node:tls';
 import { type CertifiedKey, DAY_MS } from '../../../../src/common/security/certificates/certificates.ts';
 import {
   bitString,
@@ -12,6 +14,7 @@ import {
   tagged,
   time,
 } from '../../../../src/common/security/certificates/der-writer.ts';
+import { Der } from '../../../../src/common/security/key-stores/der-reader.ts';
 
 const ALGORITHMS = { md5: 4, sha1: 5, sha256: 11 };
 
@@ -23,7 +26,12 @@ export interface Issued extends CertifiedKey {
   readonly name: string;
 }
 
-const nameOf = (name: string) => sequence(set(sequence(objectId('2.5.4.3'), tagged(0x0c, Buffer.from(name)))));
+/** This name stands for the subject of one of the public CAs of Node.js. */
+export const PUBLIC_CA = 'Public CA';
+const publicSubject = new Der(new X509Certificate(rootCertificates[0] ?? '').raw).child(0).child(5).bytes;
+
+const nameOf = (name: string) =>
+  name === PUBLIC_CA ? publicSubject : sequence(set(sequence(objectId('2.5.4.3'), tagged(0x0c, Buffer.from(name)))));
 
 /** A name that ends with `CA` makes a CA, and any other a certificate for localhost. */
 export function issue(
