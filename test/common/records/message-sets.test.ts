@@ -27,7 +27,7 @@ const rules = validationRules({ ...DEFAULT_LOG_CONFIG, messageTimestampAfterMaxM
 const error = (errorName: string) => expect.objectContaining({ errorName });
 
 test('the CRC of each length equals that of a library', () => {
-  const bytes = seededRandom(1).bytes(700).subarray(5);
+  const bytes = seededRandom(seedOf(1)).bytes(700).subarray(5);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let end = 3; end < bytes.length; end++) expect(crc32(view, 3, end)).toBe(CRC32.buf(bytes.subarray(3, end)));
 });
@@ -67,7 +67,7 @@ test('a mutated set, mostly with valid CRCs, gives a KafkaError or a valid batch
 });
 
 test.each(OLD_CODECS)('sets of many blocks survive both conversions, which reuse their memory (%s)', (codec) => {
-  const random = seededRandom(1);
+  const random = seededRandom(seedOf(1));
   const sets = [100, 2500, 300].map((count) =>
     Array.from({ length: count }, () => ({ value: random.bytes(500).toString('hex') })),
   );
