@@ -141,8 +141,8 @@ export class LogAppender {
     let position = segment.sizeBytes;
     segment.preallocateIndexes(this.#core.config.segmentIndexBytes);
     segment.append(plan.chunks, plan.sizeBytes);
-    segment.lastModifiedMs = plan.nowMs;
     this.#core.logEndOffset = plan.lastOffset + 1;
+    segment.lastModifiedMs = plan.nowMs;
     this.#core.flusher.onAppend(plan.nowMs);
     this.#core.isDirty = true;
     const { indexIntervalBytes } = this.#core.config;

@@ -86,22 +86,24 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     return folder;
   }
 
-  async function ourBroker(): Promise<{ broker: ServedBroker; dataDir: string }> {
+  async function ourBroker(...options: string[]): Promise<{ broker: ServedBroker; dataDir: string }> {
     const dataDir = join(newFolder(), 'data');
-    const broker = await serve(['--host', 'localhost', '--port', String(await freePort())], { dataDir });
+    const broker = await serve(['--host', 'localhost', '--port', String(await freePort()), ...options], { dataDir });
     stops.push(() => broker.stop());
     return { broker, dataDir };
   }
 
-  test(
-    'our tools on an ottla broker',
-    async () => {
-      const { broker, dataDir } = await ourBroker();
-      const kit = { tools: ourTools, bootstrap: broker.bootstrap, dataDir };
-      await expectPasses(kit, names);
-    },
-    HOUR_MS,
-  );
+  /** Only `--like-kafka` advertises exactly the versions of Kafka 4.4. */
+  async function expectPassesOnOttla(kit: Pick<KitRun, 'tools' | 'slow'>, cases: readonly string[]): Promise<void> {
+    for (const isLikeKafka of [false, true]) {
+      const chosen = cases.filter((name) => name.startsWith('admin/api-versions') === isLikeKafka);
+      if (chosen.length === 0) continue;
+      const { broker, dataDir } = await ourBroker(...(isLikeKafka ? ['--like-kafka'] : []));
+      await expectPasses({ ...kit, bootstrap: broker.bootstrap, dataDir }, chosen);
+    }
+  }
+
+  test('our tools on an ottla broker', () => expectPassesOnOttla({ tools: ourTools }, names), HOUR_MS);
 
   if (!IS_FULL_RUN) return;
 
@@ -120,11 +122,11 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
 
   test.skipIf(isMissing(apacheKafka, 'java'))(
     "Apache Kafka's tools on an ottla broker",
-    async () => {
-      const { broker, dataDir } = await ourBroker();
-      const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2 };
-      await expectPasses(kit, process.env['OTTLA_CONFORMANCE'] === 'whole' ? names : CHOICE);
-    },
+    () =>
+      expectPassesOnOttla(
+        { tools: apacheKafka, slow: 2 },
+        process.env['OTTLA_CONFORMANCE'] === 'whole' ? names : CHOICE,
+      ),
     HOUR_MS,
   );
 
