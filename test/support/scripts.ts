@@ -56,7 +56,7 @@ case " $* " in *' --list '*) printf 'orders\\ntmp-1\\n' ;; *' --fail '*) echo fa
 /** The last word of a producer's call is its input. `error` has the message when ottla has ended the script. */
 export async function execScript(
   script: string | readonly string[],
-  { input = '', ...options }: Partial<ExecScript> & { input?: string } = {},
+  { input = '', cwd = process.cwd(), ...options }: Partial<ExecScript> & { input?: string; cwd?: string } = {},
 ) {
   const result = { calls: [] as string[][], stdout: '', stderr: '', code: 1, error: '' };
   const output = (stream: 'stdout' | 'stderr') => ({
@@ -72,6 +72,7 @@ export async function execScript(
     stderr: output('stderr'),
     warnings,
     clock: systemClock,
+    cwd,
   };
   try {
     result.code = await runExecScript({

@@ -56,7 +56,7 @@ export function credentialsOf(args: readonly string[], { io, files, cluster, isE
   const settings = readSettingsFile(path, io);
   for (const [name, value] of settings) {
     if (name.endsWith('.location'))
-      settings.set(name, isSecured ? files.translate(value) : (files.find(value) ?? value));
+      settings.set(name, isSecured ? files.translate(value, true) : (files.find(value, true) ?? value));
     // An unsecured cluster has no authentication, even if the compose file configures it for the tool's listener.
     if (!isSecured && name === 'security.protocol') settings.delete(name);
   }

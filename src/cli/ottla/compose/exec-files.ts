@@ -5,7 +5,7 @@ import { isAbsolute, join, posix, resolve } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
-import type { ContainerFiles } from '../../../local/compose/container/container-files.ts';
+import type { ContainerFiles, FileEntry } from '../../../local/compose/container/container-files.ts';
 import { CommandError } from '../../framework/error.ts';
 
 export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
@@ -16,10 +16,15 @@ interface FileScope {
   readonly files: ContainerFiles;
   /** The working directory in the container; undefined when relative paths mean this machine. */
   readonly cwd: string | undefined;
-  /** Where a command that the user has typed also finds files of this machine. A script finds none. */
-  readonly hostCwd?: string;
-  /** Sees each file that exists only in memory. */
-  readonly onCopy?: (content: Buffer) => void;
+  /** Where the tool looks on this machine for a file that the container lacks. */
+  readonly hostCwd: string;
+  /** Set for a tool in a script. Of this machine, it gets only a file whose path the user has typed. */
+  readonly script?: {
+    readonly commandLine: string;
+    readonly onHostFile: (path: string) => void;
+    /** Sees each file that exists only in memory. */
+    readonly onCopy: (content: Buffer) => void;
+  };
 }
 
 export class ToolFiles {
@@ -32,31 +37,46 @@ export class ToolFiles {
 
   /** The tool's working directory on this machine. */
   get cwd(): string {
-    return this.#scope.hostCwd ?? this.#temporaryDirectory();
+    return this.#scope.script ? this.#temporaryDirectory() : this.#scope.hostCwd;
   }
 
-  /** The path on this machine. */
-  find(path: string): string | undefined {
-    const { files, cwd, hostCwd, onCopy } = this.#scope;
-    const entry =
-      cwd !== undefined || path.startsWith('/')
-        ? attempt(() => files.find(posix.resolve(cwd ?? '/', path)))
-        : undefined;
+  /** The path on this machine. `isStore` is true for a keystore or truststore in a client config, which counts as typed. */
+  find(path: string, isStore = false): string | undefined {
+    const { hostCwd, script } = this.#scope;
+    if (this.isOnHost(path, isStore)) {
+      script?.onHostFile(path);
+      return resolve(hostCwd, path);
+    }
+    const entry = this.#entryOf(path);
     if (entry?.host) return entry.host.path;
-    if (entry?.kind !== 'file')
-      return hostCwd !== undefined && nodeFileSystem.exists(resolve(hostCwd, path))
-        ? resolve(hostCwd, path)
-        : undefined;
+    if (entry?.kind !== 'file') return undefined;
     const content = entry.content ?? Buffer.alloc(0);
-    onCopy?.(content);
+    script?.onCopy(content);
     return this.write(posix.basename(path), content);
   }
 
+  /** True for a file that the tool gets from outside the container. */
+  isOnHost(path: string, isStore = false): boolean {
+    const { files, cwd, hostCwd, script } = this.#scope;
+    const entry = this.#entryOf(path);
+    if (entry?.host || entry?.kind === 'file' || !nodeFileSystem.exists(resolve(hostCwd, path))) return false;
+    if (script === undefined) return true;
+    const isTyped = isStore || script.commandLine.includes(path);
+    const mayLeaveMount = files.isMounted(path.startsWith('..') ? `${cwd}/${path}` : path);
+    return isTyped && !mayLeaveMount;
+  }
+
+  #entryOf(path: string): FileEntry | undefined {
+    const { files, cwd } = this.#scope;
+    if (cwd === undefined && !path.startsWith('/')) return undefined;
+    return attempt(() => files.find(posix.resolve(cwd ?? '/', path)));
+  }
+
   /** Throws CommandError for a file that a script cannot reach. */
-  translate(path: string): string {
-    const { hostCwd } = this.#scope;
-    const found = path === '/dev/stdin' || path === '-' ? path : this.find(path);
-    if (hostCwd !== undefined) return found === undefined || found === resolve(hostCwd, path) ? path : found;
+  translate(path: string, isStore = false): string {
+    const { hostCwd, script } = this.#scope;
+    const found = path === '/dev/stdin' || path === '-' ? path : this.find(path, isStore);
+    if (script === undefined) return found === undefined || found === resolve(hostCwd, path) ? path : found;
     if (found !== undefined) return found;
     throw new CommandError('FILE_ERROR', `${path} is neither mounted nor written by this script`, {
       hint: 'Add it to the volumes of the service.',
@@ -99,6 +119,12 @@ export class ToolFiles {
 
   /** Options may be abbreviated, so every path of a file counts. */
   #isFile(value: string): boolean {
+    if (
+      /\.properties$|[\\/]/.test(value) &&
+      this.isOnHost(value) &&
+      !nodeFileSystem.isDirectory(resolve(this.#scope.hostCwd, value))
+    )
+      return true;
     if (!isAbsolute(value) && !/\.\.[\\/]/.test(value)) return false;
     const onHost = resolve(this.cwd, value);
     return (

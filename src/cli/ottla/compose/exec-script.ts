@@ -18,7 +18,7 @@ import type { ToolResult, ToolStreams } from './exec-tool.ts';
 import type { ContainerVariables } from './exec-variables.ts';
 
 export interface ExecScript {
-  readonly io: Pick<CommandContext, 'stdin' | 'stdout' | 'stderr' | 'warnings' | 'clock'>;
+  readonly io: Pick<CommandContext, 'stdin' | 'stdout' | 'stderr' | 'warnings' | 'clock' | 'cwd'>;
   readonly command: readonly string[];
   readonly service: Pick<ComposeService, 'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory'>;
   readonly variables: ContainerVariables;
@@ -139,17 +139,21 @@ class ExecHost {
     const checkKnown = (data: Buffer | string): void => {
       if (this.#gaps.addFrom(data) !== undefined) this.#refuseAfterGaps(refused, 'missing');
     };
-    if (usesLogDirectories(call))
+    const { io, command } = this.#script;
+    const onHostFile = (path: string): void =>
+      warn(io, `${name} reads ${path} from this machine; in a container, it must be mounted`);
+    const script = { commandLine: command.join(' '), onHostFile, onCopy: checkKnown };
+    const files = new ToolFiles({ files: this.#files, cwd, hostCwd: io.cwd, script });
+    if (usesLogDirectories(call) && !args.some((arg) => arg === '--help' || files.isOnHost(arg)))
       throw usageError(`${refused}, because a script cannot reach a node's log directories`);
     for (const data of [args.join(), call.stdin]) checkKnown(data);
     if (mayDestroy(call)) this.#refuseAfterGaps(refused);
     else if (!isReadOnly(call)) this.#refuseAfterGaps(refused, 'missing');
     if (deadline === undefined && isEndless(call)) this.#checkEndless(call);
     if (call.variables.has('__ottla_is_job') && name.includes('consumer'))
-      warn(this.#script.io, `the script waits for ${name} despite the &; to run it alongside, use a second exec`);
+      warn(io, `the script waits for ${name} despite the &; to run it alongside, use a second exec`);
     const stdin =
       routes.stdin !== 'stdin' ? call.stdin : name.endsWith('console-producer') ? this.#input.rest() : undefined;
-    const files = new ToolFiles({ files: this.#files, cwd, onCopy: checkKnown });
     const { isInterrupted, ...result } = await this.#script.runTool(call, files, { routes, stdin, deadline });
     // The output so far still reaches a file.
     if (isInterrupted) this.#stop ??= new Interruption(result.code);

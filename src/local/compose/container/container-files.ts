@@ -93,6 +93,12 @@ export class ContainerFiles {
     return this.#entry(this.resolve(path, followsLast));
   }
 
+  /** True when a path, as it is written, passes through a mount. */
+  isMounted(path: string): boolean {
+    const names = path.split('/');
+    return names.some((_, i) => this.#hostPath(posix.normalize(names.slice(0, i + 1).join('/'))) !== undefined);
+  }
+
   /** True for a path that ottla lacks, but the image or a volume may have. */
   isUnknown(path: string): boolean {
     const real = this.resolve(path);

@@ -26,6 +26,7 @@ beforeEach(() => {
   mounts = [
     bindMount(join(base, 'data'), '/data'),
     bindMount(join(base, 'data'), '/ro', true),
+    bindMount(join(base, 'data'), join(base, 'data')),
     bindMount(join(base, 'data/file'), '/etc/one'),
   ];
   return () => removeTempDir(base);
@@ -34,6 +35,7 @@ beforeEach(() => {
 /** Each tool prints the file in its last argument. */
 const exec = (script: string) =>
   execScript(script, {
+    cwd: join(base, 'data'),
     service: serviceWith({ mounts }),
     async runTool({ args }, files) {
       try {
@@ -51,7 +53,9 @@ test.each([
   '/data/parent/beside',
   '/data/dangling',
   '/etc/one/../../beside',
-  'BASE/beside',
+  'BASE/data/../beside',
+  'BASE/data/relative',
+  "BASE/'$(echo beside)'",
 ])('%s does not leave the mount', async (written) => {
   const path = `'${written.replace('BASE', base)}'`;
   for (const use of [
@@ -72,6 +76,19 @@ test('a script and its tools read mounted files and written ones', async () => {
   const script =
     'cat /data/inner; cd /ro; kafka-acls --file file; echo -n " own " > /tmp/a; kafka-acls --file /tmp/a; kafka-acls --file <(cat /etc/one)';
   expect(await exec(script)).toMatchObject({ code: 0, stdout: 'mountedmounted own mounted' });
+});
+
+test('as in 0.7.0, a tool reads a file of this machine whose path the user has typed; the script does not', async () => {
+  for (const path of [`'${base}/beside'`, '../beside']) {
+    const stderr = expect.stringContaining('beside from this machine');
+    expect(await exec(`kafka-acls --file ${path}`)).toMatchObject({ code: 0, stdout: 'secret', stderr });
+    expect((await exec(`cat ${path}`)).stdout).not.toContain('secret');
+  }
+  expect(await exec(`kafka-storage info -c '${base}/beside'`)).toMatchObject({ code: 0, stdout: 'secret' });
+  expect(await exec('kafka-storage info -c ../beside')).toMatchObject({ code: 0, stdout: 'secret' });
+  writeFileSync(join(base, 'data/script'), `kafka-acls --file '${base}/beside'`);
+  for (const script of ['sh /data/script', 'cd /data; kafka-acls --file ../beside'])
+    expect(await exec(script)).toMatchObject({ code: 1, stdout: '' });
 });
 
 test('exec writes to a mount', async () => {
