@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
+import { Readable } from 'node:stream';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ContainerFiles } from '../../../local/compose/container/container-files.ts';
 import { isShell as isShellProgram, toolOfCommand } from '../../../local/compose/script/tools.ts';
-import { ioWith } from '../../framework/context.ts';
+import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect } from '../../framework/options/values.ts';
@@ -104,17 +105,18 @@ async function runCommand(
   });
   const tool = toolOfCommand(command, files, workingDirectory);
   if (tool !== undefined) return (await runTool(target, tool, toolFiles)).code;
-  // The interactive shell runs on this machine, so it must not get a piped script.
-  if (isShell && !(io.terminal.stdin && io.terminal.stdout)) throw noContainer();
+  // The interactive shell runs on this machine, so a piped script goes to the interpreter.
+  const piped = isShell && !io.terminal.stdin ? await pipedScript(io) : undefined;
+  if (isShell && !piped && !(io.terminal.stdin && io.terminal.stdout)) throw noContainer();
   const { env } = invocationOf(target, undefined, toolFiles);
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-  if (isShell)
+  if (isShell && !piped)
     return (await import('./exec-shell.ts')).openShell(
       { service, options, example, env, variables: variables.values },
       io,
     );
   return (await import('./exec-script.ts')).runExecScript({
-    io,
+    io: piped ? ioWith(io, { stdin: piped }) : io,
     command,
     variables,
     noContainer,
@@ -122,6 +124,12 @@ async function runCommand(
     isListening: (address) => isListening(address, context, service),
     runTool: (...args) => runTool(target, ...args),
   });
+}
+
+async function pipedScript(io: CommandContext): Promise<Readable | undefined> {
+  const { ScriptInput } = await import('./exec-input.ts');
+  const script = await new ScriptInput(io).read('all');
+  return script.length === 0 ? undefined : Readable.from(script);
 }
 
 function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {

@@ -92,8 +92,13 @@ test.skipIf(!HAS_PTY)('without bash it is sh, which starts in --workdir and leav
   expect(() => readdirSync(root)).toThrow('ENOENT');
 });
 
-test('a piped script does not run on this machine, and the suggested command works', async () => {
-  const { code, stdout, stderr } = await compose('exec -T registry bash', 'echo ran\n');
+test('a piped script runs in the interpreter, not on this machine', async () => {
+  const script = `kafka-topics --bootstrap-server broker:9092 --list | grep -x first\n'${process.execPath}' -p 1\n`;
+  expect(await compose('exec -T registry bash', script)).toMatchObject({ code: 127, stdout: 'first\n' });
+});
+
+test('a shell without a terminal or input suggests a command that works', async () => {
+  const { code, stdout, stderr } = await compose('exec -T registry bash', '');
   expect([code, stdout]).toEqual([1, '']);
   const [, suggested = ''] = /ottla compose (exec .*broker:9092.*)/.exec(stderr) ?? [];
   expect((await compose(suggested)).stdout).toContain('first\n');
