@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { decodeText } from '../../../common/base/text/decode.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ContainerFiles } from '../../../local/compose/container/container-files.ts';
 import { isShell as isShellProgram, toolOfCommand } from '../../../local/compose/script/tools.ts';
@@ -128,8 +129,8 @@ async function runCommand(
 
 async function pipedScript(io: CommandContext): Promise<Readable | undefined> {
   const { ScriptInput } = await import('./exec-input.ts');
-  const script = await new ScriptInput(io).read('all');
-  return script.length === 0 ? undefined : Readable.from(script);
+  const script = decodeText(await new ScriptInput(io).read('all'), { name: 'stdin', invalidUtf8: 'latin1' });
+  return script === '' ? undefined : Readable.from(script.replaceAll('\r\n', '\n'));
 }
 
 function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {

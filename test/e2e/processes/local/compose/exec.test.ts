@@ -93,7 +93,7 @@ test.skipIf(!HAS_PTY)('without bash it is sh, which starts in --workdir and leav
 });
 
 test('a piped script runs in the interpreter, not on this machine', async () => {
-  const script = `kafka-topics --bootstrap-server broker:9092 --list | grep -x first\n'${process.execPath}' -p 1\n`;
+  const script = `\ufeffkafka-topics --bootstrap-server broker:9092 --list | grep -x first\r\n'${process.execPath}' -p 1\n`;
   expect(await compose('exec -T registry bash', script)).toMatchObject({ code: 127, stdout: 'first\n' });
 });
 
