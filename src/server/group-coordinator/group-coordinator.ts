@@ -1,7 +1,7 @@
 import { collector } from '../../common/base/collector.ts';
 import { groupBy } from '../../common/base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
-import { KafkaError } from '../../common/base/kafka-error.ts';
+import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { memoize } from '../../common/base/once-per-key.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import { ErrorCode, errorCodeOf } from '../../common/protocol/error-codes.ts';
@@ -43,7 +43,7 @@ import { deleteGroups, failedDeletions, type GroupFilter, listGroups } from './l
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './migration/classic-protocol.ts';
 import { describeEach } from './modern/describe.ts';
 import { TopicHashes } from './modern/metadata-hash.ts';
-import { commitOffsets } from './offsets/commit.ts';
+import { commitOffsets, zooKeeperOffsetsError } from './offsets/commit.ts';
 import { existingTopicsToCommit, existingTopicsToDelete } from './offsets/commit-request.ts';
 import { deleteOffsets, groupsWithOffsets, tombstonesOfDeletedTopics } from './offsets/deletion.ts';
 import { fetchAllOffsets, fetchOffsets } from './offsets/fetch.ts';
@@ -258,7 +258,7 @@ export class GroupCoordinator {
       reply({ topics: responseBuilder.topics });
       return;
     }
-    if (apiVersion === 0) throw new KafkaError('UNSUPPORTED_VERSION', 'version 0 stores offsets in ZooKeeper');
+    if (apiVersion === 0) throw zooKeeperOffsetsError();
     const fail = (errorCode: number): OffsetCommitResponseInput => {
       for (const { name, topicId, partitions } of topics)
         responseBuilder.addError(name, topicId, partitions, errorCode);

@@ -9,7 +9,7 @@ import { connectTo } from '../../support/raw-client.ts';
 const REQUESTS = {
   ListOffsets: ['00020000', 'ffffffff00000000'],
   OffsetCommit: ['00080001', '000167ffffffff000000000000'],
-  ZooKeeperOffsetFetch: ['00090000', '00016700000000'],
+  ZooKeeperOffsetFetch: ['00090000', '000167000000010001740000000100000000'],
 } as const;
 
 /** Sends a request on a new connection. Returns true when it gets a response. */
@@ -78,6 +78,7 @@ test('a request for offsets in ZooKeeper is not said to work', async () => {
   await using broker = await startBroker({ logger });
   expect(await isServed(broker, 'billing', 'ZooKeeperOffsetFetch')).toBe(true);
   expect(warnings.join()).not.toContain('works here');
+  expect(JSON.stringify(await broker.doctor())).toContain('let the client store them in Kafka');
 });
 
 function tracker() {

@@ -44,6 +44,8 @@ export function credentialsOf(args: readonly string[], { io, files, cluster, isE
       ? 'its listener has no published port'
       : `${configArg} is not mounted from this machine`;
     printNotes(io, `the tool runs as a super user, because ${reason}`);
+  } else if (configArg !== undefined && !path) {
+    printNotes(io, `the tool runs without ${configArg}, which is not mounted from this machine`);
   }
   const commandConfig = usesOwnConfig ? '' : clientFilesIn(cluster.layout.directory).commandConfig;
   if (!path || !usesOwnConfig) {

@@ -79,7 +79,7 @@ export class ToolFiles {
     if (script === undefined) return found === undefined || found === resolve(hostCwd, path) ? path : found;
     if (found !== undefined) return found;
     throw new CommandError('FILE_ERROR', `${path} is neither mounted nor written by this script`, {
-      hint: 'Add it to the volumes of the service.',
+      hint: `Mount it in the service. A broker's own files are in its data directory on this machine.`,
     });
   }
 

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { MAX_BUFFER_BYTES } from '../../../local/compose/script/call.ts';
-import { ScriptError } from '../../../local/compose/script/host.ts';
 import type { ProcessIo } from '../../framework/context.ts';
+import { CommandError } from '../../framework/error.ts';
 
 /** The stdin of a script. It stays closed until the script itself reads it, so that tools can inherit it. */
 export class ScriptInput {
@@ -25,7 +25,10 @@ export class ScriptInput {
       parts.push(chunk);
       size += chunk.length;
       if (size > MAX_BUFFER_BYTES)
-        throw new ScriptError(`stdin exceeds ${MAX_BUFFER_BYTES >> 20} MiB; only a Kafka tool can read more`);
+        throw new CommandError(
+          'FAILED',
+          `stdin exceeds ${MAX_BUFFER_BYTES >> 20} MiB; only a Kafka tool can read more`,
+        );
     }
     return Buffer.concat(parts);
   }

@@ -5,8 +5,8 @@
  * member epochs (KIP-848). v10: topics by id. A partition without an offset gets -1, also when the group is unknown.
  */
 
-import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../common/protocol/messages/09-offset-fetch.ts';
+import { zooKeeperOffsetsError } from '../../group-coordinator/offsets/commit.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 
@@ -19,7 +19,7 @@ export const offsetFetch = defineHandler({
   handle(services, request, context, reply) {
     if (context.apiVersion === 0) {
       context.access.require('DESCRIBE', 'GROUP', request.groupId);
-      throw new KafkaError('UNSUPPORTED_VERSION', 'version 0 reads offsets from ZooKeeper');
+      throw zooKeeperOffsetsError();
     }
     services.groups.fetchOffsets(request, context, reply);
   },

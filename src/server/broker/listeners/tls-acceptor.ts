@@ -112,7 +112,7 @@ export class TlsAcceptor {
     });
     const fail = (error: NodeJS.ErrnoException): void => {
       if (!isProbe && this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_'))
-        handshake.reportFailure(describeTlsError(error));
+        handshake.reportFailure(describeTlsError(error, tls.weaknessOf !== undefined));
       tlsSocket.destroy();
     };
     writeInSlices(tlsSocket);
@@ -183,11 +183,12 @@ const NO_CERTIFICATE =
  * Matches OpenSSL's error messages, because Node sets no error code on handshake failures that it detects during a
  * write.
  */
-function describeTlsError(error: Error): string {
+function describeTlsError(error: Error, hasSha1: boolean): string {
   const reason = openSslReason(error);
   if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;
   if (/alert (?:unknown ca|certificate unknown|bad certificate)/.test(reason)) {
-    return `rejects the certificate of this listener (${reason}); check the client's trust store, and the host name that it connects to`;
+    const sha1 = hasSha1 ? 'whether it accepts SHA-1 signatures, ' : '';
+    return `rejects the certificate of this listener (${reason}); check ${sha1}the client's trust store, and the host name that it connects to`;
   }
   if (reason === 'unsupported protocol') return 'offers no version of TLS that ssl.enabled.protocols allows';
   if (reason === 'no shared cipher') return 'offers no cipher suite that this listener has (ssl.cipher.suites)';

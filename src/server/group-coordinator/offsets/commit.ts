@@ -32,6 +32,12 @@ export function isAnonymousTransaction(commit: OffsetsToCommit): boolean {
   return isTransactional && generationIdOrMemberEpoch < 0 && memberId === '' && groupInstanceId === null;
 }
 
+/** The error of OffsetCommit v0 and OffsetFetch v0, as in Kafka 3.9 in KRaft mode. */
+export function zooKeeperOffsetsError(): KafkaError {
+  const advice = 'let the client store them in Kafka, in kafka-node with ConsumerGroup';
+  return new KafkaError('UNSUPPORTED_VERSION', `version 0 keeps offsets in ZooKeeper; ${advice}`);
+}
+
 export interface TopicToCommit {
   readonly name: string;
   readonly topicId: Uuid;

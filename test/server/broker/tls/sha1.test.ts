@@ -12,6 +12,8 @@ import { clientTlsOf } from '../../../../src/common/network/tls/handshake.ts';
 import { peerWeakness, sha1Options } from '../../../../src/common/network/tls/sha1.ts';
 import { httpConnectOptionsOf, sendRequest } from '../../../../src/http/client.ts';
 import { ottla } from '../../../support/ottla.ts';
+import { connectTo } from '../../../support/raw-client.ts';
+import { until } from '../../../support/wait.ts';
 import { alter, Log, secured, showing, stores, tlsBrokers } from './harness.ts';
 import { type Issued, issue, PUBLIC_CA, rsaKeys, withoutChain } from './weak-certificates.ts';
 
@@ -49,6 +51,19 @@ test.each([
   const address = `localhost:${broker.port('SSL')}`;
   expect(await ottla(['kafka-topics', '--list', ...flags], { address })).toMatchObject({ code: 0, stderr: '' });
   expect(log.with(WARNING)).toHaveLength(warnings);
+});
+
+test.each([
+  [true, sha1],
+  [false, sha256],
+])('the hint for a client that rejects the certificate names SHA-1: %s', async (isNamed, own) => {
+  const { broker, log } = await start({}, storesOf(own));
+  const { socket, closed } = await connectTo(`localhost:${broker.port('SSL')}`);
+  // Node's client sends no alert, so this is the start of a handshake and then bad_certificate.
+  socket.removeAllListeners('data').end(Buffer.from('1603030001011503030002022a', 'hex'));
+  await closed;
+  const line = await until('the failure is logged', () => log.with('rejects the certificate')[0]);
+  expect(line.includes('SHA-1')).toBe(isNamed);
 });
 
 // Without SHA-1, OpenSSL decides, and newer versions ignore the signature of their own certificate.

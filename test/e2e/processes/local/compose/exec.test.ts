@@ -97,6 +97,11 @@ test('a piped script runs in the interpreter, not on this machine', async () => 
   expect(await compose('exec -T registry bash', script)).toMatchObject({ code: 127, stdout: 'first\n' });
 });
 
+test('a client config that the container lacks is named', async () => {
+  const result = await compose('exec broker kafka-topics --bootstrap-server broker:9092 --command-config /x --list');
+  expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('the tool runs without /x') });
+});
+
 test('a shell without a terminal or input suggests a command that works', async () => {
   const { code, stdout, stderr } = await compose('exec -T registry bash', '');
   expect([code, stdout]).toEqual([1, '']);
