@@ -51,6 +51,8 @@ export class ContainerFiles {
   readonly #memory = new Map<string, FileEntry | undefined>([['/', { kind: 'directory' }]]);
   /** Mounted files that `>` has emptied only in memory so far, because the command may turn out to be missing. */
   readonly #truncated = new Set<string>();
+  readonly #modes = new Map<string, number>();
+  readonly #provided = new Set<string>();
 
   /** Without a guard, all changes stay in memory. */
   constructor(mounts: readonly VolumeMount[], guard?: MountGuard) {
@@ -68,11 +70,14 @@ export class ContainerFiles {
 
   /** Adds a file of the image, unless a mount hides it. */
   provide(path: string, entry: FileEntry): void {
-    if (!this.#memory.has(path) && this.#hostPath(path) === undefined) this.#keep(path, entry);
+    if (this.#memory.has(path) || this.#hostPath(path) !== undefined) return;
+    this.#keep(path, entry);
+    this.#provided.add(path);
   }
 
   /** Follows links as the container would, so that their targets are container paths and never leave the mounts. */
   resolve(path: string, followsLast = true): string {
+    if (path === '') throw fileError('ENOENT', path);
     const names = path.split('/');
     let current = '/';
     for (let links = 0, name = names.shift(); name !== undefined; name = names.shift()) {
@@ -90,7 +95,7 @@ export class ContainerFiles {
   }
 
   find(path: string, followsLast = true): FileEntry | undefined {
-    return this.#entry(this.resolve(path, followsLast));
+    return path === '' ? undefined : this.#entry(this.resolve(path, followsLast));
   }
 
   /** True when a path, as it is written, passes through a mount. */
@@ -103,6 +108,16 @@ export class ContainerFiles {
   isUnknown(path: string): boolean {
     const real = this.resolve(path);
     return !this.#memory.has(real) && this.#hostPath(real) === undefined;
+  }
+
+  /** True for a directory in which the image or a volume may have more files. */
+  isPartial(path: string): boolean {
+    return this.isUnknown(path) || this.#provided.has(this.resolve(path));
+  }
+
+  /** True when a change of the path outlasts the script. */
+  isPersistent(path: string): boolean {
+    return this.#guard !== undefined && this.#hostPath(this.resolve(path, false)) !== undefined;
   }
 
   read(path: string): Buffer {
@@ -172,6 +187,7 @@ export class ContainerFiles {
   setMode(path: string, mode: number): void {
     const host = this.#toChange(this.resolve(path), false);
     if (host !== undefined) chmodSync(host, mode & 0o777);
+    else this.#modes.set(this.resolve(path), mode);
   }
 
   /** Removes a file, a link or an empty directory. */
@@ -211,7 +227,7 @@ export class ContainerFiles {
     if (!stats.isFile() && !stats.isDirectory()) return undefined;
     return {
       kind: stats.isFile() ? 'file' : 'directory',
-      host: { path, size: stats.size, mode: stats.mode, mtime: stats.mtime },
+      host: { path, size: stats.size, mode: this.#modes.get(real) ?? stats.mode, mtime: stats.mtime },
     };
   }
 

@@ -11,10 +11,14 @@ import type { ComposeFile } from '../project/file.ts';
 import type { ComposeService } from '../project/service.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from '../script/call.ts';
 import { Gaps } from '../script/gaps.ts';
+import { Guesses } from '../script/guesses.ts';
 import { ScriptError } from '../script/host.ts';
 import { STARTS_BROKER } from '../script/image.ts';
 import { isReadOnly, toolOfCommand } from '../script/tools.ts';
 import { bootstrapServerOf, type CommandEffects, effectsOfCalls, optionsOf, type RecordedCall } from './topics.ts';
+
+/** How often a script runs again with another guess. */
+const MAX_RERUNS = 8;
 
 export interface InitContext {
   /** True for the host name of a service that ottla runs or replaces. */
@@ -47,11 +51,13 @@ class ToolRecorder {
   readonly calls: RecordedCall[] = [];
   readonly gaps = new Gaps();
   readonly listedAt = new Set<string>();
+  readonly guesses: Guesses;
   readonly #context: InitContext;
   /** Whether each topic exists, by the bootstrap server at which the script has created or deleted it. */
   readonly #changes = new Map<string, Map<string, boolean>>();
 
-  constructor(context: InitContext) {
+  constructor(context: InitContext, guesses: Guesses) {
+    this.guesses = guesses;
     this.#context = context;
   }
 
@@ -64,7 +70,11 @@ class ToolRecorder {
       options?.has('create') && this.#changes.get(bootstrapServerOf(options))?.get(options.get('topic')?.[0] ?? '');
     if (!isRepeated) this.calls.push({ words, isGuess: this.gaps.hits > 0 });
     if (options !== undefined) return this.#topicsTool(call, options);
-    return { code: 0, stdout: this.#unknownOutput(call) };
+    // Such a call fails for a topic or user that does not exist.
+    const isCheck = isReadOnly(call) && call.args.some((arg) => /^--(?:topic|entity-name|user)/.test(arg));
+    const code = isCheck ? this.guesses.exitCode(call.name, 0) : 0;
+    if (code !== 0) this.gaps.add(`the output of ${call.name}`, 'missing');
+    return { code, stdout: this.#unknownOutput(call) };
   }
 
   /** The tab tells `grep` that the text is from a tool. */
@@ -88,8 +98,12 @@ class ToolRecorder {
     const all = new Set([...(await this.#context.topicsAt(address)), ...changes.keys()]);
     const pattern = attempt(() => new RegExp(`^(?:${topic?.replaceAll(',', '|') ?? '.*'})$`));
     const names = [...all].filter((name) => changes.get(name) !== false && pattern?.test(name)).sort();
-    if (needsTopic && names.length === 0)
-      return { code: 1, stdout: `Error while executing topic command : Topic '${topic}' does not exist as expected\n` };
+    if (needsTopic && names.length === 0) {
+      // Old versions of the tool print nothing, and scripts rely on either.
+      const isSilent = call.routes.stdout === 'pipe' && this.guesses.exitCode('the text for a missing topic', 0) !== 0;
+      const text = `Error while executing topic command : Topic '${topic}' does not exist as expected\n`;
+      return { code: 1, stdout: isSilent ? '' : text };
+    }
     const lineOf = (name: string): string =>
       options.has('list') ? `${name}\n` : `Topic: ${name}${this.#unknownOutput(call)}`;
     return { code: 0, stdout: names.map(lineOf).join('') };
@@ -113,6 +127,7 @@ async function interpret(
       env: service.environment,
       hasServiceVariables: true,
       gaps: recorder.gaps,
+      guesses: recorder.guesses,
       clock: systemClock,
       isInit: true,
       runTool: (call) => recorder.run(call),
@@ -134,10 +149,9 @@ async function interpret(
   }
 }
 
-/** Finds what the command of a service creates. Nothing is changed, also not in its mounts. */
-export async function effectsOfCommand(service: ComposeService, context: InitContext): Promise<InitResult> {
+async function runOnce(service: ComposeService, context: InitContext, guesses: Guesses): Promise<InitResult> {
   const files = new ContainerFiles(service.mounts);
-  const recorder = new ToolRecorder(context);
+  const recorder = new ToolRecorder(context, guesses);
   const warnings = new Set<string>();
   const tool = toolOfCommand(service.command, files, service.workingDirectory);
   if (tool !== undefined) recorder.calls.push({ words: [tool.name, ...tool.args], isGuess: false });
@@ -160,4 +174,34 @@ export async function effectsOfCommand(service: ComposeService, context: InitCon
     isComplete: failure === undefined && !skipped.some((name) => /^kafka-(?:configs|storage)/.test(name) && missing),
     listedAt: recorder.listedAt,
   };
+}
+
+const creationsOf = ({ topics, grants }: InitResult): Set<string> =>
+  new Set([...topics.map(({ name }) => name), ...grants.map((grant) => JSON.stringify(grant))]);
+
+/**
+ * Finds what the command of a service creates. Nothing is changed, also not in its mounts. A condition that ottla cannot
+ * decide is mostly a check for readiness or existence, so it gets the answer with which the script creates more.
+ */
+export async function effectsOfCommand(service: ComposeService, context: InitContext): Promise<InitResult> {
+  const first = new Guesses();
+  let best = await runOnce(service, context, first);
+  const conditions = first.made;
+  const inverted: string[] = [];
+  let reruns = 0;
+  for (const [condition, isLikely] of conditions) {
+    const before = creationsOf(best);
+    const hasDoneItsWork = before.size > 0 || (best.isComplete && best.listedAt.size > 0);
+    if (isLikely && hasDoneItsWork) continue;
+    if (++reruns > MAX_RERUNS) break;
+    const guesses = new Guesses([...inverted, condition]);
+    const result = await runOnce(service, context, guesses);
+    const after = creationsOf(result);
+    if ([...before].some((each) => !after.has(each))) continue;
+    const further = [...guesses.made].filter(([each]) => !conditions.has(each));
+    if (after.size > before.size) best = result;
+    if (best === result || further.length > 0) inverted.push(condition);
+    for (const each of further) conditions.set(...each);
+  }
+  return best;
 }

@@ -16,6 +16,8 @@ export class Gaps {
   /** Counts repeated gaps too. */
   hits = 0;
   lastName = '';
+  /** The name of each placeholder that was handed out, in order. */
+  readonly uses: string[] = [];
   readonly #kinds = new Map<string, GapKind>();
   readonly #placeholders: string[] = [];
   readonly #onGap: (name: string, kind: GapKind) => void;
@@ -24,16 +26,17 @@ export class Gaps {
     this.#onGap = onGap;
   }
 
-  /** Returns the placeholder. */
+  /** Returns the placeholder. A variable that counts as empty has none. */
   add(name: string, kind: GapKind): string {
     this.hits++;
     this.lastName = name;
     if (this.#kinds.get(name) !== 'missing') this.#kinds.set(name, kind);
     this.#onGap(name, kind);
-    return this.placeholder(name);
+    return kind === 'assumed' && name.startsWith('$') ? '' : this.placeholder(name);
   }
 
   placeholder(name: string): string {
+    this.uses.push(name);
     if (!this.#placeholders.includes(name)) this.#placeholders.push(name);
     return `ottlaunknown${this.#placeholders.indexOf(name)}x`;
   }

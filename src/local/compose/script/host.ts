@@ -3,6 +3,7 @@ import type { ContainerFiles } from '../container/container-files.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { Call, Result, Variables } from './call.ts';
 import type { Gaps } from './gaps.ts';
+import type { Guesses } from './guesses.ts';
 
 /** What differs between an init script and a script of `exec`. An error from a method ends the script. */
 export interface ScriptHost {
@@ -12,6 +13,8 @@ export interface ScriptHost {
   readonly hasServiceVariables: boolean;
   readonly files: ContainerFiles;
   readonly gaps: Gaps;
+  /** Only an init script acts on a guess. */
+  readonly guesses?: Guesses;
   readonly clock: Clock;
   /** True for an init script: no time passes, and whatever ottla cannot run counts as successful. */
   readonly isInit: boolean;

@@ -11,6 +11,9 @@ export const IMAGE_VARIABLE =
 export const STARTS_BROKER =
   /\/etc\/(?:kafka|confluent)\/docker\/|(?:^|\/)(?:start-kafka|kafka\/(?:run|setup|entrypoint)|docker-entrypoint)\.sh$|^\/(?:run|entrypoint)\.sh$/;
 
+/** The files of the images that a script sources for their functions and shell options. */
+export const FUNCTION_LIBRARY = /^\/etc\/\w+\/docker\/bash-config$|^\/opt\/bitnami\/scripts\/lib\w+\.sh$/;
+
 /** The file of a program that ottla runs itself. */
 export const PROGRAM_FILE: FileEntry = { kind: 'file' };
 

@@ -5,6 +5,7 @@ import { sleep } from '../../../common/base/clock.ts';
 import type { Interpreter } from './bash/interpreter.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from './call.ts';
 import { ScriptError } from './host.ts';
+import { FUNCTION_LIBRARY } from './image.ts';
 import type { ScriptRun } from './script-run.ts';
 import { toolNameOf } from './tools.ts';
 
@@ -14,14 +15,18 @@ const PROBES_PER_TURN = 50;
 const print = (stdout: Buffer | string = ''): Result => ({ code: 0, stdout });
 const answer = (isTrue: boolean): Result => ({ code: isTrue ? 0 : 1 });
 
-function unsetValue({ variables, args: [name = ''] }: Call, run: ScriptRun): string {
-  const { gaps } = run.host;
-  if (variables.has(name) || !/^\w+$/.test(name)) return '';
-  if (run.isUnknownVariable(name) || run.distrustsUnset) return gaps.add(`$${name}`, 'missing');
-  // just-bash would leave only the current function or loop.
+/** just-bash would leave only the current function or loop. */
+function checkUnbound({ variables, args: [name] }: Call): void {
   if (variables.get('SHELLOPTS')?.includes('nounset')) throw new ScriptError(`${name}: unbound variable`);
-  gaps.add(`$${name}`, 'assumed');
-  return '';
+}
+
+function unsetValue(call: Call, run: ScriptRun): string {
+  const [name = ''] = call.args;
+  const { gaps } = run.host;
+  if (call.variables.has(name) || !/^\w+$/.test(name)) return '';
+  if (run.isUnknownVariable(name) || run.distrustsUnset) return gaps.add(`$${name}`, 'missing');
+  checkUnbound(call);
+  return gaps.add(`$${name}`, 'assumed');
 }
 
 /** After `read`, no field of an unknown line is empty. just-bash also leaves the fields undecoded. */
@@ -39,17 +44,26 @@ function afterRead({ variables, args: [code, , ...args] }: Call, { host }: Scrip
 }
 
 /** An init script leaves a loop that would never end. Any other fails. */
-function mayRepeat({ args, routes }: Call, { host, waits, deadline }: ScriptRun): boolean {
-  if (host.isInit && args[0] === 'endless') waits.onSleep();
-  if (host.isInit) return waits.mayRepeat(args.join());
+function mayRepeat({ args: [kind, id = '', ...values], routes }: Call, { host, waits, deadline }: ScriptRun): boolean {
+  if (host.isInit && kind === 'endless') waits.onSleep();
+  if (host.isInit) return waits.mayRepeat(id, values.join());
   if (deadline !== undefined) return true;
-  if (args[0] === 'endless' && isBuffered(routes.stdout))
+  if (kind === 'endless' && isBuffered(routes.stdout))
     throw new ScriptError(
       'the loop would never end, and a script passes its output on only then; run it outside, and pipe it into ottla compose exec -T',
     );
   const missing = host.gaps.names('missing');
-  if (missing.length === 0 || waits.mayRepeat(args.join())) return true;
+  if (missing.length === 0 || waits.mayRepeat(id, values.join())) return true;
   throw new ScriptError(`the script would wait forever for ${missing.join(', ')}`);
+}
+
+/** True when an init script ignores an `exit` or `return` with an error, because ottla may have caused it. */
+function goesOnAfter(builtin: string, run: ScriptRun): boolean {
+  const { hasMetGap, isInVain, hasRetried } = run.waits;
+  if (builtin === 'exit' ? hasMetGap : isInVain) return true;
+  if (!hasRetried || run.guess(`${builtin} after retries`, answer(false), true).code !== 0) return false;
+  run.host.gaps.add('the end of a wait loop', 'assumed');
+  return true;
 }
 
 export class Probes {
@@ -58,6 +72,8 @@ export class Probes {
   #count = 0;
   #markedHits = 0;
   #hasInput = false;
+  /** How many placeholders had been used at the start of each condition. */
+  readonly #conditionStarts = new Map<string, number>();
 
   constructor(run: ScriptRun, interpreter: Interpreter) {
     this.#run = run;
@@ -88,6 +104,16 @@ export class Probes {
         return SUCCESS;
       case 'since':
         return print(gaps.hits > this.#markedHits ? gaps.placeholder('a calculation') : '');
+      case 'condition':
+        this.#conditionStarts.set(last, gaps.uses.length);
+        return SUCCESS;
+      case 'decide':
+        return this.#decide(call, { code: Number(call.args[1]) });
+      case 'pattern':
+        return print(this.#decide(call, answer(false)).code === 0 ? '*' : call.args[0]);
+      case 'unbound':
+        checkUnbound(call);
+        return SUCCESS;
       case 'unsupported':
         throw new ScriptError(`ottla's bash does not support ${last}`);
       case 'assume':
@@ -96,10 +122,10 @@ export class Probes {
       case 'find': {
         const found = run.pathOf(call, last, false) ?? (toolNameOf(last) && last);
         if (found === undefined) gaps.add(last, 'assumed');
-        return found === undefined ? answer(false) : print(found);
+        return found === undefined ? run.guess(`which ${last}`, answer(false), true) : print(found);
       }
       case 'path':
-        if (files.isUnknown(path) && toolNameOf(path) === undefined) gaps.add(path, 'assumed');
+        if (files.isUnknown(path) && (isInit || toolNameOf(path) === undefined)) gaps.add(path, 'assumed');
         return print(last);
       case 'directory':
         if (last.startsWith('-') || !files.isUnknown(path)) return SUCCESS;
@@ -117,7 +143,7 @@ export class Probes {
       case 'source':
         return this.#load(call, this.#sourcedText(call), call.args);
       case 'fail':
-        if (!isInit || !(last === 'exit' ? run.waits.hasMetGap : run.waits.isInVain)) return SUCCESS;
+        if (!isInit || !goesOnAfter(last, run)) return SUCCESS;
         // The script goes on, although the check may have been for a required variable.
         run.distrustsUnset = true;
         return answer(false);
@@ -126,6 +152,17 @@ export class Probes {
       default:
         throw new ScriptError(`unknown probe ${call.name}`);
     }
+  }
+
+  #decide({ args: [id = '', ...values] }: Call, usual: Result): Result {
+    const { gaps } = this.#run.host;
+    gaps.addFrom(values.join());
+    const used = gaps.uses.slice(this.#conditionStarts.get(id));
+    if (used.length === 0) return usual;
+    const assumed = gaps.names('assumed');
+    const missing = new Set(used.filter((name) => !assumed.includes(name)));
+    for (const name of missing) gaps.add(name, 'missing');
+    return this.#run.guess(id, usual, missing.size === 0);
   }
 
   /** What `read` or `mapfile` takes from the script's own stdin. */
@@ -151,7 +188,7 @@ export class Probes {
     const path = run.pathOf(call, name, true);
     const text = path && run.scriptAt(path);
     if (text !== undefined) return text;
-    run.distrustsUnset = true;
+    run.distrustsUnset ||= !FUNCTION_LIBRARY.test(name);
     if (this.#interpreter.rewriter.usesVariables) run.host.gaps.add(name, 'assumed');
     else run.host.warn(`the script runs without ${name}`);
     return String(run.host.isInit || run.host.files.isUnknown(posix.resolve(call.cwd, name)));

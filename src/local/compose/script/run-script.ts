@@ -64,14 +64,17 @@ export async function runScript(command: readonly string[], host: ScriptHost): P
     };
   });
   const run: ScriptRun = new ScriptRun(host, runProgram);
+  const image = setUpImage(host, [HOOK, ...PROGRAMS.keys()]);
+  run.startDirectory = image.cwd;
   const interpreter = new Interpreter({
-    ...setUpImage(host, [HOOK, ...PROGRAMS.keys()]),
+    ...image,
     files: interpreterFiles(host.files, run),
     maxCommands: host.isInit ? MAX_INIT_COMMANDS : Number.POSITIVE_INFINITY,
     isUnknownVariable: (name) => run.isUnknownVariable(name),
     run: runProgram,
     probe: guarded((call) => probes.answer(call)),
   });
+  interpreter.rewriter.probesConditions = host.isInit;
   const probes: Probes = new Probes(run, interpreter);
   const { code, stdout, stderr } = await interpreter.run(withJoinedScript(command, host.isInit), failure.signal);
   failure.signal.throwIfAborted();

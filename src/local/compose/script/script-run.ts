@@ -25,9 +25,12 @@ export class ScriptRun implements FileAccess {
   distrustsUnset: boolean;
   /** What the current text tool has met in files. */
   touched: { hasRead?: boolean; placeholder?: string | undefined; unknownPath?: string } = {};
+  startDirectory = '/';
+  readonly #ownHost: RegExp;
 
   constructor(host: ScriptHost, dispatch: Program) {
     this.host = host;
+    this.#ownHost = new RegExp(`${host.gaps.placeholder('$HOSTNAME')}(?=:\\d)`, 'g');
     // A Dockerfile may set any variable.
     this.distrustsUnset = host.service.image === '';
     this.waits = new Waits(host.gaps);
@@ -40,16 +43,21 @@ export class ScriptRun implements FileAccess {
 
   /** The result of a command that needs something that ottla lacks. */
   missing(call: Call, name: string, code = 127): Result {
-    return this.unknown(call, this.host.gaps.add(name, 'missing'), code);
+    return this.guess(name, this.unknown(call, this.host.gaps.add(name, 'missing'), code), true);
   }
 
   unknown({ routes }: Call, placeholder: string, code: number): Result {
     return { code: this.host.isInit ? 0 : code, stdout: isBuffered(routes.stdout) ? `${placeholder}\n` : '' };
   }
 
+  /** The result of a condition that ottla cannot decide. */
+  guess(condition: string, usual: Result, isLikely = false): Result {
+    return { ...usual, code: this.host.guesses?.exitCode(condition, usual.code, isLikely) ?? usual.code };
+  }
+
   /** Whatever the container's host name is, in an address it means that container. */
   withOwnAddress(text: string): string {
-    return text.replaceAll(new RegExp(`${this.host.gaps.placeholder('$HOSTNAME')}(?=:\\d)`, 'g'), 'localhost');
+    return text.replaceAll(this.#ownHost, 'localhost');
   }
 
   /** Opens no connection. */
@@ -110,6 +118,13 @@ export class ScriptRun implements FileAccess {
   onMissing(path: string): void {
     this.touched.hasRead = true;
     if (this.host.files.isUnknown(path)) this.touched.unknownPath ??= path;
+  }
+
+  onList(path: string): void {
+    const { files, gaps } = this.host;
+    // An unquoted pattern for topics lists the working directory, and is meant to match no file.
+    if (path !== this.startDirectory && path !== '/tmp' && files.isPartial(path))
+      gaps.add(`the files in ${path}`, 'assumed');
   }
 
   #isDevice(path: string): boolean {

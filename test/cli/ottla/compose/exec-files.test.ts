@@ -104,6 +104,7 @@ test.each([
   'rm -rf /data/$UNSET',
   'echo "$UNSET" > /data/file',
   'mv /data/file /ro/other',
+  'mv /data/file /tmp',
 ])('%s fails, and the file stays', async (script) => {
   expect([(await exec(script)).code, text('data/file')]).toEqual([1, 'mounted']);
 });

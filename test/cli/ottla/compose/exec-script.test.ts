@@ -95,6 +95,11 @@ test.each([
   ['. /etc/image.env', '/etc/image.env'],
   ['nc -z db 5432 && exit', 'db:5432'],
   ['P=$(hostname | cut -c40-)', '$HOSTNAME'],
+  ['[ "$HOSTNAME" = prod ] && exit', '$HOSTNAME'],
+  ['case $(hostname) in prod*) exit ;; esac', '$HOSTNAME'],
+  ['[ -w /etc/keep ] && exit', '/etc/keep'],
+  ['P=$(builtin eval jps)', 'jps'],
+  ['P=$(ls /etc/kafka)', '/etc/kafka'],
   ['trap "exit 1" ERR; false', 'trap ERR'],
 ])('nothing is deleted after %s', async (start, named) => {
   const result = await execScript(`P=; ${start}; kafka-topics --delete --topic "$P.*" || true; echo on`);
@@ -127,6 +132,8 @@ test.each([
   ['until pg_isready; do :; done', 'would wait forever for pg_isready'],
   ['declare a=1 b=($(echo c)); kafka-topics', 'does not support'],
   ['while true; do echo a; done | kafka-console-producer', 'would never end'],
+  ['set -u; f() { echo "$1"; }; f; kafka-topics', 'unbound variable'],
+  [`set -u; a=(); for i in 1; do echo "\${a[1]}"; done; kafka-topics`, 'unbound variable'],
   ['kafka-storage format -c /tmp/c', 'log directories'],
 ])('%s is rejected', async (script, text) => {
   expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(text) });

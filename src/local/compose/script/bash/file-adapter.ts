@@ -9,6 +9,7 @@ export interface FileAccess {
   read(path: string): Buffer;
   write(path: string, content: Buffer, isAppending: boolean): Promise<void>;
   onMissing(path: string): void;
+  onList(path: string): void;
 }
 
 type Encoding = Parameters<InterpreterFiles['readFile']>[1];
@@ -45,9 +46,13 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     files.remove(path);
   };
   const copy = async (from: string, to: string, followsLast: boolean): Promise<void> => {
-    const { kind, content } = entryOf(from, followsLast);
+    const { kind, content, host } = entryOf(from, followsLast);
     if (isWithin(files.resolve(to), files.resolve(from))) throw fileError('EPERM', to);
-    if (kind === 'file') return access.write(to, files.read(from), false);
+    if (kind === 'file') {
+      const isNew = files.find(to) === undefined;
+      await access.write(to, files.read(from), false);
+      return isNew && host ? files.setMode(to, host.mode) : undefined;
+    }
     if (kind === 'link') return files.link(String(content), to);
     files.makeDirectory(to);
     for (const name of files.list(from)) await copy(posix.join(from, name), posix.join(to, name), false);
@@ -63,7 +68,10 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     exists: async (path) => files.find(path) !== undefined,
     stat: (path) => stat(path, true),
     lstat: (path) => stat(path, false),
-    readdir: async (path) => files.list(path),
+    async readdir(path) {
+      access.onList(path);
+      return files.list(path);
+    },
     async mkdir(path, options) {
       if (!options?.recursive) checkNew(path);
       files.makeDirectory(path);
@@ -78,6 +86,8 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     },
     cp: (from, to) => copy(from, to, true),
     async mv(from, to) {
+      if (files.isPersistent(from) && !files.isPersistent(to))
+        throw new Error(`${to} is in no bind mount, so the file would be lost when the script ends`);
       await copy(from, to, false);
       remove(from, true);
     },
@@ -91,7 +101,7 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     },
     realpath: async (path) => entryOf(path) && files.resolve(path),
     utimes: async () => {},
-    resolvePath: (base, path) => posix.resolve('/', base, path),
+    resolvePath: (base, path) => path && posix.resolve('/', base, path),
     getAllPaths: () => [],
   };
 }

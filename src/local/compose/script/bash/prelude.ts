@@ -32,9 +32,13 @@ __ottla_read() {
   ${HOOK_PATH} read "$?" "$@" || return
 }
 cd() { ${HOOK_PATH} directory "$@"; builtin cd "$@" || return; }
-wait() { [ $# -eq 0 ] || return "\${__ottla_job-0}"; }
+wait() {
+  while [ $# -gt 1 ]; do shift; done
+  case \${1-} in *[0-9]) __ottla_code=\${1#%}; return "\${__ottla_codes[$__ottla_code]-0}" ;; esac
+}
 trap() {
   [ "\${1-}" != -- ] || shift
+  [ $# -ne 1 ] || set -- - "$1"
   case " \${*:2} " in *' ERR '*) ${HOOK_PATH} assume 'trap ERR' ;; esac
   case " \${*:2} " in *' EXIT '* | *' exit '* | *' 0 '*) __ottla_trap=\${1#-} ;; esac
 }`;

@@ -25,6 +25,8 @@ const OWN_FILE = /^BASH_SOURCE(?:\[0\])?$/;
 
 export interface RepairContext {
   readonly template: Template;
+  /** True when a command substitution inherits `set -e`, as it always does in just-bash. */
+  readonly inheritsErrorExit: boolean;
   readonly isTextTool: (name: string) => boolean;
 }
 
@@ -123,11 +125,14 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
       const BODY = withConditions(withErrorExit({ ...node, background: false }, context), context);
       // A job runs to its end at once, but neither its `exit` nor its failure ends the script.
       return node.background
-        ? context.template('(__ottla_is_job=1; BODY) </dev/null && :; __ottla_job=$?', { BODY })
+        ? context.template(
+            `(__ottla_is_job=1; BODY) </dev/null && :; __ottla_code=$?; __ottla_job=$((\${__ottla_job-0} + 1)); __ottla_codes[$__ottla_job]=$__ottla_code`,
+            { BODY },
+          )
         : BODY;
     }
     case 'CommandSubstitution': {
-      // It does not inherit `set -e`.
+      if (context.inheritsErrorExit) return node;
       const BODY = node.body.statements;
       // The probes have no line, and do not fail.
       if (nodesIn(BODY).every(({ line }) => line === undefined)) return node;
@@ -137,6 +142,7 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
     }
     case 'ParameterExpansion': {
       if (OWN_FILE.test(node.parameter)) return { ...node, parameter: FILE_VARIABLE };
+      if (node.parameter === '!') return { ...node, parameter: '__ottla_job' };
       if (node.operation?.type === 'ErrorIfUnset') {
         const given = node.operation.word?.parts ?? [];
         const start = literal(`${node.parameter}: ${textOf(word(...given)) === '' ? 'parameter null or not set' : ''}`);

@@ -2,6 +2,7 @@
 
 import { type Routes, shellQuote } from '../call.ts';
 import { toolNameOf } from '../tools.ts';
+import { valuesIn, withConditionProbes } from './condition-probes.ts';
 import { restoreDeclaration } from './declared-arrays.ts';
 import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
 import { asSourced, repair } from './repairs.ts';
@@ -39,6 +40,8 @@ function isEndless(loop: Node): boolean {
 export class Rewriter {
   /** True when a script so far expands a variable. */
   usesVariables = false;
+  /** In `exec`, only the host name is unknown without being a gap already, so other scripts save these probes. */
+  probesConditions = false;
   readonly #parse: (text: string) => Script;
   readonly #textTools: ReadonlySet<string>;
   readonly #isUnknownVariable: (name: string) => boolean;
@@ -49,6 +52,7 @@ export class Rewriter {
   /** The definitions of the functions that `export -f` gives to later shells. */
   readonly #exported: Statement[] = [];
   #loopCount = 0;
+  #inheritsErrorExit = false;
 
   constructor(
     parse: (text: string) => Script,
@@ -99,13 +103,22 @@ export class Rewriter {
     const ownFunctions = new Set<string>();
     for (const node of nodesIn(tree)) {
       if (node.type === 'FunctionDef') for (const names of [this.#functions, ownFunctions]) names.add(node.name);
+      this.probesConditions ||= /hostname/i.test(
+        node.type === 'ParameterExpansion' ? node.parameter : (textOf(node) ?? ''),
+      );
+      this.#inheritsErrorExit ||=
+        nameOf(node) === 'shopt' && /-s,.*inherit_errexit/.test(nodesIn(node).map(textOf).join());
       this.usesVariables ||= node.type === 'ParameterExpansion' || node.type === 'ArithVariable';
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const probed = mapChildren(tree, (node) => withValueProbes(node, { isUnknownVariable: this.#isUnknownVariable }));
-    const hooked = mapTree(probed, (node) => this.#hooked(node, ownFunctions));
+    const hooked = mapTree(probed, (node) =>
+      this.#hooked(this.probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
+    );
     return mapChildren(
-      mapTree(hooked, (node) => repair(node, { template: this.#template, isTextTool })),
+      mapTree(hooked, (node) =>
+        repair(node, { template: this.#template, isTextTool, inheritsErrorExit: this.#inheritsErrorExit }),
+      ),
       (node) => withRoutes(node, routes),
     );
   }
@@ -134,7 +147,19 @@ export class Rewriter {
         return {
           ...node,
           body: [
-            ...this.#template(`${HOOK_PATH} round ${isEndless(node) ? 'endless' : ''} ${this.#loopCount++} || break`),
+            ...this.#template('if ROUND; then __ottla_code=0; else break; fi', {
+              ROUND: [
+                statement(
+                  command(
+                    HOOK_PATH,
+                    'round',
+                    isEndless(node) ? 'endless' : 'finite',
+                    String(this.#loopCount++),
+                    ...valuesIn([node.condition]),
+                  ),
+                ),
+              ],
+            }),
             ...node.body,
           ],
         };
@@ -157,11 +182,18 @@ export class Rewriter {
         const SET = node.assignments.length > 0 ? [statement({ ...node, name: null, args: [], redirections: [] })] : [];
         return group(this.#template(`SET; if LOAD; then ${LOADED}; fi`, { SET, LOAD }), node.redirections);
       }
+      case 'builtin':
+        return first && /^(?:eval|source|\.|exec|command)$/.test(textOf(first) ?? '')
+          ? this.#hookedCommand({ ...node, name: first, args: node.args.slice(1) })
+          : node;
       case 'export':
         return textOf(first) === '-f' ? command(':') : node;
       case 'exec':
         if (first === undefined) return node;
-        return group([statement(through(HOOK_PATH, [literal('run'), ...node.args])), ...this.#template('exit $?')]);
+        return group([
+          statement(through(HOOK_PATH, [literal('run'), ...node.args])),
+          ...this.#template('__ottla_code=$? __ottla_trap=; exit $__ottla_code'),
+        ]);
       case 'command':
         if (!textOf(first)?.startsWith('-')) return through(HOOK_PATH, [literal('run'), ...node.args]);
         return this.#lookUp(node);
@@ -184,7 +216,7 @@ export class Rewriter {
           }),
         );
       default: {
-        if ([HOOK_PATH, 'builtin', ...PLAIN_BUILTINS].includes(name) || this.#textTools.has(name)) return node;
+        if ([HOOK_PATH, ...PLAIN_BUILTINS].includes(name) || this.#textTools.has(name)) return node;
         const isProgram = name.includes('/') || (toolNameOf(name) !== undefined && !this.#functions.has(name));
         return isProgram ? through(HOOK_PATH, [literal('run'), ...words]) : through('__ottla_run', words);
       }

@@ -21,7 +21,7 @@ import {
 const SHELL_VARIABLE = /^(?:[0_]|RANDOM|SECONDS|LINENO|E?UID|PPID|FUNCNAME|PIPESTATUS|BASH\w*)$/;
 /** No tool of ottla reads these. */
 const JVM_VARIABLE = /^(?:(?:KAFKA|JAVA)_(?:(?:HEAP|JMX|LOG4J|JVM_PERFORMANCE)_)?OPTS|CLASSPATH)(?:=|$)/;
-const FILE_TEST = /^-[defrsx]$/;
+const FILE_TEST = /^-[defhrswxLS]$/;
 const EMPTY_TEST = /^-[nz]$/;
 const HANDLES_UNSET = /^(?:DefaultValue|AssignDefault|UseAlternative|ErrorIfUnset)$/;
 
@@ -50,10 +50,13 @@ function isProbed(name: string, { isInFunction }: Scope): boolean {
 function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, scope: Scope): Part[] {
   const { parameter: name, operation } = node;
   const array = /^(\w+)\[[^@*]/.exec(name)?.[1];
-  if (array !== undefined) return isProbed(array, scope) ? [placeholderOf(array), node] : [node];
+  // An index with a side effect must be evaluated only once.
+  const bound =
+    operation === null && /^(?:[1-9]|\w+\[\$?\w+\])$/.test(name) ? variable(name, probe('unbound', name)) : node;
+  if (array !== undefined) return isProbed(array, scope) ? [placeholderOf(array), bound] : [node];
   if (scope.isOptional || HANDLES_UNSET.test(operation?.type ?? ''))
     return isProbed(name, scope) && scope.isUnknownVariable(name) ? [probe('optional', name), node] : [node];
-  if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [node];
+  if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [bound];
   if (operation === null) return [variable(name, probe('unset', name))];
   if (operation.type === 'Indirection' && !operation.innerOp) return [probe('unset', quoted(variable(name))), node];
   // Cutting at punctuation keeps a placeholder whole, so only an unset variable needs the costly probe.
@@ -77,7 +80,7 @@ const statusIn = (node: Node) =>
   nodesIn(node).find((each) => each.type === 'ParameterExpansion' && each.parameter === '?');
 
 /** A probe must not change a `$?` after it. */
-function keepingStatus(node: Node): Node {
+function keepingStatus<T extends Node>(node: T): T {
   const status = statusIn(node);
   if (status?.type !== 'ParameterExpansion') return node;
   const assignments = [assignment('__ottla_keep', word(status))];
@@ -87,7 +90,10 @@ function keepingStatus(node: Node): Node {
 }
 
 export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
-  const scope = node.type === 'SimpleCommand' && statusIn(node) ? { ...outer, keepsStatus: true } : outer;
+  const scope =
+    /^(?:SimpleCommand|ConditionalCommand|Case)$/.test(node.type) && statusIn(node)
+      ? { ...outer, keepsStatus: true }
+      : outer;
   const below = <T extends Node>(parent: T, change?: Partial<Scope>): T =>
     mapChildren(parent, (child) => withValueProbes(child, { ...scope, ...change }));
   const operand = (test: string, value: Word): Word =>
@@ -99,6 +105,12 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
       return below(node, { isOptional: false });
     case 'Assignment':
       return below(node, { isOptional: JVM_VARIABLE.test(node.name) });
+    case 'ConditionalCommand':
+      return keepingStatus(below(node));
+    case 'Case': {
+      const probed = below(node);
+      return { ...probed, word: keepingStatus(probed.word) };
+    }
     case 'CondUnary':
       return { ...node, operand: operand(node.operator, node.operand) };
     case 'SimpleCommand':

@@ -30,7 +30,7 @@ export const shell: Program = async (call, run) => {
     );
   const path = run.pathOf(call, posix.resolve(call.cwd, first), true);
   const script = path && run.scriptAt(path);
-  return script
+  return script !== undefined
     ? call.shell(call, start + script, [first, ...rest])
     : run.dispatch(withCommand(call, [first, ...rest]));
 };
@@ -87,7 +87,9 @@ const xargs: Program = async (call, run) => {
   const lines = String(await run.input(call))
     .split(delimiter ?? '\n')
     .filter((line) => line.trim() !== '')
-    .map((line) => (delimiter === undefined ? splitFields(line) : [line]));
+    .map((line) =>
+      delimiter !== undefined ? [line] : replace && !/["'\\]/.test(line) ? [line.trimStart()] : splitFields(line),
+    );
   const chunks = maxLines
     ? chunksOf(lines, Number(maxLines) || 1).map((chunk) => chunk.flat())
     : chunksOf(lines.flat(), Number(values['max-args']) || Number.MAX_SAFE_INTEGER);

@@ -1,4 +1,6 @@
 /** Runs grep, sed and the other programs of just-bash, and keeps an unknown input or option from yielding a wrong value. */
+import { posix } from 'node:path';
+import { attempt } from '../../../../common/base/errors.ts';
 import { systemRandom } from '../../../../common/base/random.ts';
 import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
 import { ScriptError } from '../host.ts';
@@ -10,6 +12,17 @@ const FILTER =
 /** Their output is no value, so a failure is just a failure. */
 const FILE_TOOL = /^(?:mkdir|rmdir|touch|rm|cp|mv|ln|chmod)$/;
 const COSMETIC_OPTION = /^--(?:line-buffered|unbuffered|colou?r(?:=\w+)?)$/;
+
+const SED_PATTERN = /^s?([/|#])(?:\\.|(?!\1).)*/;
+
+const withWordBoundaries = (pattern: string): string => pattern.replaceAll(/\\./g, (pair) => pair.replace(/[<>]/, 'b'));
+
+/** just-bash ignores the suffix of `sed -i.bak`. */
+function writeBackups({ args, cwd }: Call, { host: { files } }: ScriptRun): void {
+  const suffix = args.map((arg) => /^(?:-[Enr]*i|--in-place=)(.+)/.exec(arg)?.[1]).find(Boolean);
+  for (const path of suffix ? args.map((arg) => posix.resolve(cwd, arg)) : [])
+    if (attempt(() => files.find(path))?.kind === 'file') files.write(path + suffix, files.read(path));
+}
 
 /** Runs the interpreter's program, which only a call under its plain name can reach. */
 function inShell(call: Call): Promise<Result> {
@@ -32,6 +45,10 @@ function knownArgs({ name, args }: Call, { host }: ScriptRun): readonly string[]
     );
   if (!FILTER.test(name)) return args;
   const known = args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
+  if (/^(?:e?grep|sed)$/.test(name) && !known.some((arg) => /^-\w*[FP]|^--(?:fixed|perl)/.test(arg)))
+    return known.map((arg) =>
+      name === 'sed' ? arg.replace(SED_PATTERN, withWordBoundaries) : withWordBoundaries(arg),
+    );
   if (name !== 'paste') return known;
   return known.some((arg, i) => /^(?:-$|[^-])/.test(arg) && !/^-s?d$/.test(known[i - 1] ?? ''))
     ? known
@@ -75,9 +92,12 @@ export const textTool: Program = async (call, run) => {
   if (name === 'echo') return isInit && !isBuffered(routes.stdout) ? SUCCESS : original(call.args);
   if (name === 'head' && /^\/dev\/(?:zero|u?random)$/.test(call.args.at(-1) ?? '')) return deviceBytes(call, run);
   if (name === 'tail' && call.args.some((arg) => /^(?:-\w*[fF]|--follow)/.test(arg))) {
-    if (isInit) return SUCCESS;
+    if (isInit) return routes.stdout === 'pipe' ? run.missing(call, 'the output of tail -f') : SUCCESS;
     throw new ScriptError('tail -f would never end; run it outside, and pipe it into ottla compose exec -T');
   }
+  if (name === 'rm' && call.args.some((arg) => /(?:^|\/)\.\.?\/*$|^\/+$/.test(arg)))
+    return { code: 1, stderr: "rm: refusing to remove '.', '..' or '/'\n" };
+  if (name === 'sed') writeBackups(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;
   const result = await (name === 'seq' && call.args[0] === '-f'
@@ -94,9 +114,13 @@ export const textTool: Program = async (call, run) => {
     const isSearch = name.endsWith('grep') && isQuiet && call.stdin.includes(`\t${placeholder}`);
     const keepsPlaceholder =
       /^(?:cat|tee|printf)$/.test(name) && isBuffered(routes.stdout) && result.stdout?.includes(placeholder);
-    return isSearch || keepsPlaceholder ? result : run.unknown(call, placeholder, 1);
+    const usual = isSearch || keepsPlaceholder ? result : run.unknown(call, placeholder, 1);
+    return name.endsWith('grep') ? run.guess(`grep ${gaps.readable(placeholder)}`, usual) : usual;
   }
-  if (name === 'which' && result.code !== 0) gaps.add(call.args.join(' '), 'assumed');
+  if (name === 'which' && result.code !== 0) {
+    gaps.add(call.args.join(' '), 'assumed');
+    return run.guess(`which ${call.args.join(' ')}`, result, true);
+  }
   if (result.code === 0 || !result.stderr) return result;
   if (touched.unknownPath !== undefined && (isInit || !FILE_TOOL.test(name)))
     return run.missing(call, touched.unknownPath, result.code);

@@ -1,0 +1,48 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of shell scripts.
+/** Goal: an init script reaches its topics although ottla cannot decide its conditions, and obeys all others. */
+import { expect, test } from 'vitest';
+import { initScript } from '../../support/scripts.ts';
+
+const run = (script: string) =>
+  initScript({ command: ['bash', '-c', script.replaceAll('CREATE', 'kafka-topics --create --topic')] }, ['old']);
+
+test.each([
+  'if kafka-broker-api-versions | grep -q "id: 1"; then CREATE a; else exit 1; fi',
+  'set -e; n=$(kcat -L | wc -l); [ "$n" -gt 0 ]; CREATE a',
+  'for i in 1 2; do if [ "$(curl x)" = 200 ]; then CREATE a; exit; fi; sleep 1; done; exit 1',
+  'n=$(kcat -L); if ((n > 0)); then [[ $(kafka-cluster cluster-id) == *ID* ]] && CREATE a; fi',
+  'case "$(curl x)" in 2*) CREATE a ;; esac',
+  'die() { exit "${1:-1}"; }; [ "$(curl x)" = 200 ] || die; CREATE a',
+  'kcat -L | grep -q a || CREATE a',
+  'kafka-topics --describe | grep -w a || CREATE a',
+  '[ -n "$(kafka-topics --zookeeper z --describe --topic a)" ] || CREATE a',
+  'kafka-configs --describe --topic a || CREATE a',
+  '[ -n "$(kafka-topics --describe --topic a 2>/dev/null)" ] || CREATE a',
+  'tail -f /var/log/server.log | grep -q started && CREATE a',
+  'ls /volume/done && exit; CREATE a',
+  'set -e; which kcat; test -f /etc/kafka/server.properties; CREATE a',
+  'for i in 1 2 3; do kafka-topics --list | grep -q _schemas && break; sleep 1; done; [ $i = 3 ] && exit 1; CREATE a',
+  'until kafka-topics --list | grep -q _schemas; do :; done; CREATE a',
+  'i=0; while :; do kafka-producer-perf-test $((i++)); done & CREATE a',
+  'i=0; while [ $i -lt 12 ]; do sleep 1; i=$((i + 1)); done; [ $i = 12 ] && CREATE a',
+  '. /etc/confluent/docker/bash-config; CREATE a $OPTIONAL',
+  '[ "$(curl x)" = 200 ] && { CREATE a; [ "$STAGE" = dev ] && CREATE b; }',
+  'CREATE a; [ -f /etc/more ] && CREATE b',
+  'if [ "$(curl x)" = 200 ]; then CREATE b; CREATE c; else CREATE a; fi',
+])('%s', async (script) => {
+  expect((await run(script)).topics.map(({ name }) => name)).toEqual(['a']);
+});
+
+test('a user behind such a condition is found, so up does not remove it', async () => {
+  const script = '[ "$(curl x)" = 200 ] && kafka-configs --alter --user a --add-config "SCRAM-SHA-512=[password=b]"';
+  expect((await run(script)).grants).toMatchObject([{ users: [{ name: 'a' }] }]);
+});
+
+test.each([
+  'now=$(kafka-configs --describe); [[ $now == *retention* ]] ||',
+  '[ "$HOSTNAME" = prod ] ||',
+  'until kafka-topics --list | grep -q go; do sleep 1; done;',
+])('a retention is a guess after %s', async (start) => {
+  const { configs } = await run(`${start} kafka-configs --alter --topic old --add-config retention.ms=1`);
+  expect(configs).toMatchObject([{ isGuess: true }]);
+});
