@@ -46,3 +46,13 @@ test.each([
   const { configs } = await run(`${start} kafka-configs --alter --topic old --add-config retention.ms=1`);
   expect(configs).toMatchObject([{ isGuess: true }]);
 });
+
+test.each([
+  'for i in {1..100001}; do echo $i; done | kafka-console-producer; CREATE a',
+  'for i in {1..100001}; do echo $i | kafka-console-producer; done; CREATE a',
+  'for t in old a; do CREATE $t | kafka-console-producer; done',
+  'for t in old a; do echo $t > /tmp/t; kafka-console-producer; done; CREATE $(cat /tmp/t)',
+])('sample records do not use up the steps of %s', async (script) => {
+  const { topics, skipped } = await run(script);
+  expect([topics.at(-1)?.name, skipped]).toEqual(['a', ['kafka-console-producer']]);
+});

@@ -21,6 +21,7 @@ export interface ExecScript {
   readonly io: Pick<CommandContext, 'stdin' | 'stdout' | 'stderr' | 'warnings' | 'clock' | 'cwd'>;
   readonly command: readonly string[];
   readonly service: Pick<ComposeService, 'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory'>;
+  readonly isTerminal?: boolean;
   readonly variables: ContainerVariables;
   /** The error for a command whose own program ottla lacks. */
   readonly noContainer: () => Error;
@@ -75,6 +76,7 @@ class ExecHost {
         gaps: this.#gaps,
         clock: io.clock,
         isInit: false,
+        isTerminal: this.#script.isTerminal,
         runTool: (call, deadline) => this.#runTool(call, deadline),
         read: (extent) => this.#input.read(extent),
         async write(stream, data) {
@@ -120,9 +122,12 @@ class ExecHost {
     const subject = names.every((name) => name.startsWith('$'))
       ? `the value of ${names.join(', ')} is unknown`
       : `it may depend on ${names.join(', ')}`;
+    const remedy = names.every((name) => name.startsWith('/'))
+      ? 'Mount the file, or pipe it into ottla compose exec -T.'
+      : 'Take that out of the script, or write its value into the command.';
     const hint =
       variable === undefined
-        ? 'Take that out of the script, or write its value into the command.'
+        ? remedy
         : hintText`Pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service.name)} ...]]`;
     this.#stop ??= usageError(`${refused}, because ${subject}${cause}`, hint);
     throw this.#stop;

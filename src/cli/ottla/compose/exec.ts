@@ -118,6 +118,7 @@ async function runCommand(
     );
   return (await import('./exec-script.ts')).runExecScript({
     io: piped ? ioWith(io, { stdin: piped }) : io,
+    isTerminal: io.terminal.stdin,
     command,
     variables,
     noContainer,

@@ -15,6 +15,7 @@ import { Guesses } from '../script/guesses.ts';
 import { ScriptError } from '../script/host.ts';
 import { STARTS_BROKER } from '../script/image.ts';
 import { isReadOnly, toolOfCommand } from '../script/tools.ts';
+import { ABANDONED_WAIT } from '../script/waits.ts';
 import { bootstrapServerOf, type CommandEffects, effectsOfCalls, optionsOf, type RecordedCall } from './topics.ts';
 
 /** How often a script runs again with another guess. */
@@ -163,7 +164,13 @@ async function runOnce(service: ComposeService, context: InitContext, guesses: G
   const hasChanges = [topics, configs, grants, skipped].some(({ length }) => length > 0);
   // The script of a broker mostly prepares the image, which is not needed.
   const isRelevant = hasChanges || serviceKindOf(service) !== 'broker';
-  const [missing, assumed] = [recorder.gaps.names('missing').join(', '), recorder.gaps.names('assumed').join(', ')];
+  const { gaps } = recorder;
+  const missing = gaps.names('missing').join(', ');
+  // Another gap mostly names what the script waits for.
+  const assumed = gaps
+    .names('assumed')
+    .filter((name) => name !== ABANDONED_WAIT || gaps.names().length === 1)
+    .join(', ');
   if (isRelevant && missing) warnings.add(`its script uses what ottla cannot provide: ${missing}`);
   if (isRelevant && assumed) warnings.add(`its script has run without ${assumed}`);
   if (failure !== undefined) warnings.add(failure);

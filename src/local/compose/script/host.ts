@@ -22,6 +22,8 @@ export interface ScriptHost {
   runTool(call: Call, deadline: AbortSignal | undefined): Promise<Result>;
   /** Undefined for a service that ottla does not run. */
   isListening(address: string): boolean | undefined;
+  /** True when stdin is a terminal. */
+  readonly isTerminal?: boolean | undefined;
   /** Reads the script's own stdin. */
   read(extent: 'line' | 'all'): Promise<Buffer>;
   write(stream: 'stdout' | 'stderr', data: Buffer): Promise<void>;

@@ -8,6 +8,7 @@ import { ScriptError } from './host.ts';
 import { FUNCTION_LIBRARY } from './image.ts';
 import type { ScriptRun } from './script-run.ts';
 import { toolNameOf } from './tools.ts';
+import { ABANDONED_WAIT } from './waits.ts';
 
 /** A busy loop lets signals and timers through after this many probes. */
 const PROBES_PER_TURN = 50;
@@ -62,7 +63,7 @@ function goesOnAfter(builtin: string, run: ScriptRun): boolean {
   const { hasMetGap, isInVain, hasRetried } = run.waits;
   if (builtin === 'exit' ? hasMetGap : isInVain) return true;
   if (!hasRetried || run.guess(`${builtin} after retries`, answer(false), true).code !== 0) return false;
-  run.host.gaps.add('the end of a wait loop', 'assumed');
+  run.host.gaps.add(ABANDONED_WAIT, 'assumed');
   return true;
 }
 
@@ -169,6 +170,8 @@ export class Probes {
   async #inputOf([builtin, ...args]: readonly string[]): Promise<Buffer | string> {
     const { host } = this.#run;
     if (args.some((arg) => /^-\w*u/.test(arg))) return '';
+    const prompt = args.find((_, i) => /^-\w*p$/.test(args[i - 1] ?? ''));
+    if (prompt && host.isTerminal) await host.write('stderr', Buffer.from(prompt));
     const input = await host.read(builtin === 'read' && !args.some((arg) => /^-\w*d/.test(arg)) ? 'line' : 'all');
     if (input.length === 0 && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
     this.#hasInput = true;

@@ -12,7 +12,6 @@ import { dispatch, PROGRAMS } from './programs/dispatch.ts';
 import { ScriptRun } from './script-run.ts';
 import { isShell } from './tools.ts';
 
-const MAX_INIT_COMMANDS = 100_000;
 const TERMINATED: Result = { code: 143 };
 
 /** Compose files often leave the script of `sh -c` unquoted, so its words are joined unless they are meant as arguments. */
@@ -69,12 +68,11 @@ export async function runScript(command: readonly string[], host: ScriptHost): P
   const interpreter = new Interpreter({
     ...image,
     files: interpreterFiles(host.files, run),
-    maxCommands: host.isInit ? MAX_INIT_COMMANDS : Number.POSITIVE_INFINITY,
+    isInit: host.isInit,
     isUnknownVariable: (name) => run.isUnknownVariable(name),
     run: runProgram,
     probe: guarded((call) => probes.answer(call)),
   });
-  interpreter.rewriter.probesConditions = host.isInit;
   const probes: Probes = new Probes(run, interpreter);
   const { code, stdout, stderr } = await interpreter.run(withJoinedScript(command, host.isInit), failure.signal);
   failure.signal.throwIfAborted();

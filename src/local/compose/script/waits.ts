@@ -1,5 +1,6 @@
 import type { Gaps } from './gaps.ts';
 
+export const ABANDONED_WAIT = 'what it waits for';
 const MAX_IDLE_ROUNDS = 10;
 /** A loop that counts and lacks nothing may be skipping the topics that exist. */
 const MAX_COUNTED_ROUNDS = 200;
@@ -45,7 +46,7 @@ export class Waits {
       return;
     }
     this.#calls.add(key);
-    if (this.#hasLeftLoop) this.#gaps.add('the end of a wait loop', 'assumed');
+    if (this.#hasLeftLoop) this.#gaps.add(ABANDONED_WAIT, 'assumed');
     this.#loops.clear();
     this.#sleeps = 0;
     this.#earlierHits = this.#gaps.hits;

@@ -150,3 +150,8 @@ test('set -x shows the commands of the script', async () => {
     '+ T=kafka-topics\n+ kafka-topics tmp\n+ cat\n',
   );
 });
+
+test.each([true, false])('read -p prompts only on a terminal: %s', async (isTerminal) => {
+  const { stdout, stderr } = await execScript('read -rp "Topic: " t; echo $t', { input: 'a\n', isTerminal });
+  expect([stdout, stderr]).toEqual(['a\n', isTerminal ? 'Topic: ' : '']);
+});

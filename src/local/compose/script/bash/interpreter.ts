@@ -24,12 +24,13 @@ export type InterpreterFiles = IFileSystem;
 export const TEXT_TOOLS = getCommandNames().filter((name) => name !== 'html-to-markdown');
 /** How many lines at the end of a script are searched for the start of a syntax error. */
 const MAX_BROKEN_LINES = 50;
+const MAX_INIT_COMMANDS = 100_000;
 
 interface InterpreterOptions {
   readonly files: InterpreterFiles;
   readonly env: Variables;
   readonly cwd: string;
-  readonly maxCommands: number;
+  readonly isInit: boolean;
   readonly isUnknownVariable: (name: string) => boolean;
   /** Runs every command that is neither a builtin nor a function. */
   readonly run: (call: Call) => Promise<Result>;
@@ -65,13 +66,13 @@ export class Interpreter {
   /** The package exports its parser only through the plugins of an instance. */
   readonly #parser = new Bash({ commands: [], defenseInDepth: false });
 
-  constructor({ files, env, cwd, maxCommands, isUnknownVariable, run, probe }: InterpreterOptions) {
+  constructor({ files, env, cwd, isInit, isUnknownVariable, run, probe }: InterpreterOptions) {
     const parse = (text: string): Script => this.#parser.transform(text).metadata['tree'] as Script;
     this.#parser.registerTransformPlugin({
       name: 'parse',
       transform: ({ ast }) => ({ ast: { ...ast, statements: [] }, metadata: { tree: ast } }),
     });
-    this.rewriter = new Rewriter(parse, new Set(TEXT_TOOLS), isUnknownVariable);
+    this.rewriter = new Rewriter(parse, new Set(TEXT_TOOLS), isUnknownVariable, isInit);
     const execute = async (name: string, args: string[], context: ResolvedCommandContext): Promise<ExecResult> => {
       const isProbe = name === HOOK && args[0] !== 'run';
       const words = name === HOOK ? args.slice(isProbe ? 0 : 1) : [name, ...args];
@@ -86,7 +87,7 @@ export class Interpreter {
       // It would patch the globals of this process.
       defenseInDepth: false,
       executionLimits: {
-        maxCommandCount: maxCommands,
+        maxCommandCount: isInit ? MAX_INIT_COMMANDS : Number.POSITIVE_INFINITY,
         maxExecutionTimeMs: Number.POSITIVE_INFINITY,
         maxStringLength: MAX_BUFFER_BYTES,
         maxLoopIterations: 1_000_000,

@@ -7,6 +7,7 @@ import { restoreDeclaration } from './declared-arrays.ts';
 import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
+import { isProducer, withoutSampleData } from './sample-data.ts';
 import {
   type Command,
   command,
@@ -41,7 +42,8 @@ export class Rewriter {
   /** True when a script so far expands a variable. */
   usesVariables = false;
   /** In `exec`, only the host name is unknown without being a gap already, so other scripts save these probes. */
-  probesConditions = false;
+  #probesConditions: boolean;
+  readonly #isInit: boolean;
   readonly #parse: (text: string) => Script;
   readonly #textTools: ReadonlySet<string>;
   readonly #isUnknownVariable: (name: string) => boolean;
@@ -58,7 +60,10 @@ export class Rewriter {
     parse: (text: string) => Script,
     textTools: ReadonlySet<string>,
     isUnknownVariable: (name: string) => boolean,
+    isInit: boolean,
   ) {
+    this.#isInit = isInit;
+    this.#probesConditions = isInit;
     this.#parse = parse;
     this.#textTools = textTools;
     this.#isUnknownVariable = isUnknownVariable;
@@ -101,9 +106,10 @@ export class Rewriter {
 
   #rewritten(tree: Script, routes?: Routes): Script {
     const ownFunctions = new Set<string>();
-    for (const node of nodesIn(tree)) {
+    const nodes = nodesIn(tree);
+    for (const node of nodes) {
       if (node.type === 'FunctionDef') for (const names of [this.#functions, ownFunctions]) names.add(node.name);
-      this.probesConditions ||= /hostname/i.test(
+      this.#probesConditions ||= /hostname/i.test(
         node.type === 'ParameterExpansion' ? node.parameter : (textOf(node) ?? ''),
       );
       this.#inheritsErrorExit ||=
@@ -111,9 +117,12 @@ export class Rewriter {
       this.usesVariables ||= node.type === 'ParameterExpansion' || node.type === 'ArithVariable';
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
-    const probed = mapChildren(tree, (node) => withValueProbes(node, { isUnknownVariable: this.#isUnknownVariable }));
+    const skipsRecords = this.#isInit && nodes.some(isProducer);
+    const probed = mapChildren(skipsRecords ? mapTree(tree, withoutSampleData) : tree, (node) =>
+      withValueProbes(node, { isUnknownVariable: this.#isUnknownVariable }),
+    );
     const hooked = mapTree(probed, (node) =>
-      this.#hooked(this.probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
+      this.#hooked(this.#probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
     );
     return mapChildren(
       mapTree(hooked, (node) =>
