@@ -112,6 +112,10 @@ export class Probes {
         return this.#decide(call, { code: Number(call.args[1]) });
       case 'pattern':
         return print(this.#decide(call, answer(false)).code === 0 ? '*' : call.args[0]);
+      case 'number':
+        return print(last || 'empty');
+      case 'literal':
+        return print(last.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
       case 'unbound':
         checkUnbound(call);
         return SUCCESS;

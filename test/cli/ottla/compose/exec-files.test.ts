@@ -105,6 +105,7 @@ test.each([
   'echo "$UNSET" > /data/file',
   'mv /data/file /ro/other',
   'mv /data/file /tmp',
+  'ln -sf other /data/file',
 ])('%s fails, and the file stays', async (script) => {
   expect([(await exec(script)).code, text('data/file')]).toEqual([1, 'mounted']);
 });

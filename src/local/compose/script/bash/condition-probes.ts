@@ -47,6 +47,8 @@ export function withConditionProbes(node: Node, template: Template): Node {
   // The tests in probes have no line.
   const isTest = node.type === 'SimpleCommand' && /^(?:\[|test)$/.test(nameOf(node) ?? '') && node.line !== undefined;
   if (!isTest && node.type !== 'ConditionalCommand' && node.type !== 'ArithmeticCommand') return node;
+  // A probe would reset it.
+  if (JSON.stringify(node).includes('PIPESTATUS')) return node;
   const id = idOf(node);
   const holes = {
     START: [statement(keepingStatus('condition', id))],

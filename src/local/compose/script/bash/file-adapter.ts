@@ -86,6 +86,7 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     },
     cp: (from, to) => copy(from, to, true),
     async mv(from, to) {
+      if (files.find(to, false)?.kind === 'directory' && files.list(to).length > 0) throw fileError('ENOTEMPTY', to);
       if (files.isPersistent(from) && !files.isPersistent(to))
         throw new Error(`${to} is in no bind mount, so the file would be lost when the script ends`);
       await copy(from, to, false);

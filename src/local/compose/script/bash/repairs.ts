@@ -1,5 +1,6 @@
 /** Replaces the forms in which just-bash differs from bash by forms in which it agrees. */
 import { shellQuote } from '../call.ts';
+import { repairPatterns } from './patterns.ts';
 import { FILE_VARIABLE, HOOK_PATH, PLAIN_BUILTINS } from './prelude.ts';
 import {
   assignment,
@@ -119,6 +120,9 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
   switch (node.type) {
     case 'SimpleCommand':
       return node.assignments.length > 0 ? withOldValues(node) : node;
+    case 'Case':
+    case 'CondBinary':
+      return repairPatterns(node);
     case 'Pipeline':
       return repairPipeline(node);
     case 'Statement': {

@@ -109,9 +109,8 @@ export class Rewriter {
     const nodes = nodesIn(tree);
     for (const node of nodes) {
       if (node.type === 'FunctionDef') for (const names of [this.#functions, ownFunctions]) names.add(node.name);
-      this.#probesConditions ||= /hostname/i.test(
-        node.type === 'ParameterExpansion' ? node.parameter : (textOf(node) ?? ''),
-      );
+      this.#probesConditions ||=
+        node.type === 'ParameterExpansion' ? node.parameter === 'HOSTNAME' : textOf(node) === 'hostname';
       this.#inheritsErrorExit ||=
         nameOf(node) === 'shopt' && /-s,.*inherit_errexit/.test(nodesIn(node).map(textOf).join());
       this.usesVariables ||= node.type === 'ParameterExpansion' || node.type === 'ArithVariable';

@@ -23,6 +23,7 @@ const SHELL_VARIABLE = /^(?:[0_]|RANDOM|SECONDS|LINENO|E?UID|PPID|FUNCNAME|PIPES
 const JVM_VARIABLE = /^(?:(?:KAFKA|JAVA)_(?:(?:HEAP|JMX|LOG4J|JVM_PERFORMANCE)_)?OPTS|CLASSPATH)(?:=|$)/;
 const FILE_TEST = /^-[defhrswxLS]$/;
 const EMPTY_TEST = /^-[nz]$/;
+const NUMBER_TEST = /^-(?:eq|ne|[lg][te])$/;
 const HANDLES_UNSET = /^(?:DefaultValue|AssignDefault|UseAlternative|ErrorIfUnset)$/;
 
 interface Scope {
@@ -76,6 +77,16 @@ function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, sc
   return [placeholderOf(name, probe('unset', name)), node];
 }
 
+/** In just-bash, `[ "" -eq 0 ]` is true. In bash it is an error, as for any other text. */
+function asNumber(operand: Word, probed: Word): Word {
+  const [only, ...others] = nodesIn(operand).slice(1);
+  if (operand.parts[0]?.type !== 'DoubleQuoted' || textOf(operand)) return probed;
+  const checked = probe('number', probed);
+  return only?.type === 'ParameterExpansion' && others.length === 0
+    ? quoted({ ...only, operation: { type: 'DefaultValue', checkEmpty: true, word: word(checked) } })
+    : quoted(checked);
+}
+
 const statusIn = (node: Node) =>
   nodesIn(node).find((each) => each.type === 'ParameterExpansion' && each.parameter === '?');
 
@@ -117,7 +128,14 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
       if (nameOf(node) === 'export')
         return below(node, { isOptional: node.args.every(({ parts }) => JVM_VARIABLE.test(textOf(parts[0]) ?? '')) });
       if (nameOf(node) !== '[' && nameOf(node) !== 'test') return keepingStatus(below(node));
-      return keepingStatus({ ...node, args: node.args.map((arg, i) => operand(textOf(node.args[i - 1]) ?? '', arg)) });
+      return keepingStatus({
+        ...node,
+        args: node.args.map((arg, i) =>
+          [i - 1, i + 1].some((j) => NUMBER_TEST.test(textOf(node.args[j]) ?? ''))
+            ? asNumber(arg, below(arg))
+            : operand(textOf(node.args[i - 1]) ?? '', arg),
+        ),
+      });
     case 'ParameterExpansion':
       return probedExpansion(below(node), scope);
     case 'ArithmeticExpansion': {

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { attempt } from '../../../../common/base/errors.ts';
 import { systemRandom } from '../../../../common/base/random.ts';
+import { withKnownEscapes } from '../bash/patterns.ts';
 import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
 import { ScriptError } from '../host.ts';
 import type { Program, ScriptRun } from '../script-run.ts';
@@ -12,10 +13,6 @@ const FILTER =
 /** Their output is no value, so a failure is just a failure. */
 const FILE_TOOL = /^(?:mkdir|rmdir|touch|rm|cp|mv|ln|chmod)$/;
 const COSMETIC_OPTION = /^--(?:line-buffered|unbuffered|colou?r(?:=\w+)?)$/;
-
-const SED_PATTERN = /^s?([/|#])(?:\\.|(?!\1).)*/;
-
-const withWordBoundaries = (pattern: string): string => pattern.replaceAll(/\\./g, (pair) => pair.replace(/[<>]/, 'b'));
 
 /** just-bash ignores the suffix of `sed -i.bak`. */
 function writeBackups({ args, cwd }: Call, { host: { files } }: ScriptRun): void {
@@ -45,10 +42,7 @@ function knownArgs({ name, args }: Call, { host }: ScriptRun): readonly string[]
     );
   if (!FILTER.test(name)) return args;
   const known = args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
-  if (/^(?:e?grep|sed)$/.test(name) && !known.some((arg) => /^-\w*[FP]|^--(?:fixed|perl)/.test(arg)))
-    return known.map((arg) =>
-      name === 'sed' ? arg.replace(SED_PATTERN, withWordBoundaries) : withWordBoundaries(arg),
-    );
+  if (/^(?:e?grep|sed)$/.test(name)) return withKnownEscapes(name, known);
   if (name !== 'paste') return known;
   return known.some((arg, i) => /^(?:-$|[^-])/.test(arg) && !/^-s?d$/.test(known[i - 1] ?? ''))
     ? known
@@ -97,6 +91,9 @@ export const textTool: Program = async (call, run) => {
   }
   if (name === 'rm' && call.args.some((arg) => /(?:^|\/)\.\.?\/*$|^\/+$/.test(arg)))
     return { code: 1, stderr: "rm: refusing to remove '.', '..' or '/'\n" };
+  // With -f, just-bash would remove the file before it fails.
+  if (name === 'ln' && run.host.files.isPersistent(posix.resolve(call.cwd, call.args.at(-1) ?? '')))
+    return { code: 1, stderr: 'ln: ottla creates no link in a mount\n' };
   if (name === 'sed') writeBackups(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;
