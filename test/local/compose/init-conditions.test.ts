@@ -1,7 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of shell scripts.
 /** Goal: an init script reaches its topics although ottla cannot decide its conditions, and obeys all others. */
 import { expect, test } from 'vitest';
-import { initScript } from '../../support/scripts.ts';
+import { effectsOfCommand } from '../../../src/local/compose/planning/init-script.ts';
+import { initScript, serviceWith } from '../../support/scripts.ts';
 
 const run = (script: string) =>
   initScript({ command: ['bash', '-c', script.replaceAll('CREATE', 'kafka-topics --create --topic')] }, ['old']);
@@ -19,6 +20,9 @@ test.each([
   'kafka-configs --describe --topic a || CREATE a',
   '[ -n "$(kafka-topics --describe --topic a 2>/dev/null)" ] || CREATE a',
   'tail -f /var/log/server.log | grep -q started && CREATE a',
+  'eval "$(vault env)"; CREATE a; CREATE b$P',
+  'curl x; CREATE a; false || exit 1; CREATE b',
+  'kafka-topics --delete --topic old; kafka-topics --list | grep -q old || CREATE a',
   'ls /volume/done && exit; CREATE a',
   'set -e; which kcat; test -f /etc/kafka/server.properties; CREATE a',
   'for i in 1 2 3; do kafka-topics --list | grep -q _schemas && break; sleep 1; done; [ $i = 3 ] && exit 1; CREATE a',
@@ -55,4 +59,25 @@ test.each([
 ])('sample records do not use up the steps of %s', async (script) => {
   const { topics, skipped } = await run(script);
   expect([topics.at(-1)?.name, skipped]).toEqual(['a', ['kafka-console-producer']]);
+});
+
+test('a loop that creates topics is no wait', async () => {
+  const { topics } = await run('i=0; while :; do CREATE t$i $OPTIONAL; sleep 1; ((++i < 12)) || break; done');
+  expect(topics).toHaveLength(12);
+});
+
+test('the users of a script are incomplete when a password is unknown', async () => {
+  const { isComplete } = await run('kafka-configs --alter --user a --add-config "SCRAM-SHA-512=[password=$(vault)]"');
+  expect(isComplete).toBe(false);
+});
+
+test('Ctrl-C ends an init script', async () => {
+  const running = effectsOfCommand(serviceWith({ command: ['sh', '-c', 'sleep 1'] }), {
+    isKafkaHost: () => true,
+    topicsAt: async () => [],
+    checkInterrupt() {
+      throw new Error('interrupted');
+    },
+  });
+  await expect(running).rejects.toThrow('interrupted');
 });

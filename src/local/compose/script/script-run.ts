@@ -110,6 +110,8 @@ export class ScriptRun implements FileAccess {
 
   async write(path: string, content: Buffer, isAppending: boolean): Promise<void> {
     if (this.isTimedOut || this.#isDevice(path)) return;
+    // The output of the terminated program still arrives, but the `>` of the next command must empty nothing.
+    if (this.deadline?.aborted && content.length === 0) return;
     if (path === '/dev/stderr' || path === '/dev/stdout')
       await this.host.write(path === '/dev/stderr' ? 'stderr' : 'stdout', content);
     else this.host.files.write(path, content, isAppending);

@@ -105,6 +105,9 @@ test.each([
   'echo "$UNSET" > /data/file',
   'mv /data/file /ro/other',
   'mv /data/file /tmp',
+  'rm /etc/one',
+  'hostname > /data/file',
+  'hostname > /tmp/a; kafka-acls --file /tmp/a',
   'ln -sf other /data/file',
 ])('%s fails, and the file stays', async (script) => {
   expect([(await exec(script)).code, text('data/file')]).toEqual([1, 'mounted']);
@@ -116,4 +119,18 @@ test('the writes of an init script stay in memory', async () => {
     kafka-topics --create --topic "$(cat /data/new /data/parent/beside)"`;
   expect((await initScript({ command: ['sh', '-c', script], mounts })).topics).toMatchObject([{ name: 'mounted-2' }]);
   expect([text('data/file'), readdirSync(join(base, 'data'))]).toEqual(['mounted', before]);
+});
+
+test.each([
+  ['ln -s /data/file /tmp/l; cat /tmp/l', 'mounted'],
+  ['echo "a$UNSET" >> /data/file; cat /data/file', 'mounteda\n'],
+  ['timeout 0.01 sh -c "sleep infinity; echo a > /data/file; declare -p PWD > /data/file"; cat /data/file', 'mounted'],
+])('%s', async (script, expected) => {
+  expect((await exec(script)).stdout).toBe(expected);
+});
+
+test('an init script reads a list from Windows, and sees its own chmod', async () => {
+  writeFileSync(join(base, 'data/file'), '\ufeffa\r\n');
+  const script = 'chmod +x /data/file; [ -x /data/file ] && kafka-topics --create --topic $(cat /data/file)';
+  expect((await initScript({ command: ['sh', '-c', script], mounts })).topics).toMatchObject([{ name: 'a' }]);
 });

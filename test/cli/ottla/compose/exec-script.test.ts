@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { containerVariables, environmentAtUp } from '../../../../src/cli/ottla/compose/exec-variables.ts';
 import type { ComposeService } from '../../../../src/local/compose/project/service.ts';
-import { execScript } from '../../../support/scripts.ts';
+import { execScript, serviceWith } from '../../../support/scripts.ts';
 
 const SERVICE = { PREFIX: 'tmp-', EMPTY: '' };
 
@@ -100,6 +100,9 @@ test.each([
   ['[ -w /etc/keep ] && exit', '/etc/keep'],
   ['P=$(builtin eval jps)', 'jps'],
   ['P=$(ls /etc/kafka)', '/etc/kafka'],
+  ['P=$(printenv OTHER)', '$OTHER'],
+  ['ssh other kafka-topics --list', 'ssh'],
+  ['echo "#!/usr/bin/python" > /tmp/a; /tmp/a', '/tmp/a'],
   ['trap "exit 1" ERR; false', 'trap ERR'],
 ])('nothing is deleted after %s', async (start, named) => {
   const result = await execScript(`P=; ${start}; kafka-topics --delete --topic "$P.*" || true; echo on`);
@@ -154,4 +157,23 @@ test('set -x shows the commands of the script', async () => {
 test.each([true, false])('read -p prompts only on a terminal: %s', async (isTerminal) => {
   const { stdout, stderr } = await execScript('read -rp "Topic: " t; echo $t', { input: 'a\n', isTerminal });
   expect([stdout, stderr]).toEqual(['a\n', isTerminal ? 'Topic: ' : '']);
+});
+
+test.each([
+  'timeout 600 kafka-console-consumer | cat',
+  'kafka-console-consumer --max-messages 1 | cat',
+  'kafka-topics --delete --topic tmp-.*',
+])('%s runs', async (script) => {
+  const { calls, stderr } = await execScript(script, { service: serviceWith({ image: 'confluentinc/cp-kafka' }) });
+  expect([calls.length, stderr]).toEqual([1, '']);
+});
+
+test('an unset variable is unknown where a Dockerfile may set it', async () => {
+  const { error } = await execScript('kafka-topics --create --topic a$P', { service: serviceWith({ image: '' }) });
+  expect(error).toContain('$P is unknown');
+});
+
+test('Ctrl-C in a tool ends the script', async () => {
+  const runTool = async () => ({ code: 130, isInterrupted: true });
+  expect(await execScript('kafka-topics; echo on', { runTool })).toMatchObject({ code: 130, stdout: '' });
 });
