@@ -3,6 +3,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer as createHttpsServer } from 'node:https';
+import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, createSecureContext, createServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClientConfig } from '../../../../src/client/client-config.ts';
@@ -59,8 +60,11 @@ test.each([
 ])('the hint for a client that rejects the certificate names SHA-1: %s', async (isNamed, own) => {
   const { broker, log } = await start({}, storesOf(own));
   const { socket, closed } = await connectTo(`localhost:${broker.port('SSL')}`);
-  // Node's client sends no alert, so this is the start of a handshake and then bad_certificate.
-  socket.removeAllListeners('data').end(Buffer.from('1603030001011503030002022a', 'hex'));
+  // Node's client sends no alert, so it only writes the ClientHello, and bad_certificate follows by hand.
+  const writeOnly = new Duplex({ read() {}, write: (bytes, _, done) => void socket.write(bytes, done) });
+  const client = connect({ socket: writeOnly, maxVersion: 'TLSv1.2' });
+  onTestFinished(() => void client.destroy());
+  socket.removeAllListeners('data').once('data', () => socket.write(Buffer.from('1503030002022a', 'hex')));
   await closed;
   const line = await until('the failure is logged', () => log.with('rejects the certificate')[0]);
   expect(line.includes('SHA-1')).toBe(isNamed);
