@@ -2,7 +2,7 @@
 /** Goal: an init script reaches its topics although ottla cannot decide its conditions, and obeys all others. */
 import { expect, test } from 'vitest';
 import { effectsOfCommand } from '../../../src/local/compose/planning/init-script.ts';
-import { initScript, serviceWith } from '../../support/scripts.ts';
+import { bindMount, initScript, serviceWith } from '../../support/scripts.ts';
 
 const run = (script: string) =>
   initScript({ command: ['bash', '-c', script.replaceAll('CREATE', 'kafka-topics --create --topic')] }, ['old']);
@@ -80,4 +80,15 @@ test('Ctrl-C ends an init script', async () => {
     },
   });
   await expect(running).rejects.toThrow('interrupted');
+});
+
+test('a script that passes over a password keeps its users, unless that line is a comment', async () => {
+  const add = (user: string) => `kafka-configs --alter --user ${user} --add-config 'SCRAM-SHA-512=[password=x]'`;
+  const isComplete = async (script: string) => {
+    const mounts = [{ ...bindMount('init', '/init.sh'), content: script }];
+    const results = [await run(script), await initScript({ command: ['sh', '/init.sh'], mounts })];
+    return results.map((result) => result.isComplete);
+  };
+  expect(await isComplete(`${add('a')}\n[ -d /tmp ] && exit 0\n${add('b')}`)).toEqual([false, false]);
+  expect(await isComplete(`${add('a')}\n# ${add('b')}`)).toEqual([true, true]);
 });

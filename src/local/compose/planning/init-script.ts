@@ -33,7 +33,7 @@ export interface InitContext {
 export interface InitResult extends CommandEffects {
   readonly service: ComposeService;
   readonly warnings: readonly string[];
-  /** False when the script has failed or lacks a value, so that it may have more users. */
+  /** False when the script has failed, lacks a value, or has passed over a password, so that it may have more users. */
   readonly isComplete: boolean;
   /** The bootstrap servers that the script has asked for their topics. */
   readonly listedAt: ReadonlySet<string>;
@@ -150,8 +150,28 @@ async function interpret(
   }
 }
 
+/** Counts the lines that set a password, in the command and in the files that the script reads. */
+class InitFiles extends ContainerFiles {
+  readonly #texts: Set<string>;
+
+  constructor({ mounts, command }: ComposeService) {
+    super(mounts);
+    this.#texts = new Set([command.join(' ')]);
+  }
+
+  get passwordLines(): number {
+    return [...this.#texts].flatMap((text) => text.match(/^[^#\n]*SCRAM-SHA-\d+=/gm) ?? []).length;
+  }
+
+  override read(path: string): Buffer {
+    const content = super.read(path);
+    if (content.includes('SCRAM-SHA-')) this.#texts.add(String(content));
+    return content;
+  }
+}
+
 async function runOnce(service: ComposeService, context: InitContext, guesses: Guesses): Promise<InitResult> {
-  const files = new ContainerFiles(service.mounts);
+  const files = new InitFiles(service);
   const recorder = new ToolRecorder(context, guesses);
   const warnings = new Set<string>();
   const tool = toolOfCommand(service.command, files, service.workingDirectory);
@@ -174,11 +194,14 @@ async function runOnce(service: ComposeService, context: InitContext, guesses: G
   if (isRelevant && missing) warnings.add(`its script uses what ottla cannot provide: ${missing}`);
   if (isRelevant && assumed) warnings.add(`its script has run without ${assumed}`);
   if (failure !== undefined) warnings.add(failure);
+  const passwordCount = recorder.calls.flatMap(({ words }) => words.join().match(/SCRAM-SHA-\d+=/g) ?? []).length;
+  const hasSkippedUsers =
+    passwordCount < files.passwordLines || skipped.some((name) => /^kafka-(?:configs|storage)/.test(name) && missing);
   return {
     ...effects,
     service,
     warnings: [...warnings],
-    isComplete: failure === undefined && !skipped.some((name) => /^kafka-(?:configs|storage)/.test(name) && missing),
+    isComplete: failure === undefined && !hasSkippedUsers,
     listedAt: recorder.listedAt,
   };
 }

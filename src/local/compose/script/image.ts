@@ -7,6 +7,9 @@ import type { ScriptHost } from './host.ts';
 export const IMAGE_VARIABLE =
   /^(?:(?:KAFKA|SCALA|JAVA|APP|STRIMZI|DEBEZIUM|PYTHON)_VERSION|JAVA_HOME|USER|SHELL|TERM|LANG|LANGUAGE|LC_ALL|COMPONENT|C?UB_CLASSPATH|OS_(?:ARCH|FLAVOUR|NAME)|BITNAMI_APP_NAME|CONFLUENT_\w*(?:VERSION|LABEL)|KAFKA_(?:BASE|CONF|DATA|VOLUME|SECRETS)_DIR)$/;
 
+/** The gap of a script that lists its environment. */
+export const IMAGE_VARIABLES = "the image's variables";
+
 /** The scripts that prepare or start the broker. */
 export const STARTS_BROKER =
   /\/etc\/(?:kafka|confluent)\/docker\/|(?:^|\/)(?:start-kafka|kafka\/(?:run|setup|entrypoint)|docker-entrypoint)\.sh$|^\/(?:run|entrypoint)\.sh$/;

@@ -54,6 +54,13 @@ test.each([
   await expect(argsOf(`${script} --delete`)).rejects.toThrow(`the value of ${subject} is unknown`);
 });
 
+test.each(['$(env | grep ^SCALA | cut -d= -f2)', `$(awk 'BEGIN { print ENVIRON["SCALA_VERSION"] }')`])(
+  'nothing is deleted with %s',
+  async (value) => {
+    await expect(argsOf(`kafka-topics --delete --topic "${value}.*"`)).rejects.toThrow("the image's variables");
+  },
+);
+
 test("a default does not stand in for a service's variables that are unknown", async () => {
   const command = ['sh', '-c', `kafka-topics "\${PREFIX:-}.*"`];
   const runWith = (...options: string[]) =>

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { attempt } from '../../../../common/base/errors.ts';
 import { splitFields } from '../../document/command-words.ts';
 import { SUCCESS, withCommand, withInput } from '../call.ts';
+import { IMAGE_VARIABLES } from '../image.ts';
 import type { Program } from '../script-run.ts';
 
 /** Splits arguments at the first that is neither an option nor the value of one. */
@@ -44,6 +45,7 @@ const env: Program = (call, run) => {
     variables.set(name, value.join('='));
   }
   if (words.length > 0) return run.dispatch({ ...withCommand(call, words), env: Object.fromEntries(variables) });
+  run.host.gaps.add(IMAGE_VARIABLES, 'assumed');
   // A placeholder would make the whole list unknown.
   if (run.host.service.hostName === undefined) variables.delete('HOSTNAME');
   return { code: 0, stdout: Array.from(variables, (pair) => `${pair.join('=')}\n`).join('') };

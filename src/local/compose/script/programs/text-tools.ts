@@ -5,6 +5,7 @@ import { systemRandom } from '../../../../common/base/random.ts';
 import { withKnownEscapes } from '../bash/patterns.ts';
 import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
 import { ScriptError } from '../host.ts';
+import { IMAGE_VARIABLES } from '../image.ts';
 import type { Program, ScriptRun } from '../script-run.ts';
 
 /** These read stdin unless they are given a file. */
@@ -94,6 +95,7 @@ export const textTool: Program = async (call, run) => {
   // With -f, just-bash would remove the file before it fails.
   if (name === 'ln' && run.host.files.isPersistent(posix.resolve(call.cwd, call.args.at(-1) ?? '')))
     return { code: 1, stderr: 'ln: ottla creates no link in a mount\n' };
+  if (name === 'awk' && call.args.some((arg) => arg.includes('ENVIRON'))) gaps.add(IMAGE_VARIABLES, 'assumed');
   if (name === 'sed') writeBackups(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;
