@@ -17,7 +17,7 @@ function bundledPackages(): string[] {
     .filter((path) => /\.tsx?$/.test(path))
     .map((path) => read(`src/${path}`))
     .join('\n');
-  const imported = new Set(source.match(/(?<=(?:^import (?!type)[^;']*|\bimport\()')[\w@][^']*/gm));
+  const imported = new Set(source.match(/(?<=(?:^import (?!type)[^;']*|\bimport\()')(?:@[^/']+\/)?\w[^/']*/gm));
   // The setups for test runners use the user's own runner.
   return Object.keys(JSON.parse(read('package.json')).devDependencies)
     .filter((name) => name !== 'vitest' && imported.has(name))
@@ -34,6 +34,8 @@ export function shippedWorks(files: Files): string[] {
       return os === undefined ? [`${name} ${version}`] : [];
     }
     if (path.endsWith('commands-bundle.js')) return [...BUNDLED, 'The definitions google/protobuf/'];
+    // just-bash has compiled this table of media types into its own file.
+    if (path.endsWith('just-bash.js') && content.includes('application/x-xpinstall')) return ['file-type'];
     if (path.endsWith('zstd.wasm')) return ['Zstandard', 'Emscripten'];
     if (path.endsWith('script.js')) return ["The scripts and styles of OpenJDK's javadoc"];
     if (needsOf(content) === undefined) return [];
