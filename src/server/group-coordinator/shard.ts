@@ -130,7 +130,8 @@ export class GroupShard implements ShardContext, CoordinatorState {
     if (value !== null && !this.groups.has(groupId)) {
       this.groups.set(groupId, new ClassicGroup(groupId, { currentStateTimestampMs: this.clock.nowMs() }));
     }
-    const offset: StoredOffset | null = value && { ...value, recordOffset, recordTimestampMs: timestampMs };
+    // Each field after a spread would add microseconds to a commit.
+    const offset: StoredOffset | null = value && { recordOffset, recordTimestampMs: timestampMs, ...value };
     if (offset !== null && producerId >= 0) {
       offsets.putPending(producerId, groupId, topic, partition, offset);
       return undefined;
