@@ -55,6 +55,10 @@ function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, sc
   const bound =
     operation === null && /^(?:[1-9]|\w+\[\$?\w+\])$/.test(name) ? variable(name, probe('unbound', name)) : node;
   if (array !== undefined) return isProbed(array, scope) ? [placeholderOf(array), bound] : [node];
+  // `${NAME[@]}` also expands a variable of the environment.
+  const list = /^(\w+)\[[@*]\]$/.exec(name)?.[1];
+  if (list !== undefined && isProbed(list, scope) && scope.isUnknownVariable(list))
+    return [probe('optional', list), node];
   if (scope.isOptional || HANDLES_UNSET.test(operation?.type ?? ''))
     return isProbed(name, scope) && scope.isUnknownVariable(name) ? [probe('optional', name), node] : [node];
   if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [bound];

@@ -80,6 +80,14 @@ function deviceBytes(call: Call, run: ScriptRun): Result {
   };
 }
 
+/** The image has more variables and files than these tools can list. */
+function reportImageListing({ name, args }: Call, { host: { files, gaps } }: ScriptRun): void {
+  if (name === 'awk' && args.some((arg) => arg.includes('ENVIRON'))) gaps.add(IMAGE_VARIABLES, 'assumed');
+  if (name !== 'find' && name !== 'ls') return;
+  for (const path of args.filter((arg) => /^\/(?!tmp\b)/.test(arg) && !files.isMounted(arg)))
+    if (files.find(path)?.kind === 'directory') gaps.add(`the files in ${path}`, 'assumed');
+}
+
 export const textTool: Program = async (call, run) => {
   const { name, original, routes } = call;
   const { gaps, isInit } = run.host;
@@ -95,7 +103,7 @@ export const textTool: Program = async (call, run) => {
   // With -f, just-bash would remove the file before it fails.
   if (name === 'ln' && run.host.files.isPersistent(posix.resolve(call.cwd, call.args.at(-1) ?? '')))
     return { code: 1, stderr: 'ln: ottla creates no link in a mount\n' };
-  if (name === 'awk' && call.args.some((arg) => arg.includes('ENVIRON'))) gaps.add(IMAGE_VARIABLES, 'assumed');
+  reportImageListing(call, run);
   if (name === 'sed') writeBackups(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;
