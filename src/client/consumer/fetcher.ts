@@ -265,6 +265,11 @@ export class Fetcher {
     this.fail(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)), partition);
   }
 
+  /** The partition for which the last poll was rejected. */
+  get failedPartition(): Pick<AssignedPartition, 'topic' | 'partition' | 'position'> | undefined {
+    return this.#error.partition;
+  }
+
   get isFailing(): boolean {
     return this.#error.isSet;
   }

@@ -3,6 +3,8 @@ import type { AssignedPartition } from './assigned-partition.ts';
 /** The first error of a fetcher, which waits until the fetched records are delivered. */
 export class PendingError {
   #first: { readonly error: unknown; readonly applies: () => boolean } | undefined;
+  /** The partition of the error that was set last. */
+  partition: AssignedPartition | undefined;
 
   /**
    * The error of a partition is dropped after a seek, pause or revocation, or at its end offset. A later fetch would
@@ -15,6 +17,7 @@ export class PendingError {
       partition === undefined ||
       (partition.seekGeneration === generation && !partition.isPaused && partition.fetchOffset < partition.endOffset);
     this.#first = { error, applies };
+    this.partition = partition;
   }
 
   get isSet(): boolean {

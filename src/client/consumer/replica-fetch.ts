@@ -4,6 +4,7 @@ import { type FetchOnceOptions, fetchOnce, type PartitionFetch } from './fetch-o
 
 /** The records of a replica from an offset on. */
 export interface ReplicaRecords {
+  readonly errorCode: number;
   /** -1 when the broker rejects the request. */
   readonly highWatermark: number;
   readonly records: Buffer | null;

@@ -151,5 +151,6 @@ type LogProperty =
   | 'highWatermark'
   | 'logEndOffset'
   | 'newestTimestamp'
+  | 'corruptions'
   | 'sizeBytes';
 type LogQuery = 'read' | 'offsetForTimestamp' | 'activeProducers' | 'abortedTransactions' | 'hasSealedSegments';

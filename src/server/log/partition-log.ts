@@ -96,9 +96,9 @@ export class PartitionLog {
     return this.#core.highWatermark;
   }
 
-  /** The largest timestamp in the active segment, -1 when it is empty. This needs no disk access after the first time. */
+  /** The largest timestamp of the log, -1 when it is empty. This needs no disk access after the first time. */
   get newestTimestamp(): number {
-    return this.#core.segments.active.maxTimestamp;
+    return this.#core.segments.all.reduce((max, { maxTimestamp }) => Math.max(max, maxTimestamp), -1);
   }
 
   /** The offset up to which a read_committed consumer may read. */

@@ -91,7 +91,7 @@ test('new records of several partitions are merged by time, and each partition s
   other.write('3', 3);
   other.write('2', 2);
   await look();
-  expect(tab.records.flatMap(({ records }) => records.map(({ value }) => value))).toEqual(['2', '3', '1', '4']);
+  expect(tab.records.flatMap(({ records }) => records.map(({ value }) => value))).toEqual(['1', '4', '2', '3']);
 });
 
 test('a tab learns that the cluster does not answer, and that it is back', async () => {

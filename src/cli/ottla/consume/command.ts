@@ -30,7 +30,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
     option('-t, --topic <topic>', 'Same as the argument; repeatable', collect),
     optionGroup('Position', [
       option('--from-beginning', 'Start at the oldest record (default)').conflicts(['tail', 'since', 'offset']),
-      option('--tail <n>', 'Start with the last n records, merged by timestamp', integerInRange(0, 1_000_000)),
+      option('--tail <n>', 'Start with the newest n records of all partitions', integerInRange(0, 1_000_000)),
       option('-o, --offset <offset>', OFFSET_HELP, parseStartOffset).conflicts('since'),
       option('--since <time>', 'Start at this time: 10m, 2d, 2026-12-17, 2026-12-17T06:00', pastTimeParser(io)),
       option('--until <time>', 'Print records from before this time, then exit', pastTimeParser(io)),
@@ -50,7 +50,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
   ],
   examples: {
     'ottla consume orders': 'Print all records of a topic, then wait for new ones',
-    'ottla consume orders --tail 10 --exit': 'Print only the last ten records',
+    'ottla consume orders --tail 10': 'Start with the newest ten records; see also ottla tail',
     'ottla consume orders -k customer-7 --since 1d -e': 'Print the records of one key since yesterday',
     "ottla consume orders --where 'header:trace=abc and value.total > 10' -e": 'Search in headers and JSON fields',
     'ottla consume orders -g billing': 'Consume in a consumer group',

@@ -174,9 +174,9 @@ async function read(session: ConsumeSession): Promise<void> {
   if (initialRanges === undefined) return;
   if (initialRanges.length === 0 && lookup.lastTimeoutError !== undefined && isBounded(options))
     throw lookup.lastTimeoutError;
+  if (options.group === undefined) return readPartitions(session, initialRanges);
   await loop.unlessStopped(printBanner(session, initialRanges));
-  if (loop.isStopped) return;
-  return options.group === undefined ? readPartitions(session, initialRanges) : readInGroup(session);
+  if (!loop.isStopped) await readInGroup(session);
 }
 
 /** Finds the partitions to read, and begins to watch their topics. */

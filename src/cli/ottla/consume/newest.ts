@@ -1,106 +1,161 @@
-import type { Fetcher } from '../../../client/consumer/fetcher.ts';
-import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
 import {
-  copyRecord,
-  type DisplayRecord,
-  type DisplayRecordSource,
-  type DisplayRecordVisitor,
-} from '../../records/record-source.ts';
+  type Arrival,
+  ArrivalEstimator,
+  LOOKBACK_OFFSETS,
+  lookbackTimestamp,
+  type MergeHead,
+  mergePartitions,
+} from '../../../admin/inspect/record-order.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import { copyRecord, type DisplayRecord, type DisplayRecordVisitor } from '../../records/record-source.ts';
 import type { Filter } from './filter.ts';
-import { RangeSource, type TopicRange } from './partitions/range-source.ts';
+import type { TopicRange } from './partitions/range-source.ts';
 
 /** Each step reads this many times more offsets than the one before, so that sparse matches need few steps. */
 const STEP_GROWTH_FACTOR = 4;
 
-/** Reads a source to its end, or until the command is stopped. */
-export type ReadToEnd = (source: DisplayRecordSource, visit: DisplayRecordVisitor) => Promise<void>;
-
-interface Candidate {
-  readonly record: DisplayRecord;
-  /**
-   * The minimum timestamp of this record and the later ones of its partition, so that sorting by it preserves offset
-   * order.
-   */
-  readonly timeMs: number;
-  /** The number of matching records after it in its partition. */
-  readonly laterCount: number;
+export interface NewestOptions {
+  readonly count: number;
+  readonly matches: Filter | undefined;
+  readonly nowMs: number;
+  /** Reads the ranges to their ends. False when the command was stopped. */
+  read(ranges: readonly TopicRange[], visit: DisplayRecordVisitor): Promise<boolean>;
+  /** The first offset with at least each timestamp: Infinity when there is none, and 0 when that is unknown. */
+  offsetsForTimes(queries: readonly (TopicPartition & { readonly timestamp: number })[]): Promise<number[]>;
 }
 
-interface PartitionTail {
+export interface NewestRecords {
+  /** Oldest first. */
+  readonly records: DisplayRecord[];
+  /** By partition, the offset of the last match that is not among them. */
+  readonly olderOffsets: ReadonlyMap<string, number>;
+}
+
+type Match = Arrival & { readonly record: DisplayRecord };
+
+/** The end of a partition, as far as it has been read. */
+class PartitionTail implements MergeHead {
+  readonly topic: string;
+  readonly partition: number;
   readonly range: TopicRange;
   /** Records from this offset on have been read. */
-  scannedFromOffset: number;
-  /** No unread record has a later `timeMs` than this. */
-  maxUnreadTimeMs: number;
-  foundCount: number;
-  /** The matching records of the present step, in the order of their offsets. */
-  found: DisplayRecord[];
+  scannedFrom: number;
+  /** No unread record changes the arrival times from this offset on. */
+  settledFrom: number;
+  /** In offset order. */
+  matches: Match[] = [];
+  /** The index of the last match that the merge has not taken. */
+  next = -1;
+
+  constructor(range: TopicRange) {
+    this.topic = range.topic;
+    this.partition = range.partition;
+    this.range = range;
+    this.scannedFrom = range.to;
+    this.settledFrom = range.to;
+  }
+
+  get arrivalMs(): number | undefined {
+    return this.matches[this.next]?.arrivalMs;
+  }
+
+  get depth(): number {
+    return this.range.to - (this.matches[this.next]?.offset ?? 0);
+  }
+
+  get hasUnread(): boolean {
+    return this.scannedFrom > this.range.from;
+  }
+
+  /** The matches that the merge has compared, and whose arrival times may depend on unread records. */
+  get unsettled(): Match[] {
+    const end = this.hasUnread ? Math.min(this.settledFrom, this.scannedFrom + LOOKBACK_OFFSETS) : 0;
+    return this.matches.filter(({ offset }, i) => i >= this.next && offset < end);
+  }
 }
 
-const timeOf = ({ timestampMs }: DisplayRecord): number => timestampMs ?? 0;
+/** The offset back to which each partition is read next. */
+type Step = Map<PartitionTail, number>;
 
 /**
- * Finds the last `count` matching records of the ranges, merged by timestamp. Partitions are read backwards in steps,
- * because offsets may have gaps and a filter skips records. A partition is dropped as soon as its records are too old,
- * so memory use depends on `count` and not on the number of partitions.
+ * Finds the newest matching records of the ranges, in the order of `record-order.ts`. Partitions are read backwards in
+ * steps, because offsets may have gaps and a filter skips records. A partition is only read further when the result
+ * depends on it. Undefined when the command was stopped.
  */
 export async function newestRecords(
-  fetcher: Fetcher,
   ranges: readonly TopicRange[],
-  count: number,
-  matches: Filter | undefined,
-  readToEnd: ReadToEnd,
-): Promise<DisplayRecord[]> {
-  const tails = ranges.map(
-    (range): PartitionTail => ({
-      range,
-      scannedFromOffset: range.to,
-      maxUnreadTimeMs: Number.POSITIVE_INFINITY,
-      foundCount: 0,
-      found: [],
-    }),
-  );
-  let newest: Candidate[] = [];
-  for (let length = Math.ceil(count / ranges.length) + 1; count > 0; length *= STEP_GROWTH_FACTOR) {
-    // Only a later record can take the place of one that was found.
-    const oldestMs = newest.length < count ? Number.NEGATIVE_INFINITY : (newest[0]?.timeMs ?? 0);
-    const active = tails.filter(
-      ({ range, scannedFromOffset, maxUnreadTimeMs }) => scannedFromOffset > range.from && maxUnreadTimeMs > oldestMs,
-    );
-    if (active.length === 0) break;
-    const byName = new Map(active.map((tail) => [partitionName(tail.range.topic, tail.range.partition), tail]));
-    const stepRanges = active.map((tail) => {
-      const to = tail.scannedFromOffset;
-      tail.scannedFromOffset = Math.max(tail.range.from, to - length);
-      return { ...tail.range, from: tail.scannedFromOffset, to };
-    });
-    const tooOld = new Set<PartitionTail>();
-    await readToEnd(new RangeSource(fetcher).add(stepRanges), (record) => {
-      const tail = byName.get(nameOfPartition(record));
-      if (tail === undefined || matches?.(record) === false) return true;
-      if (timeOf(record) <= oldestMs) {
-        tooOld.add(tail);
-        tail.found = [];
-      } else if (tail.found.push(copyRecord(record)) > 2 * count) tail.found = tail.found.slice(-count);
-      return true;
-    });
-    newest = [...newest, ...active.flatMap(candidatesOf)].sort(byAge).slice(-count);
-    for (const tail of tooOld) tail.maxUnreadTimeMs = oldestMs;
+  options: NewestOptions,
+): Promise<NewestRecords | undefined> {
+  const tails = ranges.filter(({ from, to }) => from < to).map((range) => new PartitionTail(range));
+  for (let length = Math.ceil(options.count / tails.length) + 1; ; ) {
+    const { records, exhausted } = merge(tails, options.count);
+    let step: Step = new Map(exhausted.map((tail) => [tail, tail.scannedFrom - length]));
+    if (step.size > 0) length *= STEP_GROWTH_FACTOR;
+    else if (tails.length > 1) step = await lookbackStep(tails, options);
+    if (step.size === 0) {
+      const older = tails.map((tail) => [nameOfPartition(tail), tail.matches[tail.next]?.offset ?? -1] as const);
+      return { records, olderOffsets: new Map(older) };
+    }
+    if (!(await readStep(step, options))) return undefined;
   }
-  return newest.map(({ record }) => record);
 }
 
-/** Drains the records that the last step found in a partition. */
-function candidatesOf(tail: PartitionTail): Candidate[] {
-  return tail.found
-    .splice(0)
-    .reverse()
-    .map((record) => {
-      tail.maxUnreadTimeMs = Math.min(tail.maxUnreadTimeMs, timeOf(record));
-      return { record, timeMs: tail.maxUnreadTimeMs, laterCount: tail.foundCount++ };
-    });
+/** Merges what has been read. The unread records of the `exhausted` partitions may belong to the result. */
+function merge(
+  tails: readonly PartitionTail[],
+  count: number,
+): { records: DisplayRecord[]; exhausted: PartitionTail[] } {
+  for (const tail of tails) tail.next = tail.matches.length - 1;
+  const records: DisplayRecord[] = [];
+  const exhausted = new Set<PartitionTail>();
+  for (const tail of mergePartitions(tails, 'newest', (tail) => exhausted.has(tail))) {
+    if (records.length === count) break;
+    const match = tail.matches[tail.next--];
+    if (match === undefined) exhausted.add(tail);
+    else records.push(match.record);
+  }
+  return { records: records.reverse(), exhausted: [...exhausted].filter(({ hasUnread }) => hasUnread) };
 }
 
-function byAge(a: Candidate, b: Candidate): number {
-  return a.timeMs - b.timeMs || b.laterCount - a.laterCount;
+/** Finds the unread records that may show later ones to be newer than their timestamps. */
+async function lookbackStep(tails: readonly PartitionTail[], options: NewestOptions): Promise<Step> {
+  const queries = tails.flatMap((tail) => {
+    const { topic, partition, unsettled } = tail;
+    if (unsettled[0] === undefined) return [];
+    tail.settledFrom = unsettled[0].offset;
+    return { topic, partition, timestamp: lookbackTimestamp(unsettled), tail };
+  });
+  const offsets = queries.length === 0 ? [] : await options.offsetsForTimes(queries);
+  const starts = queries.map(
+    ({ tail }, i) => [tail, Math.max(offsets[i] ?? 0, tail.settledFrom - LOOKBACK_OFFSETS)] as const,
+  );
+  return new Map(starts.filter(([tail, from]) => from < tail.scannedFrom));
+}
+
+async function readStep(step: Step, { count, matches, nowMs, read }: NewestOptions): Promise<boolean> {
+  const reads = Array.from(step, ([tail, from]) => ({
+    tail,
+    range: { ...tail.range, from: Math.max(tail.range.from, from), to: tail.scannedFrom },
+    estimator: new ArrivalEstimator(nowMs),
+    found: [] as Match[],
+  }));
+  const byName = new Map(reads.map((entry) => [nameOfPartition(entry.tail), entry]));
+  const isComplete = await read(
+    reads.map(({ range }) => range),
+    (record) => {
+      const entry = byName.get(nameOfPartition(record));
+      if (entry === undefined) return true;
+      const { offset } = record;
+      const arrivalMs = entry.estimator.add(offset, record.timestampMs ?? -1);
+      if (matches?.(record) === false) return true;
+      if (entry.found.push({ offset, arrivalMs, record: copyRecord(record) }) > 2 * count) entry.found.splice(0, count);
+      return true;
+    },
+  );
+  for (const { tail, range, estimator, found } of reads) {
+    estimator.raise(tail.matches);
+    tail.matches = found.concat(tail.matches).slice(-count - 1);
+    tail.scannedFrom = range.from;
+  }
+  return isComplete;
 }

@@ -1,27 +1,16 @@
+import { type DamagedOffsets, damagedText } from '../../../admin/inspect/damaged-offsets.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import { pluralize } from '../../../common/base/text/counts.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
+import { CommandError } from '../../framework/error.ts';
 import { type StartPosition, trimRanges } from '../../records/offset-ranges.ts';
-import { warnOfRanges } from './banner.ts';
-import { newestRecords } from './newest.ts';
+import { printBanner, warnOfRanges } from './banner.ts';
 import { isBounded, startOf } from './options.ts';
 import { FollowingSource } from './partitions/following-source.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
+import { skippingDamage } from './partitions/skip-damage.ts';
+import { printTail, type TailOutput } from './print-tail.ts';
 import type { ConsumeSession } from './session.ts';
-
-/** Prints the newest records of the ranges. */
-async function printTail(
-  { options, loop, wrapSource }: ConsumeSession,
-  fetcher: Fetcher,
-  ranges: readonly TopicRange[],
-): Promise<void> {
-  const count = Math.min(options.tail ?? 0, loop.remainingCount);
-  const records = await newestRecords(fetcher, ranges, count, loop.matches, (source, visit) =>
-    loop.readToEnd(wrapSource(source), visit),
-  );
-  if (loop.isStopped) return;
-  for (const record of records) loop.print(record);
-  loop.output.buffer.flush();
-}
 
 /**
  * Applies the start options to partitions that have become available, and returns the ranges that are left to read.
@@ -30,7 +19,8 @@ async function printTail(
 async function applyStartPosition(
   session: ConsumeSession,
   logRanges: readonly TopicRange[],
-  lateSinceMs?: number,
+  output: TailOutput,
+  lateSinceMs: number | undefined,
 ): Promise<TopicRange[]> {
   const { options, fetcher, fetcherOptions } = session;
   const start = startOf(options);
@@ -40,11 +30,11 @@ async function applyStartPosition(
   if (options.tail === undefined) return ranges;
   const newer = await trimRanges(fetcher.client, ranges, end);
   const older = ranges.map((range, i) => ({ ...range, to: newer[i]?.from ?? range.to }));
-  if (lateSinceMs === undefined) await printTail(session, fetcher, older);
+  if (lateSinceMs === undefined) await printTail(session, fetcher, older, output);
   else {
     // The other partitions keep their positions in the first fetcher.
     const tailFetcher = new Fetcher(fetcher.client.createSibling(), { ...fetcherOptions, resetsToNearest: true });
-    await printTail(session, tailFetcher, older).finally(() => tailFetcher.close());
+    await printTail(session, tailFetcher, older, output).finally(() => tailFetcher.close());
   }
   return newer;
 }
@@ -58,21 +48,35 @@ export async function readPartitions(session: ConsumeSession, initialRanges: rea
   const source = boundedSource ?? new FollowingSource(fetcher, watcher);
   const pendingPartitions = new Set([...lookup.ranges.keys(), ...lookup.pending.keys()]);
   if (boundedSource !== undefined) loop.trackUnfinished(() => [...boundedSource.unfinished, ...pendingPartitions]);
+  let damagedCount = 0;
+  const onDamage = (range: DamagedOffsets): void => {
+    damagedCount += range.lastOffset - range.firstOffset + 1;
+    session.warn(`skipped unreadable records: ${damagedText([range])}`);
+  };
+  // Only a search goes on behind damage. A plain read stops there, so that a copy gets no hole.
+  const reader = loop.matches === undefined ? source : skippingDamage(session, fetcher, source, onDamage);
   const untilNewRanges = session.wrapSource({
-    poll: (timeoutMs, visit) => source.poll(timeoutMs, visit),
+    poll: (timeoutMs, visit) => reader.poll(timeoutMs, visit),
     isAtEnd: () => lookup.hasNewRanges || (pendingPartitions.size === 0 && source.isAtEnd()),
   });
-  for (let available = initialRanges; ; ) {
-    const ranges = await loop.unlessStopped(
-      applyStartPosition(session, available, available === initialRanges ? undefined : lookup.startMs),
+  for (let available = initialRanges; ; available = lookup.drainNewRanges()) {
+    const isLate = available !== initialRanges;
+    // Its requests share a round trip with those for the start position.
+    const introduction = (isLate ? warnOfRanges : printBanner)(session, available);
+    const starting = applyStartPosition(
+      session,
+      available,
+      { introduction, onDamage },
+      isLate ? lookup.startMs : undefined,
     );
+    const [ranges] = (await loop.unlessStopped(Promise.all([starting, introduction]))) ?? [];
     if (ranges === undefined) return;
     source.add(ranges);
     for (const { topic, partition } of ranges) pendingPartitions.delete(partitionName(topic, partition));
     loop.isFollowing = boundedSource === undefined;
     await loop.printAll(untilNewRanges);
-    if (loop.isDone || !lookup.hasNewRanges) return;
-    available = lookup.drainNewRanges();
-    await loop.unlessStopped(warnOfRanges(session, available));
+    if (loop.isDone || !lookup.hasNewRanges) break;
   }
+  if (damagedCount > 0)
+    throw new CommandError('INCOMPLETE', `the result lacks ${pluralize(damagedCount, 'damaged offset')}`);
 }

@@ -1,5 +1,6 @@
 /** The API types of the Records screen; see ../api.ts. */
 
+import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 
 /** One line in a list of records. */
@@ -70,7 +71,14 @@ export interface PageRequest {
   readonly direction: Direction;
 }
 
-export interface RecordPage {
+export interface ReadProblems {
+  /** Names a partition or offsets that could not be read. */
+  readonly error?: string | undefined;
+  /** The offsets that were skipped. */
+  readonly damaged?: readonly DamagedOffsets[];
+}
+
+export interface RecordPage extends ReadProblems {
   /** In the direction of the request. With a filter there may be none, although later pages have some. */
   readonly records: readonly RecordSummary[];
   /** The position after the page, for the partitions that were read. */
@@ -79,8 +87,6 @@ export interface RecordPage {
   readonly scanned: number;
   /** The number of offsets that the query may have to scan in this direction. */
   readonly total: number;
-  /** Names a partition or batch that could not be read. */
-  readonly error?: string | undefined;
 }
 
 /** Event `history` of GET /_/records/live, the first one: a short page at the query's start, by default the newest records. */
@@ -134,7 +140,7 @@ export interface LiveStatus {
  * Event `progress` of GET /_/records/search?q=QUERY&before=CURSOR, which searches existing records, newest first. It ends when it
  * has found enough, and stops when its connection closes.
  */
-export interface SearchProgress {
+export interface SearchProgress extends ReadProblems {
   readonly scanned: number;
   /** The number of records that the query may have to scan. */
   readonly total: number;

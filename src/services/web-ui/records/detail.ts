@@ -13,12 +13,12 @@ import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { RecordContent, RecordDetail, RecordGroup } from '../api.ts';
 import { isText, LogRecord, truncateUtf8 } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
+import { readRange } from './read-range.ts';
 import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
 /** The bytes for the hexadecimal view. */
 const MAX_HEX_BYTES = 4096;
-const READ_BYTES = 64 * 1024;
 const MAX_BATCH_BYTES = 64 * 1024 * 1024;
 /**
  * The maximum number of reads to find an adjacent record. Compaction and transactions leave offsets without records.
@@ -27,17 +27,14 @@ const MAX_READS = 30;
 const GROUPS_TIMEOUT_MS = 5000;
 const MAX_GROUPS = 1000;
 
-/** Calls `visit` for the records in `bytes`, without the markers of transactions. Returns the offset after the last batch. */
-function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchPosition: number) => void): number | undefined {
+/** Calls `visit` for the records in `bytes`, without the markers of transactions. */
+function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchPosition: number) => void): void {
   const cursor = new RecordCursor();
-  let next: number | undefined;
   for (const at of batch.batchesIn(bytes)) {
-    next = batch.lastOffset(bytes, at) + 1;
     if (batch.isControl(bytes, at)) continue;
     cursor.open(bytes, at, MAX_BATCH_BYTES);
     while (cursor.next()) visit(cursor, at);
   }
-  return next;
 }
 
 /** A record with the bytes of its batch. */
@@ -49,25 +46,27 @@ export interface FoundRecord {
 
 /** Reads one record. Returns undefined when there is none at this offset. */
 export async function findRecord(log: ReadableLog, offset: number): Promise<FoundRecord | undefined> {
-  const found = offset < log.startOffset ? undefined : await firstRecordFrom(log, offset, 1);
+  if (offset < log.startOffset || offset >= log.endOffset) return undefined;
+  const found = firstRecordIn(log, await log.read(offset, 1), offset);
   return found?.record.offset === offset ? found : undefined;
 }
 
-/** The first record at `offset` or after it; undefined at the end of the partition. */
-export async function firstRecordFrom(
-  log: ReadableLog,
-  offset: number,
-  maxReads = MAX_READS,
-): Promise<FoundRecord | undefined> {
-  let found: FoundRecord | undefined;
-  for (let at = offset, reads = 0; found === undefined && reads < maxReads && at < log.endOffset; reads++) {
-    const bytes = await log.read(at, 1);
-    const next = visitRecords(bytes, (cursor, batchPosition) => {
-      if (cursor.offset >= offset)
-        found ??= { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchPosition };
-    });
-    at = next ?? log.endOffset;
+/** The first readable record at `offset` or after it; undefined at the end of the partition. */
+export async function firstRecordFrom(log: ReadableLog, offset: number): Promise<FoundRecord | undefined> {
+  let reads = 0;
+  for await (const bytes of readRange({ log, from: offset, end: log.endOffset }, undefined, 1)) {
+    const found = firstRecordIn(log, bytes, offset);
+    if (found !== undefined || ++reads >= MAX_READS) return found;
   }
+  return undefined;
+}
+
+function firstRecordIn(log: ReadableLog, bytes: Buffer, minOffset: number): FoundRecord | undefined {
+  let found: FoundRecord | undefined;
+  visitRecords(bytes, (cursor, batchPosition) => {
+    if (cursor.offset >= minOffset)
+      found ??= { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchPosition };
+  });
   return found;
 }
 
@@ -76,12 +75,11 @@ async function offsetBefore(log: ReadableLog, offset: number): Promise<number | 
   for (let distance = 1; reads < MAX_READS; distance *= 8) {
     const from = Math.max(log.startOffset, offset - distance);
     let found: number | undefined;
-    for (let at = from; at < offset && reads < MAX_READS; reads++) {
-      const next = visitRecords(await log.read(at, READ_BYTES), (cursor) => {
+    for await (const bytes of readRange({ log, from, end: offset })) {
+      visitRecords(bytes, (cursor) => {
         if (cursor.offset >= log.startOffset && cursor.offset < offset) found = cursor.offset;
       });
-      if (next === undefined || next <= at) break;
-      at = next;
+      if (++reads >= MAX_READS) break;
     }
     if (found !== undefined) return found;
     if (from === log.startOffset) return null;

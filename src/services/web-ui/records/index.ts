@@ -113,7 +113,8 @@ class RecordRoutes {
       const ranges = await this.#ranges(query, 'older');
       const position = saved ?? { text: query.text, nowMs: query.nowMs, offsets: endOffsetsOf(ranges) };
       const options = this.#pageOptions(request, query, 'older');
-      return { events: (stream) => search(ranges, position, options, stream, this.#cursors) };
+      const offline = offlineError(query, this.#logs.offlineLogs);
+      return { events: (stream) => search(ranges, position, options, stream, this.#cursors, offline) };
     });
   }
 

@@ -1,3 +1,4 @@
+import { isDamageError } from '../../../admin/inspect/damaged-offsets.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient } from '../../../client/index.ts';
@@ -6,6 +7,7 @@ import { isInternalTopic } from '../../../common/base/internal-topics.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
+import { errorOf } from '../../../common/network/errors.ts';
 import type { BrokerView, ReplicaView } from '../../../server/broker/broker-view.ts';
 import type { TransactionState } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
@@ -29,6 +31,8 @@ export interface ReadableLog {
   read(offset: number, maxBytes: number): Buffer | Promise<Buffer>;
   /** The first offset whose record is not older than `timeMs`; undefined when there is none. */
   offsetForTimestamp(timeMs: number): number | undefined | Promise<number | undefined>;
+  /** The offset after the damage at `offset`. Only a log in this process knows it without reading. */
+  endOfDamage?(offset: number): number | undefined;
   /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
   transactionStates?(records: readonly TransactionalOffset[]): Map<number, TransactionState>;
 }
@@ -61,6 +65,11 @@ class LocalLog implements ReadableLog {
   read(offset: number, maxBytes: number): Buffer {
     const { chunks } = this.#log.read(offset, maxBytes, this.endOffset, true);
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
+  }
+
+  endOfDamage(offset: number): number | undefined {
+    return this.#log.corruptions.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset)
+      ?.nextOffset;
   }
 
   offsetForTimestamp(timeMs: number): number | undefined {
@@ -125,6 +134,8 @@ class RemoteLog implements ReadableLog {
       if (pauseMs > 0) await this.#fetchClient.sleep(pauseMs);
       found = (await fetchReplicas(this.#fetchClient, leader.id, [target], limits)).get(name);
     }
+    const error = errorOf(found?.errorCode ?? 0);
+    if (isDamageError(error)) throw error;
     if (found === undefined || found.highWatermark < 0) {
       throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${leader.id} cannot read ${name} at offset ${offset}`);
     }

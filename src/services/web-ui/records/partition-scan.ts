@@ -1,5 +1,8 @@
+import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
+import { type Arrival, ArrivalEstimator, type MergeHead } from '../../../admin/inspect/record-order.ts';
 import type { Query } from '../../../admin/inspect/search/query.ts';
 import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
+import type { Clock } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import * as batch from '../../../common/records/record-batch.ts';
@@ -7,7 +10,9 @@ import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { Direction, RecordSummary } from '../api.ts';
 import { LogRecord } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
+import { Lookback } from './lookback.ts';
 import type { ScanRange } from './ranges.ts';
+import { MAX_BATCH_BYTES, readRange } from './read-range.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 import { withTransactionStates } from './transaction-states.ts';
 
@@ -15,13 +20,10 @@ const INITIAL_STEP_OFFSETS = 16;
 const STEP_GROWTH = 4;
 const MAX_STEP_MATCHES = 512;
 const MAX_STEP_BYTES = 4 * 1024 * 1024;
-const READ_BYTES_PER_OFFSET = 1024;
-const MAX_READ_BYTES = 256 * 1024;
 const RECORDS_PER_YIELD_CHECK = 32;
-/** A batch of a hostile producer must not expand to more than this. */
-const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 
 export interface ScanOptions {
+  readonly clock: Clock;
   readonly query: Query;
   readonly direction: Direction;
   readonly decoder: LazyDecoder;
@@ -29,46 +31,61 @@ export interface ScanOptions {
 }
 
 /** A range of offsets that was read. */
-interface Step {
-  readonly from: number;
+interface Step extends ScanRange {
   /** Lowered when the step reaches one of its limits. */
   end: number;
   readonly matches: RecordSummary[];
+  /** One for each match. */
+  readonly arrivals: Arrival[];
+  readonly estimator: ArrivalEstimator;
   sizeBytes: number;
-  firstTimestampMs?: number;
-  lastTimestampMs?: number;
+  /** The first and the last record, whether they match or not. */
+  first?: Arrival;
+  lastArrivalMs?: number;
 }
 
 /** Reads the matching records of one partition in offset order, or in reverse. It holds the summaries of one step at most. */
-export class PartitionScan {
-  readonly log: ReadableLog;
+export class PartitionScan implements MergeHead {
+  readonly topic: string;
+  readonly partition: number;
   hasStarted = false;
   hasReadRecords = false;
-  /** The last read error. */
+  /** The error that has ended the scan. */
   error: string | undefined;
-  #hasFailed = false;
+  readonly #damaged: DamagedOffsets[] = [];
+  readonly #log: ReadableLog;
   readonly #options: ScanOptions;
   readonly #isForward: boolean;
+  readonly #lookback: Lookback | undefined;
   /** The unread range. */
   #from: number;
   #end: number;
   #stepOffsets = INITIAL_STEP_OFFSETS;
-  #unreadTimestampMs: number | undefined;
+  #unreadArrivalMs: number | undefined;
   /** The next one is last. */
   #matches: RecordSummary[] = [];
+  #arrivals: Arrival[] = [];
 
-  constructor({ log, from, end }: ScanRange, options: ScanOptions) {
-    this.log = log;
+  /** @param isMerged false for the only partition of a page, whose arrival times do not matter */
+  constructor({ log, from, end }: ScanRange, options: ScanOptions, isMerged: boolean) {
+    this.topic = log.topic;
+    this.partition = log.partition;
+    this.#log = log;
     this.#from = from;
     this.#end = end;
     this.#options = options;
     this.#isForward = options.direction === 'newer';
-    this.#unreadTimestampMs = this.#isForward ? undefined : log.maxTimestampMs;
+    this.#unreadArrivalMs = this.#isForward ? undefined : log.maxTimestampMs;
+    this.#lookback = isMerged ? new Lookback(options.clock.nowMs(), options.timeSlicer) : undefined;
   }
 
-  /** The timestamp of the next match, or an estimate while that is unread. */
-  get timestampMs(): number | undefined {
-    return this.#matches.at(-1)?.timestampMs ?? this.#unreadTimestampMs;
+  /** The arrival time of the next match, or an estimate while that is unread. */
+  get arrivalMs(): number | undefined {
+    return this.#arrivals.at(-1)?.arrivalMs ?? this.#unreadArrivalMs;
+  }
+
+  get depth(): number {
+    return this.#log.endOffset - this.position;
   }
 
   /** The boundary between the records that were taken and the others. */
@@ -83,11 +100,20 @@ export class PartitionScan {
   }
 
   get isFinished(): boolean {
-    return this.#hasFailed || this.remaining === 0;
+    return this.error !== undefined || this.remaining === 0;
+  }
+
+  /** The damage that the position has passed. */
+  get damaged(): DamagedOffsets[] {
+    const { position } = this;
+    return this.#damaged.filter(({ firstOffset, lastOffset }) =>
+      this.#isForward ? firstOffset < position : lastOffset >= position,
+    );
   }
 
   /** The next match; undefined when a {@link step} is needed first. */
   take(): RecordSummary | undefined {
+    this.#arrivals.pop();
     return this.#matches.pop();
   }
 
@@ -97,18 +123,38 @@ export class PartitionScan {
     try {
       const step = await (this.#isForward ? this.#readForward() : this.#readBackward());
       this.hasReadRecords ||= step.sizeBytes > 0;
-      const matches = await withTransactionStates(this.log, step.matches);
-      this.#matches = this.#isForward ? matches.reverse() : matches;
-      if (this.#isForward) this.#from = step.end;
-      else this.#end = step.from;
-      this.#unreadTimestampMs =
-        (this.#isForward ? step.lastTimestampMs : step.firstTimestampMs) ?? this.#unreadTimestampMs;
+      const matches = await withTransactionStates(this.#log, step.matches);
+      if (this.#isForward) this.#moveForward(step, matches);
+      else await this.#moveBackward(step, matches);
       if (matches.length * STEP_GROWTH <= MAX_STEP_MATCHES && step.sizeBytes * STEP_GROWTH <= MAX_STEP_BYTES)
         this.#stepOffsets *= STEP_GROWTH;
     } catch (error) {
-      this.#hasFailed = true;
-      this.error = `Cannot read ${nameOfPartition(this.log)}: ${messageOf(error)}`;
+      this.error = `Cannot read ${nameOfPartition(this)}: ${messageOf(error)}`;
     }
+  }
+
+  #moveForward({ end, arrivals, lastArrivalMs }: Step, matches: RecordSummary[]): void {
+    this.#from = end;
+    this.#matches = matches.reverse();
+    this.#arrivals = arrivals.reverse();
+    this.#unreadArrivalMs = lastArrivalMs ?? this.#unreadArrivalMs;
+    // A record from the future must not hold back those after it.
+    let laterMs = lastArrivalMs ?? 0;
+    for (const arrival of arrivals) {
+      laterMs = Math.min(laterMs, arrival.arrivalMs);
+      arrival.arrivalMs = laterMs;
+    }
+  }
+
+  async #moveBackward({ log, from, first, arrivals }: Step, matches: RecordSummary[]): Promise<void> {
+    if (first !== undefined) {
+      await this.#lookback?.raise([first, ...arrivals], { log, from: this.#from, end: from });
+      // The estimate saves a search from scanning a partition without matches to its start.
+      this.#unreadArrivalMs = first.offset === matches[0]?.offset ? undefined : first.arrivalMs;
+    }
+    this.#end = from;
+    this.#matches = matches;
+    this.#arrivals = arrivals;
   }
 
   #readForward(): Promise<Step> {
@@ -125,22 +171,18 @@ export class PartitionScan {
   }
 
   async #read(from: number, end: number): Promise<Step> {
-    const { query, timeSlicer } = this.#options;
-    const step: Step = { from, end, matches: [], sizeBytes: 0 };
+    const { clock, query, timeSlicer } = this.#options;
+    const estimator = new ArrivalEstimator(clock.nowMs());
+    const step: Step = { log: this.#log, from, end, matches: [], arrivals: [], estimator, sizeBytes: 0 };
     const cursor = new RecordCursor();
-    for (let at = Math.max(from, this.log.startOffset); at < step.end && !timeSlicer.isStopped; ) {
-      const bytes = await this.log.read(at, Math.min(MAX_READ_BYTES, (end - at) * READ_BYTES_PER_OFFSET));
-      let next = at;
+    for await (const bytes of readRange(step, (range) => this.#damaged.push(range))) {
       for (const start of batch.batchesIn(bytes)) {
-        next = batch.lastOffset(bytes, start) + 1;
         if (batch.baseOffset(bytes, start) >= step.end) break;
         if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
         if (!batch.isControl(bytes, start) && batch.maxTimestamp(bytes, start) >= query.afterMs)
           await this.#readBatch(cursor, bytes, start, step);
       }
-      // Compaction may have removed the last records.
-      if (next <= at) break;
-      at = Math.max(next, this.log.startOffset);
+      if (timeSlicer.isStopped) break;
     }
     return step;
   }
@@ -157,17 +199,22 @@ export class PartitionScan {
           return;
         }
         step.sizeBytes += cursor.end - cursor.start;
-        step.firstTimestampMs ??= cursor.timestamp;
-        step.lastTimestampMs = cursor.timestamp;
-        const record = new LogRecord(this.log.topic, this.log.partition, cursor);
+        const arrivalMs = step.estimator.add(cursor.offset, cursor.timestamp);
+        step.first ??= { offset: cursor.offset, arrivalMs };
+        step.lastArrivalMs = arrivalMs;
+        const record = new LogRecord(this.topic, this.partition, cursor);
         const decoded = record.decode(decoder);
         if (decoded !== undefined) await decoded;
-        if (query.matches(record)) step.matches.push(record.summary(producerId));
+        if (query.matches(record)) {
+          step.matches.push(record.summary(producerId));
+          step.arrivals.push({ offset: cursor.offset, arrivalMs });
+        }
         if (count % RECORDS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
       }
     } catch (error) {
-      const offset = batch.baseOffset(bytes, start);
-      this.error = `Skipped the batch at offset ${offset} of ${nameOfPartition(this.log)}: ${messageOf(error)}`;
+      const [firstOffset, lastOffset] = [batch.baseOffset(bytes, start), batch.lastOffset(bytes, start)];
+      const cause = messageOf(error);
+      this.#damaged.push({ topic: this.topic, partition: this.partition, firstOffset, lastOffset, cause });
     }
   }
 }

@@ -1,9 +1,10 @@
 /** GET /_/records/search: pages of older records as an event stream, for programs that keep no offsets themselves. */
+import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
 import { type Random, randomUuid } from '../../../common/base/random.ts';
 import { type EventStream, HttpError } from '../../../http/route.ts';
 import type { PartitionOffsets, SearchProgress } from '../api.ts';
 import { countOffsets, rangesFrom, type ScanRange } from './ranges.ts';
-import { type PageOptions, readPage } from './scan.ts';
+import { type PageOptions, readPage, readProblems } from './scan.ts';
 
 /** A search pauses when it has found this many records. */
 const RECORDS_PER_SEARCH = 100;
@@ -48,9 +49,11 @@ export async function search(
   options: PageOptions,
   stream: EventStream,
   cursors: SearchCursors,
+  offlineError: string | undefined,
 ): Promise<void> {
   const total = countOffsets(ranges);
   const offsets = { ...position.offsets };
+  const damaged: DamagedOffsets[] = [];
   for (let limit = RECORDS_PER_SEARCH, isFinished = false; limit > 0 && !isFinished && !stream.isClosed; ) {
     const page = await readPage(rangesFrom(ranges, offsets, 'older'), { ...options, limit });
     Object.assign(offsets, page.offsets);
@@ -60,7 +63,9 @@ export async function search(
     if (page.records.length > 0) stream.send('records', { records: page.records, skipped: 0 });
     const nextCursor = limit === 0 && !isFinished ? cursors.save({ ...position, offsets }) : null;
     const progress: SearchProgress = { scanned: total - page.total + page.scanned, total, isFinished, nextCursor };
-    stream.send('progress', progress);
+    damaged.push(...(page.damaged ?? []));
+    const error = page.damaged === undefined ? page.error : undefined;
+    stream.send('progress', { ...progress, ...readProblems(damaged, error ?? offlineError) });
   }
   stream.end();
 }

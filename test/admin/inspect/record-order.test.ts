@@ -1,0 +1,179 @@
+/** Goal: `--tail` and the pages of the web UI list records in one order, which a plain model defines. */
+import { expect, test } from 'vitest';
+import { newestRecords } from '../../../src/cli/ottla/consume/newest.ts';
+import { TimeSlicer } from '../../../src/common/base/async/time-slicer.ts';
+import { type Random, seededRandom } from '../../../src/common/base/random.ts';
+import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
+import { parseListQuery } from '../../../src/services/web-ui/records/list-query.ts';
+import { endOffsetsOf, rangesFrom, rangesToScan } from '../../../src/services/web-ui/records/ranges.ts';
+import { readPage } from '../../../src/services/web-ui/records/scan.ts';
+import { decoder, MemoryLog } from '../../services/web-ui/memory-logs.ts';
+import { ManualClock } from '../../support/clock.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
+import { seedsOf } from '../../support/seeds.ts';
+
+/** The timestamps of each partition, by offset. */
+type Topic = readonly (readonly number[])[];
+
+const HOUR_MS = 3_600_000;
+const clock = new ManualClock();
+clock.advance(1000 * HOUR_MS);
+const NOW_MS = clock.nowMs();
+const isRare = (offset: number) => offset % 37 === 5;
+const nameOf = ({ partition, offset }: { partition: number; offset: number }) => `${partition}:${offset}`;
+
+/** Newest first. */
+function model(topic: Topic, onlyRare = false): string[] {
+  const partitions = topic.map((times, partition) =>
+    times
+      .map((time, offset) => {
+        const before = times.slice(Math.max(0, offset - 1000), offset).filter((it) => it <= NOW_MS + 30_000);
+        return { partition, offset, time: Math.max(time, ...before), depth: times.length - offset };
+      })
+      .filter(({ offset }) => !onlyRare || isRare(offset)),
+  );
+  return partitions.flat().map(() => {
+    const [newest = expect.unreachable()] = partitions
+      .flatMap((records) => records.slice(-1))
+      .sort((a, b) => b.time - a.time || a.depth - b.depth || b.partition - a.partition);
+    partitions[newest.partition]?.pop();
+    return nameOf(newest);
+  });
+}
+
+async function tail(topic: Topic, count: number, onlyRare = false) {
+  const cost = { requests: 0, records: 0 };
+  const ranges = topic.map(({ length }, partition) => ({
+    topic: 't',
+    topicId: undefined,
+    partition,
+    from: 0,
+    to: length,
+  }));
+  const newest = await newestRecords(ranges, {
+    count,
+    nowMs: NOW_MS,
+    matches: onlyRare ? ({ offset }) => isRare(offset) : undefined,
+    async read(step, visit) {
+      cost.requests++;
+      const common = { topic: 't', timestampType: 'CreateTime', key: null, value: null, headers: [] } as const;
+      for (const { partition, from, to } of step)
+        for (let offset = from; offset < to; offset++, cost.records++) {
+          const time = topic[partition]?.[offset];
+          visit({ ...common, partition, offset, timestampMs: time === -1 ? undefined : time });
+        }
+      return true;
+    },
+    async offsetsForTimes(queries) {
+      cost.requests++;
+      return queries.map(
+        ({ partition, timestamp }) => firstAt(topic[partition] ?? [], timestamp) ?? Number.POSITIVE_INFINITY,
+      );
+    },
+  });
+  return { names: newest?.records.map(nameOf).reverse(), cost };
+}
+
+function firstAt(times: readonly number[], timeMs: number): number | undefined {
+  const offset = times.findIndex((time) => time >= timeMs);
+  return offset < 0 ? undefined : offset;
+}
+
+function logOf(times: readonly number[], partition: number): MemoryLog {
+  const log = new MemoryLog(partition);
+  for (let from = 0; from < times.length; from += 50) {
+    const builder = new BatchBuilder();
+    for (const [i, time] of times.slice(from, from + 50).entries())
+      builder.append(time, null, Buffer.from(isRare(from + i) ? 'rare' : ''));
+    log.append(builder.finish());
+  }
+  log.offsetForTimestamp = (timeMs) => firstAt(times, timeMs);
+  if (partition % 2 === 0) log.maxTimestampMs = Math.max(...times);
+  return log;
+}
+
+async function pages(topic: Topic, pageSize: () => number, search = '', direction: 'older' | 'newer' = 'older') {
+  const query = await parseListQuery(search, NOW_MS);
+  const ranges = await rangesToScan(query, topic.map(logOf));
+  const offsets = direction === 'older' ? { ...endOffsetsOf(ranges) } : {};
+  const options = { clock, query, direction, decoder, budgetMs: 1, timeSlicer: new TimeSlicer(clock) };
+  for (const names: string[] = []; ; ) {
+    const page = await readPage(rangesFrom(ranges, offsets, direction), { ...options, limit: pageSize() });
+    names.push(...page.records.map(nameOf));
+    Object.assign(offsets, page.offsets);
+    if (page.scanned === page.total) return names;
+  }
+}
+
+const CLOCKS = {
+  right: (timeMs: number) => timeMs,
+  coarse: (timeMs: number) => timeMs - (timeMs % 60_000),
+  behind: (timeMs: number) => timeMs - 20_000,
+  ahead: (timeMs: number) => timeMs + 20_000,
+  future: (timeMs: number) => timeMs + 3 * HOUR_MS,
+  replayed: (timeMs: number) => timeMs - 72 * HOUR_MS,
+  none: () => -1,
+};
+
+/** Producers with these clocks take turns. Also returns the records in the order of their arrival. */
+function generate(random: Random, clocks: readonly ((timeMs: number) => number)[], maxRun: number) {
+  const topic = Array.from({ length: 2 + random.int(5) }, (): number[] => []);
+  const arrived: { name: string; isOnTime: boolean }[] = [];
+  for (let timeMs = NOW_MS - 2 * HOUR_MS, runs = 1 + random.int(120); runs > 0 && arrived.length < 2000; runs--) {
+    const partition = Math.floor(random.float() ** 2 * topic.length);
+    const stamp = clocks[random.int(2 * clocks.length)] ?? CLOCKS.right;
+    for (let count = 1 + random.int(random.int(20) === 0 ? maxRun : 4); count > 0; count--, timeMs += 1000) {
+      const offset = (topic[partition]?.push(stamp(timeMs)) ?? 0) - 1;
+      arrived.push({ name: nameOf({ partition, offset }), isOnTime: stamp === CLOCKS.right });
+    }
+  }
+  return { topic, arrived };
+}
+
+const SEEDS = seedsOf(1, IS_FULL_RUN ? 300 : 12, 'OTTLA_ORDER_SEED');
+
+test.each(SEEDS)('every count and page size gives the order of the model, seed %i', async (seed) => {
+  const random = seededRandom(seed);
+  const { topic } = generate(random, Object.values(CLOCKS), 1500);
+  for (const onlyRare of [false, true]) {
+    const expected = model(topic, onlyRare);
+    for (const count of [0, 1, 2, 3 + random.int(20), random.int(500), 10_000])
+      expect((await tail(topic, count, onlyRare)).names).toEqual(expected.slice(0, count));
+    if (!onlyRare) expect(await pages(topic, () => 1 + random.int(300))).toEqual(expected);
+  }
+});
+
+test.each(SEEDS)('late records leave the others in the order of their arrival, seed %i', async (seed) => {
+  const random = seededRandom(seed);
+  const { topic, arrived } = generate(random, [CLOCKS.replayed, CLOCKS.none], 150);
+  const onTime = new Set(arrived.filter(({ isOnTime }) => isOnTime).map(({ name }) => name));
+  const { names = [] } = await tail(topic, arrived.length);
+  expect(names.filter((name) => onTime.has(name)).reverse()).toEqual([...onTime]);
+  expect(await pages(topic, () => 1 + random.int(5), 'rare')).toEqual(model(topic, true));
+});
+
+const ago = (hours: number, count = 1) => Array.from({ length: count }, (_, i) => NOW_MS - hours * HOUR_MS + i);
+
+test.each([
+  ['a replayed record', [...ago(2, 50), ...ago(0), ...ago(72)], '0:51 0:50 1:49'],
+  ['1,000 replayed records', [...ago(0), ...ago(72, 1000)], '0:1000 0:999 0:998'],
+  ['1,001 replayed records', [...ago(0), ...ago(72, 1001)], '1:49 1:48 1:47'],
+  ['a record without a timestamp', [...ago(0), -1], '0:1 0:0 1:49'],
+  ['an earlier record from the future', [...ago(-0.01), ...ago(2, 2)], '1:49 1:48 1:47'],
+  ['a last record from the future', [...ago(2, 50), ...ago(-1)], '0:50 1:49 1:48'],
+  ['a clock that is seconds ahead', [...ago(-0.005), ...ago(72)], '0:1 0:0 1:49'],
+])('with %s beside hour-old ones, the newest three are as documented', async (_, times, expected) => {
+  const topic = [times, ago(1, 50)];
+  expect((await tail(topic, 3)).names?.join(' ')).toBe(expected);
+  expect((await pages(topic, () => 500)).slice(0, 3).join(' ')).toBe(expected);
+});
+
+test('a record from the future does not hide the oldest records of its partition', async () => {
+  const topic = [[...ago(-1), ...ago(2, 2)], ago(1, 2)];
+  expect((await pages(topic, () => 50, '', 'newer')).join(' ')).toBe('0:0 0:1 0:2 1:0 1:1');
+});
+
+test('--tail reads no earlier records of partitions whose timestamps ascend', async () => {
+  expect((await tail([ago(1, 5000), ago(1, 5000)], 10)).cost).toEqual({ requests: 2, records: 12 });
+  expect((await tail([ago(1, 5000).reverse()], 10)).cost).toEqual({ requests: 1, records: 11 });
+});
