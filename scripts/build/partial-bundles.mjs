@@ -6,5 +6,5 @@
  */
 export const PARTIAL_BUNDLES = {
   admin: ['ottla-topics', 'ottla-groups', 'kafka-topics', 'kafka-groups', 'kafka-consumer-groups'],
-  records: ['ottla-produce', 'ottla-consume', 'kafka-console-producer', 'kafka-console-consumer'],
+  records: ['ottla-produce', 'ottla-consume', 'ottla-tail', 'kafka-console-producer', 'kafka-console-consumer'],
 };

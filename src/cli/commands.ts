@@ -45,6 +45,7 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
     topics: () => import('./ottla/topics/command.ts'),
     produce: () => import('./ottla/produce/command.ts'),
     consume: () => import('./ottla/consume/command.ts'),
+    tail: () => import('./ottla/tail/command.ts'),
     schemas: () => import('./ottla/schemas/command.ts'),
     ui: () => import('./ottla/ui/command.ts'),
     'kafka-topics': () => import('./kafka/topics/command.ts'),

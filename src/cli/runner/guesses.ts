@@ -119,7 +119,7 @@ export const GUESSES: readonly Guess[] = [
   ['run|server', 'hint', 'serve'],
   ['daemon', 'hint', 'start'],
   ['kill', 'hint', 'cluster kill ID'],
-  ['consumer|query|tail|subscribe', 'hint', 'consume'],
+  ['consumer|query|subscribe', 'hint', 'consume'],
   ['producer|send|write|publish|-P', 'hint', 'produce'],
   [LIST, 'hint', 'topics'],
   ['describe', 'hint', 'topics describe NAME'],
