@@ -64,8 +64,8 @@ export interface ParsedSchema {
    * with the path of the value, when the text does not match the schema.
    */
   fromJson(text: string, original?: Buffer, options?: EncodingOptions): Buffer;
-  /** The same as `toJson`, in the form of Confluent's console consumers. */
-  toConsoleJson(payload: Buffer, options: ConsoleOptions): string;
+  /** The same as `toJson`, in the form of Confluent's console consumers. `writer` is the payload's schema, if that is another version. */
+  toConsoleJson(payload: Buffer, options: ConsoleOptions, writer?: ParsedSchema): string;
   /** Encodes a line of Confluent's console producers. Null is a tombstone. */
   fromConsoleJson(text: string, options: ConsoleOptions): Buffer | null;
   /** An example value for `fromJson`. The generator is loaded with the first call. Rejects when it finds none. */
@@ -98,6 +98,8 @@ export interface SampleOptions extends Pick<EncodingOptions, 'message'> {
 }
 
 export interface ConsoleOptions extends Pick<EncodingOptions, 'message'> {
+  /** The producer's own schema, when it writes with a registered one. Its types select the branches of Avro unions. */
+  readonly declared?: ParsedSchema | undefined;
   /** True to print Protobuf fields by their names in the schema, not in camel case. */
   readonly keepsFieldNames?: boolean;
   /** True to accept JSON that does not match its JSON Schema. */

@@ -92,7 +92,15 @@ class EndpointError extends Error {
 export class RegistryResponseError extends SchemaSourceError {}
 
 /** No address of the registry has responded. */
-export class RegistryUnreachableError extends SchemaSourceError {}
+export class RegistryUnreachableError extends SchemaSourceError {
+  /** The URLs at whose port nothing listens. */
+  readonly closedUrls: readonly URL[];
+
+  constructor(message: string, closedUrls: readonly URL[]) {
+    super(message);
+    this.closedUrls = closedUrls;
+  }
+}
 
 /** The registry kept throttling until the timeout. */
 export class RateLimitedError extends SchemaSourceError {}
@@ -161,7 +169,13 @@ export class RegistryClient {
     const all = [...failures.values()];
     if (all.some(({ retryAfterMs }) => retryAfterMs !== undefined)) throw new RateLimitedError(text);
     if (all.some(({ cause }) => cause === 403)) throw new ForbiddenError(text);
-    if (all.every(({ cause }) => cause instanceof Error)) throw new RegistryUnreachableError(text);
+    if (all.every(({ cause }) => cause instanceof Error)) {
+      const closed = [...failures].filter(([, { cause }]) => isClosedPort(cause));
+      throw new RegistryUnreachableError(
+        text,
+        closed.map(([{ url }]) => new URL(url)),
+      );
+    }
     throw all.some(({ cause }) => Number(cause) >= 500) ? new RegistryResponseError(text) : new SchemaSourceError(text);
   }
 
@@ -344,4 +358,9 @@ async function toEndpointError(error: unknown): Promise<EndpointError> {
   }
   const { syscall } = error as NodeJS.ErrnoException;
   return new EndpointError(`cannot be reached: ${message}`, false, syscall !== 'connect');
+}
+
+function isClosedPort(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isClosedPort);
+  return error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';
 }

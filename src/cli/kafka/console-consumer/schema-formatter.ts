@@ -1,4 +1,4 @@
-import { messageOf } from '../../../common/base/errors.ts';
+import { attempt, messageOf } from '../../../common/base/errors.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { prependSchemaHeader, readSchemaId } from '../../../schema-registry/serde/record-decoder.ts';
@@ -8,6 +8,7 @@ import type { ConsoleOptions } from '../../../schema-registry/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
+import { warnOfIgnoredFormatterProperties } from '../console/ignored-properties.ts';
 import type { ConsoleRecordSource, VisitRecord } from '../console/message-loop.ts';
 import {
   booleanProperty,
@@ -24,6 +25,7 @@ import {
   type RecordView,
 } from '../formatters/formatter.ts';
 import { JsonMessageFormatter } from '../formatters/json-formatter.ts';
+import { LatestVersionReader, type WrittenPayload } from './latest-version.ts';
 
 const EMPTY = Buffer.alloc(0);
 const STRING_KEYS_HINT =
@@ -69,6 +71,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
   readonly #nullLiteral: string;
   readonly #options: ConsoleOptions;
   readonly #openRegistry: () => Promise<ConsoleSchemaRegistry>;
+  readonly #latest: LatestVersionReader | undefined;
   #schemas: SchemaSource | undefined;
   #isClosed = false;
 
@@ -91,6 +94,8 @@ export class SchemaMessageFormatter implements MessageFormatter {
       skipsValidation: !booleanProperty(properties, 'json.fail.invalid.schema', true),
     };
     this.#openRegistry = registryOpener(properties, 'read', io);
+    if (booleanProperty(properties, 'use.latest.version')) this.#latest = new LatestVersionReader(properties, io);
+    warnOfIgnoredFormatterProperties(properties, isJson, io);
   }
 
   /** Ends a poll at a record with a new schema, and delivers it after the lookup. If that fails, the poll is not committed. */
@@ -135,7 +140,29 @@ export class SchemaMessageFormatter implements MessageFormatter {
     if (part === 'key' && (!this.#printsKey || this.#keyDeserializer !== undefined)) return undefined;
     const bytes = record[part]();
     const schemaId = bytes === null ? undefined : readSchemaId(prependSchemaHeader(bytes, record.headers(), part));
-    return schemaId === undefined || this.#schemas?.getCached(schemaId, `${topic}-${part}`) ? undefined : schemaId;
+    if (schemaId === undefined || !this.#schemas?.getCached(schemaId, `${topic}-${part}`)) return schemaId;
+    return this.#withoutLatestVersion(record, topic, part)?.schemaId;
+  }
+
+  /** The key or value, if its subject's latest version must be looked up. A malformed one fails later, when it is printed. */
+  #withoutLatestVersion(record: RecordView, topic: string, part: KeyOrValue): WrittenPayload | undefined {
+    const bytes = this.#latest && record[part]();
+    const written = bytes && attempt(() => this.#unframe(bytes, record, topic, part));
+    return written && typeof written === 'object' && this.#latest?.needsLookup(written) ? written : undefined;
+  }
+
+  /** Returns the reason when there is no known schema. */
+  #unframe(bytes: Buffer, record: RecordView, topic: string, part: KeyOrValue): WrittenPayload | string {
+    const framed = prependSchemaHeader(bytes, record.headers(), part);
+    const schemaId = readSchemaId(framed);
+    if (schemaId === undefined)
+      return `Unknown magic byte! It has no schema id.${part === 'key' ? STRING_KEYS_HINT : ''}`;
+    const schema = this.#schemas?.getCached(schemaId, `${topic}-${part}`);
+    if (this.#schemas === undefined || typeof schema !== 'object')
+      return `schema ${schemaId} was not found in ${this.#schemas?.displayName}`;
+    const writer = this.#schemas.parsed(schema);
+    const payload = framed.subarray(schemaPrefixLength(framed));
+    return { topic, part, schemaId, writer, payload, message: this.#latest && writer.messageTypeOf?.(payload).name };
   }
 
   async #lookUp(record: RecordView, topic: string, part: KeyOrValue): Promise<void> {
@@ -143,8 +170,10 @@ export class SchemaMessageFormatter implements MessageFormatter {
     if (schemaId === undefined) return;
     try {
       this.#schemas ??= (await this.#openRegistry()).source;
-      if (this.#isClosed) this.#schemas.close();
-      else await this.#schemas.find(schemaId, `${topic}-${part}`, part === 'key' && this.#isJson);
+      if (this.#isClosed) return this.#schemas.close();
+      await this.#schemas.find(schemaId, `${topic}-${part}`, part === 'key' && this.#isJson);
+      const written = this.#withoutLatestVersion(record, topic, part);
+      if (written !== undefined) await this.#latest?.lookUp(written, this.#schemas);
     } catch (error) {
       throw registryError(`retrieving the ${part} schema with id ${schemaId}`, error);
     }
@@ -158,20 +187,16 @@ export class SchemaMessageFormatter implements MessageFormatter {
       return this.#idSeparator === undefined
         ? null
         : this.#withId(this.#nullLiteral, part === 'key' ? this.#nullLiteral : 'null');
-    const framed = prependSchemaHeader(bytes, record.headers(), part);
-    const schemaId = readSchemaId(framed);
-    const schema = schemaId === undefined ? undefined : this.#schemas?.getCached(schemaId, `${topic}-${part}`);
-    // JSON output always has the key, so one without a known schema is printed raw.
-    if (typeof schema !== 'object' && part === 'key' && this.#isJson) return bytes;
     try {
-      if (schemaId === undefined)
-        throw new Error(`Unknown magic byte! It has no schema id.${part === 'key' ? STRING_KEYS_HINT : ''}`);
-      if (this.#schemas === undefined || typeof schema !== 'object')
-        throw new Error(`schema ${schemaId} was not found in ${this.#schemas?.displayName}`);
-      return this.#withId(
-        this.#schemas.parsed(schema).toConsoleJson(framed.subarray(schemaPrefixLength(framed)), this.#options),
-        schemaId,
-      );
+      const written = this.#unframe(bytes, record, topic, part);
+      if (typeof written === 'string') {
+        // JSON output always has the key, so one without a known schema is printed raw.
+        if (part === 'key' && this.#isJson) return bytes;
+        throw new Error(written);
+      }
+      const { writer, payload, schemaId } = written;
+      const text = this.#latest?.toConsoleJson(written, this.#options) ?? writer.toConsoleJson(payload, this.#options);
+      return this.#withId(text, schemaId);
     } catch (error) {
       const location = `the ${part} of ${topic}-${partition} at offset ${record.offset}`;
       throw new SerializationError(safeLine(`Error deserializing ${location}: ${messageOf(error)}`));

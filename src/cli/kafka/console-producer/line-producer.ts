@@ -1,5 +1,6 @@
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { stripBom } from '../../../common/base/text/decode.ts';
 import type { KeyValueSplitter } from '../../../common/base/text/lines/key-value-splitter.ts';
 import { LineError, LineScanner, maxLineBytes } from '../../../common/base/text/lines/line-scanner.ts';
 import { exceptionName } from '../../../common/network/errors.ts';
@@ -25,6 +26,8 @@ function sizeText(bytes: number): string {
 
 /** Encodes the key and value of a line with their schemas. */
 export interface LineSerializer {
+  /** Converts piped input to UTF-8. Throws LineFormatError when it is not text. */
+  decode(input: AsyncIterable<Buffer | string>): AsyncIterable<Buffer>;
   /** Rejects with LineFormatError when they do not match their schemas. */
   serialize(record: LineRecord, lineNumber: number): Promise<LineRecord>;
   close(): void;
@@ -88,7 +91,7 @@ export class LineProducer {
       false,
       maxLineBytes(this.#producer.config.maxRequestSize),
     );
-    for await (const chunk of this.#io.stdin) {
+    for await (const chunk of this.#serializer?.decode(this.#io.stdin) ?? this.#io.stdin) {
       this.#chunkTimestampMs = this.#io.clock.nowMs();
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
       try {
@@ -136,7 +139,7 @@ export class LineProducer {
     const lines = this.#pendingLines;
     this.#pendingLines = [];
     for (const line of lines) {
-      const text = line.toString();
+      const text = (this.#serializer ? stripBom(line) : line).toString();
       const record = this.#serializer ? await this.#serializeLine(text, this.#serializer) : this.#reader.read(text);
       if (record !== undefined && (await this.#waitOnMetadata(record))) {
         this.#send(record);

@@ -1,18 +1,21 @@
 import { messageOf } from '../../../common/base/errors.ts';
-import { TextError } from '../../../common/base/text/decode.ts';
+import { TextError, TextStreamDecoder } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { idPrefix } from '../../../schema-registry/serde/record-decoder.ts';
 import type { KeyOrValue } from '../../../schema-registry/serde/wire-format.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
+import { warn } from '../../framework/warnings.ts';
+import { warnOfIgnoredReaderProperties } from '../console/ignored-properties.ts';
 import type { ConsoleSchemaFormat } from '../console/schema-formats.ts';
-import { booleanProperty, registryError, registryOpener } from '../console/schema-registry.ts';
+import { autoRegisters, booleanProperty, registryError, registryOpener } from '../console/schema-registry.ts';
 import { LineFormatError } from './line-message-reader.ts';
 import type { LineSerializer } from './line-producer.ts';
-import { autoRegisters, type WriterSchema, writerSchema } from './writer-schema.ts';
+import { type WriterSchema, writerSchema } from './writer-schema.ts';
 
 const KEY_SERIALIZER = /^org\.apache\.kafka\.common\.serialization\.(String|Short|Integer|Long)Serializer$/;
+const REPLACEMENT = Buffer.from('\uFFFD');
 const INTEGER_BYTES: Readonly<Record<string, number>> = { Short: 2, Integer: 4, Long: 8 };
 
 interface FieldEncoder {
@@ -44,8 +47,16 @@ function integerBytes(text: string, sizeBytes: number): Buffer {
   return bytes.subarray(-sizeBytes);
 }
 
-function schemaEncoder(part: KeyOrValue, { parsed, message, id }: WriterSchema, properties: Properties): FieldEncoder {
-  const options = { message, skipsValidation: !booleanProperty(properties, 'json.fail.invalid.schema', true) };
+function schemaEncoder(
+  part: KeyOrValue,
+  { parsed, declared, message, id }: WriterSchema,
+  properties: Properties,
+): FieldEncoder {
+  const options = {
+    declared,
+    message,
+    skipsValidation: !booleanProperty(properties, 'json.fail.invalid.schema', true),
+  };
   const { shapes } = parsed;
   const isTextKey = part === 'key' && shapes.size === 1 && shapes.has('string');
   let prefix: Promise<Buffer> | undefined;
@@ -64,6 +75,12 @@ function schemaEncoder(part: KeyOrValue, { parsed, message, id }: WriterSchema, 
   };
 }
 
+function warnOfOtherRecordType(part: KeyOrValue, { parsed, declared }: WriterSchema, io: CommandContext): void {
+  const [given, written] = [declared?.recordName, parsed.recordName];
+  if (parsed.type === 'AVRO' && given !== undefined && written !== undefined && given !== written)
+    warn(io, safeLine(`the ${part} schema is ${given}, but ${part}s are written as the registered ${written}`));
+}
+
 function encodeField(part: KeyOrValue, encoder: FieldEncoder, text: Buffer | null, lineNumber: number): Buffer | null {
   try {
     return text && encoder.encode(text);
@@ -76,6 +93,17 @@ async function withPrefix({ prefix }: FieldEncoder, payload: Buffer | null): Pro
   return payload && prefix ? Buffer.concat([await prefix(), payload]) : payload;
 }
 
+/** @param mayHaveNul true when a separator or marker has a NUL */
+async function* utf8Chunks(input: AsyncIterable<Buffer | string>, mayHaveNul: boolean): AsyncIterable<Buffer> {
+  const decoder = new TextStreamDecoder({ mayHaveNul });
+  try {
+    for await (const chunk of input) yield decoder.push(typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
+    yield decoder.end();
+  } catch (error) {
+    throw error instanceof TextError ? new LineFormatError(error.message) : error;
+  }
+}
+
 /** Reads the schemas before the first line. The caller closes the serializer. */
 export async function openSerializer(
   format: ConsoleSchemaFormat,
@@ -85,10 +113,13 @@ export async function openSerializer(
   const schemalessKeyEncoder = plainKeyEncoder(properties);
   const hasSchema = [...properties.keys()].some((name) => /^(?:key|value)\.schema(?:\.id|\.file)?$/.test(name));
   const registry = await registryOpener(properties, hasSchema && autoRegisters(properties) ? 'change' : 'read', io)();
+  warnOfIgnoredReaderProperties(properties, format, io);
   const close = (): void => registry.source.close();
   const encoderOf = async (part: KeyOrValue): Promise<FieldEncoder> => {
     try {
-      return schemaEncoder(part, await writerSchema(part, format, properties, registry, io.cwd), properties);
+      const schema = await writerSchema(part, format, properties, registry, io.cwd);
+      warnOfOtherRecordType(part, schema, io);
+      return schemaEncoder(part, schema, properties);
     } catch (error) {
       close();
       throw error instanceof CommandError || error instanceof TextError
@@ -98,9 +129,19 @@ export async function openSerializer(
   };
   const valueEncoder = await encoderOf('value');
   const keyEncoder = schemalessKeyEncoder ?? (await encoderOf('key'));
+  let hasWarnedOfEncoding = false;
   return {
     close,
+    decode: (input) =>
+      utf8Chunks(
+        input,
+        [...properties.values()].some((text) => text.includes('\0')),
+      ),
     async serialize(record, lineNumber) {
+      if (!hasWarnedOfEncoding && (record.value?.includes(REPLACEMENT) || record.key?.includes(REPLACEMENT))) {
+        hasWarnedOfEncoding = true;
+        warn(io, `line ${lineNumber} has U+FFFD, which replaces invalid bytes; check that the input is UTF-8`);
+      }
       const key = encodeField('key', keyEncoder, record.key, lineNumber);
       const value = encodeField('value', valueEncoder, record.value, lineNumber);
       return {

@@ -11,20 +11,16 @@ import type { SchemaRequest } from '../../../schema-registry/subjects/subjects-c
 import { InvalidSchemaError, type ParsedSchema } from '../../../schema-registry/types.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import type { ConsoleSchemaFormat } from '../console/schema-formats.ts';
-import { booleanProperty, type ConsoleSchemaRegistry } from '../console/schema-registry.ts';
-
-const STRATEGY = /^(?:io\.confluent\.kafka\.serializers\.subject\.)?(Topic|Record|TopicRecord)NameStrategy$/;
+import { autoRegisters, booleanProperty, type ConsoleSchemaRegistry, subjectOf } from '../console/schema-registry.ts';
 
 export interface WriterSchema {
   readonly parsed: ParsedSchema;
+  /** The schema in the properties, when a registered one replaces it. */
+  readonly declared?: ParsedSchema | undefined;
   /** The named Protobuf message. */
   readonly message: string | undefined;
   /** May register the schema. */
   id(): Promise<number>;
-}
-
-export function autoRegisters(properties: Properties): boolean {
-  return booleanProperty(properties, 'auto.register', booleanProperty(properties, 'auto.register.schemas', true));
 }
 
 function idIn(properties: Properties, name: string): number | undefined {
@@ -43,7 +39,8 @@ function configuredSchema(
   const id = idIn(properties, `${part}.schema.id`);
   if (id !== undefined) return id;
   const path = properties.get(`${part}.schema.file`);
-  const text = properties.get(`${part}.schema`) ?? (path && readSchemaText(path, cwd).text);
+  // The shell's $(cat FILE) keeps a byte order mark.
+  const text = properties.get(`${part}.schema`)?.replace(/^\uFEFF/, '') ?? (path && readSchemaText(path, cwd).text);
   if (text === undefined) return undefined;
   const references = attempt(() => referencesIn({ references: JSON.parse(properties.get(`${part}.refs`) ?? '[]') }));
   if (references === undefined)
@@ -54,17 +51,6 @@ function configuredSchema(
   return { type, text, references, metadata };
 }
 
-function subjectOf(part: KeyOrValue, properties: Properties, recordName: string | undefined): string {
-  const [name, topic] = [`${part}.subject.name.strategy`, properties.get('topic')];
-  const strategy = STRATEGY.exec(properties.get(name)?.trim() ?? 'TopicNameStrategy')?.[1];
-  if (strategy === undefined)
-    throw usageError(`${name} must be TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy`);
-  if (strategy === 'Topic') return `${topic}-${part}`;
-  if (recordName === undefined)
-    throw usageError(`${name} needs an Avro record, a Protobuf message or a JSON Schema with a title`);
-  return strategy === 'Record' ? recordName : `${topic}-${recordName}`;
-}
-
 export async function writerSchema(
   part: KeyOrValue,
   format: ConsoleSchemaFormat,
@@ -72,7 +58,8 @@ export async function writerSchema(
   { source, subjects }: ConsoleSchemaRegistry,
   cwd: string,
 ): Promise<WriterSchema> {
-  const topicSubject = `${properties.get('topic')}-${part}`;
+  const topic = properties.get('topic') ?? '';
+  const topicSubject = `${topic}-${part}`;
   const loadById = async (id: number, subject: string) => {
     const schema = source.getCached(id, subject) ?? (await source.find(id, subject));
     if (typeof schema !== 'object') throw new Error(`schema ${id} was not found in ${source.displayName}`);
@@ -94,7 +81,7 @@ export async function writerSchema(
   const userSchema =
     typeof configured === 'number' ? await loadById(configured, '') : configured && (await parse(configured));
   const message = format.type === 'PROTOBUF' ? properties.get(`${part}.schema.full.name`)?.trim() : undefined;
-  const subject = subjectOf(part, properties, message ?? userSchema?.parsed.recordName);
+  const subject = subjectOf(topic, part, properties, message ?? userSchema?.parsed.recordName);
   const registers = userSchema !== undefined && autoRegisters(properties);
   const fixedId = idIn(properties, 'use.schema.id');
   if (!registers && (fixedId !== undefined || booleanProperty(properties, 'use.latest.version'))) {
@@ -102,6 +89,7 @@ export async function writerSchema(
     if (id === undefined) throw new Error(`there is no subject ${subject}`);
     return {
       parsed: (await loadById(id, subject)).parsed,
+      declared: userSchema?.parsed,
       message: message ?? userSchema?.parsed.recordName,
       id: async () => id,
     };

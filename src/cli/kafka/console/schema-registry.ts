@@ -1,8 +1,11 @@
 /** Connects to the schema registry configured in the properties of a line reader or formatter. */
+
 import { messageOf } from '../../../common/base/errors.ts';
+import { connectsToLoopback } from '../../../common/base/hosts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { HttpSource } from '../../../schema-registry/index.ts';
+import type { KeyOrValue } from '../../../schema-registry/serde/wire-format.ts';
 import { RegistryUnreachableError } from '../../../schema-registry/sources/http-client.ts';
 import type { SchemaSource } from '../../../schema-registry/sources/source.ts';
 import type { SubjectsClient } from '../../../schema-registry/subjects/subjects-client.ts';
@@ -20,6 +23,8 @@ import { SerializationError } from '../formatters/deserializers.ts';
 const UNSUPPORTED =
   /^(?:bearer\.auth\.|rule\.|use\.schema\.guid|use\.latest\.with\.metadata|context\.name\.strategy|(?:key|value)\.(?:rule\.set|schema\.id\.serializer))/;
 
+const STRATEGY = /^(?:io\.confluent\.kafka\.serializers\.subject\.)?(Topic|Record|TopicRecord)NameStrategy$/;
+
 export interface ConsoleSchemaRegistry {
   readonly source: SchemaSource;
   readonly subjects: SubjectsClient;
@@ -27,6 +32,26 @@ export interface ConsoleSchemaRegistry {
 
 export function booleanProperty(properties: Properties, name: string, defaultValue = false): boolean {
   return (properties.get(name)?.trim().toLowerCase() ?? String(defaultValue)) === 'true';
+}
+
+export function autoRegisters(properties: Properties): boolean {
+  return booleanProperty(properties, 'auto.register', booleanProperty(properties, 'auto.register.schemas', true));
+}
+
+export function subjectOf(
+  topic: string,
+  part: KeyOrValue,
+  properties: Properties,
+  recordName: string | undefined,
+): string {
+  const name = `${part}.subject.name.strategy`;
+  const strategy = STRATEGY.exec(properties.get(name)?.trim() ?? 'TopicNameStrategy')?.[1];
+  if (strategy === undefined)
+    throw usageError(`${name} must be TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy`);
+  if (strategy === 'Topic') return `${topic}-${part}`;
+  if (recordName === undefined)
+    throw usageError(`${name} needs an Avro record, a Protobuf message or a JSON Schema with a title`);
+  return strategy === 'Record' ? recordName : `${topic}-${recordName}`;
 }
 
 /** Published command lines often leave out `http://`. A comma before the last `@` may be in a password. */
@@ -74,9 +99,14 @@ export function registryOpener(
   };
 }
 
+function unreachableHint({ closedUrls }: RegistryUnreachableError): string {
+  const hint = `To use the broker's own registry, remove ${REGISTRY_SETTING}`;
+  const port = closedUrls.find(({ hostname }) => connectsToLoopback(hostname.replace(/^\[|\]$/g, '')))?.port;
+  return port ? `${hint}, or start the broker with --schema-registry ${port}` : hint;
+}
+
 export function registryError(action: string, error: unknown): SerializationError {
-  const hint =
-    error instanceof RegistryUnreachableError ? `. To use the broker's own registry, remove ${REGISTRY_SETTING}.` : '';
+  const hint = error instanceof RegistryUnreachableError ? `. ${unreachableHint(error)}.` : '';
   const reason = error instanceof CommandError ? messageWithHint(error) : messageOf(error);
   return new SerializationError(safeLine(`Error ${action}: ${reason}${hint}`));
 }

@@ -40,6 +40,10 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   string: ['bytes'],
 };
 
+export function isPromotion(reader: AvroType, writer: AvroType): boolean {
+  return PROMOTIONS[reader.kind]?.includes(writer.kind) === true;
+}
+
 /** Compares with the rules of Apache Avro 1.12. Throws Error when the schemas are too complex. */
 export function findIncompatibilities(reader: AvroType, writer: AvroType): readonly Incompatibility[] {
   return new CompatibilityChecker().compare(reader, writer, '');
@@ -97,7 +101,7 @@ class CompatibilityChecker {
     if (reader.kind === 'record' && writer.kind === 'record') {
       return [...nameProblems(reader, writer, path), ...this.#fieldProblems(reader, writer, path)];
     }
-    if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return [];
+    if (reader.kind === writer.kind || isPromotion(reader, writer)) return [];
     return [typeMismatch(reader, writer, path)];
   }
 
@@ -157,7 +161,7 @@ function sizeOf(type: AvroType): number {
 }
 
 /** Throws Error when the name and the aliases of a field mean different fields of the writer. */
-function findWriterField(field: AvroField, writerFields: ReadonlyMap<string, AvroField>): AvroField | undefined {
+export function findWriterField(field: AvroField, writerFields: ReadonlyMap<string, AvroField>): AvroField | undefined {
   const [found, ...others] = [field.name, ...field.aliases].flatMap((name) => writerFields.get(name) ?? []);
   if (others.length > 0)
     throw new Error(`Reader record field ${field.name} matches multiple fields in writer record schema`);

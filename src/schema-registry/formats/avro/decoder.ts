@@ -1,6 +1,6 @@
 import { javaDouble, javaFloat } from '../../../common/base/java/numbers.ts';
 import { printDouble, printString } from '../../../common/base/text/json-values.ts';
-import { decodeUtf8Strict } from '../mismatch.ts';
+import { ByteInput } from './input.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';
 import type { AvroType } from './types.ts';
@@ -38,23 +38,22 @@ export function decodeToAvroJson(type: AvroType, payload: Buffer): string {
 type Style = 'plain' | 'indexes' | 'avro';
 
 class Decoder {
-  readonly #payload: Buffer;
+  readonly #input: ByteInput;
   readonly #style: Style;
-  #position = 0;
   #text = '';
   #depth = 0;
   /** Bounds the number of decoded values: some take no bytes, and an array can declare any number of them. */
   #valuesLeft: number;
 
   constructor(payload: Buffer, style: Style) {
-    this.#payload = payload;
+    this.#input = new ByteInput(payload);
     this.#style = style;
     this.#valuesLeft = 2 * payload.length + 10_000;
   }
 
   decode(type: AvroType): string {
     this.#value(type);
-    const remaining = this.#payload.length - this.#position;
+    const { remaining } = this.#input;
     if (remaining > 0)
       throw new Error(`The payload does not fit the schema: it goes on after the value (bytes left: ${remaining})`);
     return this.#text;
@@ -73,7 +72,7 @@ class Decoder {
         break;
       case 'map':
         this.#blocks('{', '}', () => {
-          this.#text += `${printString(this.#string())}:`;
+          this.#text += `${printString(this.#input.string())}:`;
           this.#value(type.values);
         });
         break;
@@ -86,7 +85,7 @@ class Decoder {
         this.#text += '}';
         break;
       case 'union': {
-        const branch = this.#readIndexed(type.branches, 'types in the union');
+        const branch = this.#input.readIndexed(type.branches, 'types in the union');
         const isNamed = this.#style === 'avro' && branch.kind !== 'null' && this.#depth > 1;
         if (isNamed) this.#text += `{${printString('fullName' in branch ? branch.fullName : branch.kind)}:`;
         else if (this.#style === 'indexes') this.#text += `[${type.branches.indexOf(branch)},`;
@@ -108,105 +107,39 @@ class Decoder {
       case 'null':
         return 'null';
       case 'boolean':
-        return this.#readIndexed(BOOLEANS, 'booleans', this.#byte());
+        return this.#input.readIndexed(BOOLEANS, 'booleans', this.#input.byte());
       case 'int':
       case 'long': {
-        const value = type.kind === 'int' ? BigInt(this.#int()) : this.#long();
+        const value = type.kind === 'int' ? BigInt(this.#input.int()) : this.#input.long();
         return (logicalType && printLogical(logicalType, value)) ?? String(value);
       }
       case 'float': {
-        const value = this.#take(4).readFloatLE();
+        const value = this.#input.take(4).readFloatLE();
         return isAvro && Number.isFinite(value) ? javaFloat(value) : printFloat(value);
       }
       case 'double': {
-        const value = this.#take(8).readDoubleLE();
+        const value = this.#input.take(8).readDoubleLE();
         return isAvro && Number.isFinite(value) ? javaDouble(value) : printDouble(value);
       }
       case 'enum':
-        return printString(this.#readIndexed(type.symbols, 'symbols in the enum'));
+        return printString(this.#input.readIndexed(type.symbols, 'symbols in the enum'));
       case 'string':
-        return printString(this.#string());
+        return printString(this.#input.string());
       case 'bytes':
       case 'fixed': {
-        const value = this.#take(type.kind === 'fixed' ? type.size : this.#length());
+        const value = this.#input.take(type.kind === 'fixed' ? type.size : this.#input.length());
         return (logicalType && printLogical(logicalType, value)) ?? printString(value.toString('latin1'));
       }
     }
   }
 
-  /** Arrays and maps have blocks of items; the last one is empty. A negative count is followed by the size of the block. */
   #blocks(open: string, close: string, readItem: () => void): void {
     this.#text += open;
-    let isFirst = true;
-    for (let count = this.#long(); count !== 0n; count = this.#long()) {
-      if (count < 0n) this.#long();
-      for (let remaining = count < 0n ? -count : count; remaining > 0n; remaining--) {
-        if (!isFirst) this.#text += ',';
-        isFirst = false;
-        readItem();
-      }
-    }
+    this.#input.blocks((index) => {
+      if (index > 0) this.#text += ',';
+      readItem();
+    });
     this.#text += close;
-  }
-
-  #readIndexed<T>(choices: readonly T[], name: string, index = this.#int()): T {
-    const choice = choices[index];
-    if (choice === undefined)
-      throw new Error(`The payload has index ${index}, but there are ${choices.length} ${name}`);
-    return choice;
-  }
-
-  #string(): string {
-    return decodeUtf8Strict(this.#take(this.#length()));
-  }
-
-  #length(): number {
-    const length = this.#long();
-    if (length < 0n || length > this.#payload.length)
-      throw new Error(`The payload has a value with the length ${length}`);
-    return Number(length);
-  }
-
-  #int(): number {
-    const value = this.#long();
-    if (value !== BigInt.asIntN(32, value)) throw new Error(`The payload has ${value} where the schema has an int`);
-    return Number(value);
-  }
-
-  /** A zigzag varint. */
-  #long(): bigint {
-    let low = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
-      const byte = this.#byte();
-      low |= (byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt((low >>> 1) ^ -(low & 1));
-    }
-    let value = BigInt(low);
-    for (let shift = 28n; shift < 70n; shift += 7n) {
-      const byte = this.#byte();
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n));
-    }
-    throw new Error('The payload has a number with more than 10 bytes');
-  }
-
-  #byte(): number {
-    const byte = this.#payload[this.#position];
-    if (byte === undefined) throw this.#truncatedError(this.#position + 1);
-    this.#position++;
-    return byte;
-  }
-
-  #take(size: number): Buffer {
-    const end = this.#position + size;
-    if (end > this.#payload.length) throw this.#truncatedError(end);
-    const bytes = this.#payload.subarray(this.#position, end);
-    this.#position = end;
-    return bytes;
-  }
-
-  #truncatedError(end: number): Error {
-    return new Error(`The payload ends early: it has ${this.#payload.length} bytes, ${end} are needed`);
   }
 }
 

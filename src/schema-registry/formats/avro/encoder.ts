@@ -1,12 +1,13 @@
 import { AS_WRITTEN, JsonNumber, type LosslessJson, printJson } from '../../../common/base/text/json-values.ts';
 import { matchEditedItems } from '../item-pairs.ts';
 import { parseRecordJson, tryParseJson } from '../json-text.ts';
-import { type JsonPath, mismatchError, WELL_FORMED_STRING } from '../mismatch.ts';
+import { formatJsonPath, type JsonPath, mismatchError, WELL_FORMED_STRING } from '../mismatch.ts';
+import { alternativesOf, type DeclaredTypes, matchingBranch } from './branches.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { ByteOutput } from './output.ts';
 import { EXACT_MATCH, INEXACT_MATCH, type JsonEncoding, NO_MATCH, type ScalarType, writeScalar } from './scalars.ts';
-import { type AvroType, isNamed, type RecordType, type UnionType } from './types.ts';
+import { type AvroField, type AvroType, isNamed, type RecordType, typeNameOf, type UnionType } from './types.ts';
 
 const MAX_DEPTH = 500;
 /** Defaults can hold the defaults of other records, and a value of a union is compared with each of its types. */
@@ -24,13 +25,19 @@ export function encodeJson(
   text: string,
   original?: Buffer,
   isAvroJson: boolean | 'unchecked' = false,
+  declaredTypes?: DeclaredTypes,
 ): Buffer {
   const value = parseRecordJson(text);
-  return new Encoder(isAvroJson === true ? 'avro' : isAvroJson || 'any').encode(
+  return new Encoder(isAvroJson === true ? 'avro' : isAvroJson || 'any', declaredTypes).encode(
     type,
     value,
     original && branchesOf(type, original),
   );
+}
+
+export function encodeDefault(field: AvroField): Buffer {
+  if (field.default === undefined) throw new Error(`the field ${field.name} has no default`);
+  return new Encoder('default').encode(field.type, field.default, undefined);
 }
 
 /** Decodes the original payload, with each union value as `[branchIndex, value]`. */
@@ -43,14 +50,21 @@ function branchesOf(type: AvroType, original: Buffer): LosslessJson | undefined 
   }
 }
 
+interface BranchValue {
+  readonly branch: AvroType;
+  readonly value: LosslessJson;
+}
+
 class Encoder {
   readonly #output = new ByteOutput();
   /** Match scores of objects and arrays, which would otherwise be recomputed for each enclosing union. */
   readonly #scoreCache = new Map<LosslessJson, Map<AvroType, number>>();
   #stepsLeft = MAX_STEPS;
   #encoding: JsonEncoding;
+  readonly #declaredTypes: DeclaredTypes | undefined;
 
-  constructor(encoding: JsonEncoding) {
+  constructor(encoding: JsonEncoding, declaredTypes?: DeclaredTypes) {
+    this.#declaredTypes = declaredTypes;
     this.#encoding = encoding;
   }
 
@@ -139,7 +153,8 @@ class Encoder {
     const [originalIndex, originalValue] = Array.isArray(original) ? original : [];
     const preferred = originalIndex instanceof JsonNumber ? Number(originalIndex.text) : -1;
     const encoding = this.#encoding;
-    let named = encoding === 'default' ? undefined : namedBranch(type, value);
+    let named =
+      encoding === 'default' ? undefined : (this.#declaredBranch(type, value, path) ?? namedBranch(type, value));
     if (named !== undefined && encoding === 'any') {
       // The object can also be a map or record with one member of that name.
       const matchesUnwrapped = type.branches.map((branch) => this.#score(branch, value) > NO_MATCH);
@@ -159,6 +174,20 @@ class Encoder {
     this.#encoding = encoding;
   }
 
+  /** The branch that the producer's own schema selects. A declared record is never stored as another, unless the value names that. */
+  #declaredBranch(type: UnionType, value: LosslessJson, path: JsonPath | undefined): BranchValue | undefined {
+    const declared = this.#declaredTypes?.get(type);
+    if (declared === undefined) return undefined;
+    const named = namedBranch(type, value);
+    if (named !== undefined && declared.kind === 'union') return named;
+    const branches = alternativesOf(declared).flatMap((one) => matchingBranch(type.branches, one) ?? []);
+    const isMandatory = declared.kind === 'record' && value instanceof Map && named === undefined;
+    if (!isMandatory && branches.every((branch) => this.#score(branch, value) === NO_MATCH)) return undefined;
+    const branch = branches[branches.length > 1 ? this.#chooseBranch({ kind: 'union', branches }, value, -1, path) : 0];
+    if (branch !== undefined) return { branch, value };
+    throw new Error(`${typeNameOf(declared)} is not in the registered union of ${namesOf(type.branches)}`);
+  }
+
   #writeBlock<T>(items: readonly T[], write: (item: T, index: number) => void): void {
     if (items.length > 0) this.#output.long(BigInt(items.length));
     items.forEach(write);
@@ -176,8 +205,9 @@ class Encoder {
     this.#spendSteps(type.fields.length);
     if (type.fields.filter(({ name }) => value.has(name)).length < value.size) {
       const names = new Set(type.fields.map(({ name }) => name));
-      const [name = '', member] = [...value].find(([key]) => !names.has(key)) ?? [];
-      throw mismatchError({ parent: path, name }, `one of the fields ${namesOf(type.fields)}`, member);
+      const [name = ''] = [...value].find(([key]) => !names.has(key)) ?? [];
+      const known = names.size === 0 ? 'no fields' : `only: ${[...names].join(', ')}`;
+      throw new Error(`${formatJsonPath({ parent: path, name })}: unknown field; ${type.fullName} has ${known}`);
     }
     for (const { name, type: fieldType, default: defaultValue } of type.fields) {
       const member = value.get(name);
@@ -219,7 +249,7 @@ class Encoder {
     const possible = candidates.length > 0 ? candidates : branches.filter(({ kind }) => kind !== 'null');
     const [only, second] = possible;
     if (only !== undefined && second === undefined) return branches.indexOf(only);
-    throw mismatchError(path, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
+    throw mismatchError(path, `a value of one of the types ${namesOf(branches)}`, value);
   }
 
   /** Record types with identical fields may mean different things, so the value must name its branch. */
@@ -232,7 +262,7 @@ class Encoder {
     if (!(value instanceof Map)) return;
     const candidates = branches.filter((branch) => branch.kind === 'record' && this.#score(branch, value) === best);
     if (candidates.length < 2) return;
-    const forms = candidates.map((branch) => `{"${describeType(branch).name}":{...}}`).join(' or ');
+    const forms = candidates.map((branch) => `{"${typeNameOf(branch)}":{...}}`).join(' or ');
     throw mismatchError(path, `several types of the union fit, so ${forms}`, value);
   }
 
@@ -304,15 +334,11 @@ class Encoder {
 }
 
 /** Reads `{"int":1}`, the value of a union in Avro's JSON encoding. A name may lack its namespace when only one type has it. */
-function namedBranch(
-  { branches }: UnionType,
-  value: LosslessJson,
-): { branch: AvroType; value: LosslessJson } | undefined {
+function namedBranch({ branches }: UnionType, value: LosslessJson): BranchValue | undefined {
   if (!(value instanceof Map) || value.size !== 1) return undefined;
   const [name, member = null] = [...value][0] ?? [];
   const short = branches.filter((type) => isNamed(type) && type.name.name === name);
-  const branch =
-    branches.find((type) => describeType(type).name === name) ?? (short.length === 1 ? short[0] : undefined);
+  const branch = branches.find((type) => typeNameOf(type) === name) ?? (short.length === 1 ? short[0] : undefined);
   return branch && { branch, value: member };
 }
 
@@ -349,10 +375,6 @@ function shapeOf(value: LosslessJson): string {
   return Array.isArray(value) ? 'array' : value instanceof Map ? 'map' : typeof value;
 }
 
-function describeType(type: AvroType): { name: string } {
-  return { name: 'fullName' in type ? type.fullName : type.kind };
-}
-
-function namesOf(items: readonly { readonly name: string }[]): string {
-  return items.map(({ name }) => name).join(', ');
+function namesOf(types: readonly AvroType[]): string {
+  return types.map(typeNameOf).join(', ');
 }

@@ -14,9 +14,11 @@
  */
 
 import { messageOf } from '../../../common/base/errors.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { LosslessJson } from '../../../common/base/text/json-values.ts';
 import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
+  ConsoleOptions,
   EncodingOptions,
   ParsedSchema,
   ReferencedSchema,
@@ -25,11 +27,13 @@ import type {
   Strictness,
   ValueShape,
 } from '../../types.ts';
+import { type DeclaredTypes, declaredTypesOf } from './branches.ts';
 import { findIncompatibilities, type Incompatibility, type IncompatibilityType } from './compatibility.ts';
 import { decodeToAvroJson } from './decoder.ts';
 import { AvroParser } from './parser.ts';
 import { decodePayload, encodePayload, shapesOf } from './payload.ts';
 import { printNormalized, printType } from './printer.ts';
+import { resolvePayload } from './resolution.ts';
 import { type AvroType, isNamed, type NamedType } from './types.ts';
 import { validateTypes } from './validation.ts';
 
@@ -54,6 +58,7 @@ class AvroSchema implements ParsedSchema {
   readonly #root: AvroType;
   readonly #defined: readonly NamedType[];
   readonly #referencedNames: readonly string[];
+  #declaredTypes: Map<AvroType, DeclaredTypes> | undefined;
 
   constructor(root: AvroType, referenced: readonly { readonly fullName: string }[], defined: readonly NamedType[]) {
     this.#defined = defined;
@@ -95,12 +100,21 @@ class AvroSchema implements ParsedSchema {
     return encodePayload(this.#root, text, original, options?.isAvroJson);
   }
 
-  toConsoleJson(payload: Buffer): string {
-    return decodePayload(this.#root, payload, decodeToAvroJson);
+  toConsoleJson(payload: Buffer, _options: ConsoleOptions, writer?: ParsedSchema): string {
+    if (!(writer instanceof AvroSchema)) return decodePayload(this.#root, payload, decodeToAvroJson);
+    return decodePayload(writer.#root, payload, (type, bytes) =>
+      decodeToAvroJson(this.#root, resolvePayload(this.#root, type, bytes)),
+    );
   }
 
-  fromConsoleJson(text: string): Buffer | null {
-    const payload = encodePayload(this.#root, text, undefined, 'unchecked');
+  #declaredTypesOf(declared: AvroType): DeclaredTypes {
+    this.#declaredTypes ??= new Map();
+    return getOrInsert(this.#declaredTypes, declared, () => declaredTypesOf(this.#root, declared));
+  }
+
+  fromConsoleJson(text: string, { declared }: ConsoleOptions): Buffer | null {
+    const declaredTypes = declared instanceof AvroSchema ? this.#declaredTypesOf(declared.#root) : undefined;
+    const payload = encodePayload(this.#root, text, undefined, 'unchecked', declaredTypes);
     return text.trim() === 'null' ? null : payload;
   }
 

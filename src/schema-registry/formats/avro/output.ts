@@ -57,7 +57,7 @@ export class ByteOutput {
     this.lengthPrefixed(Buffer.from(value));
   }
 
-  finish(): Buffer {
-    return Buffer.from(this.#bytes.subarray(0, this.length));
+  finish(start = 0): Buffer {
+    return Buffer.from(this.#bytes.subarray(start, this.length));
   }
 }

@@ -1,6 +1,7 @@
 /** The payloads of Confluent's serializers. They are plain Avro, except that the schema "bytes" has no length before the bytes. */
 
 import type { ValueShape } from '../../types.ts';
+import { alternativesOf, type DeclaredTypes } from './branches.ts';
 import { decodeToJson } from './decoder.ts';
 import { encodeJson } from './encoder.ts';
 import { logicalTypeOf } from './logical-types.ts';
@@ -19,15 +20,16 @@ export function encodePayload(
   text: string,
   original?: Buffer,
   isAvroJson?: boolean | 'unchecked',
+  declaredTypes?: DeclaredTypes,
 ): Buffer {
-  if (type.kind !== 'bytes') return encodeJson(type, text, original, isAvroJson);
+  if (type.kind !== 'bytes') return encodeJson(type, text, original, isAvroJson, declaredTypes);
   const lengthPrefixed = encodeJson(type, text, undefined, isAvroJson);
   return lengthPrefixed.subarray(lengthPrefixed.findIndex((byte) => byte < 0x80) + 1);
 }
 
 /** The kinds of JSON value that a record with this schema can have at the top level. */
 export function shapesOf(type: AvroType): Set<ValueShape> {
-  return new Set((type.kind === 'union' ? type.branches : [type]).flatMap(shapesOfBranch));
+  return new Set(alternativesOf(type).flatMap(shapesOfBranch));
 }
 
 function shapesOfBranch(type: AvroType): ValueShape[] {

@@ -82,3 +82,8 @@ export function isNamed(type: AvroType): type is NamedType {
 export function fullNameOf({ name, namespace }: AvroName): string {
   return namespace === '' ? name : `${namespace}.${name}`;
 }
+
+/** The name of a type in a union. */
+export function typeNameOf(type: AvroType): string {
+  return isNamed(type) ? type.fullName : type.kind;
+}

@@ -6,7 +6,7 @@ import type { ValueShape } from '../../types.ts';
 import type { Patterns } from './patterns.ts';
 import { declaredDraft } from './reader.ts';
 import { baseUriOf, childSchema, type LocatedSchema, type RefResolver } from './ref-resolver.ts';
-import { STRING_FORMATS } from './string-formats.ts';
+import { matchesFormat } from './string-formats.ts';
 
 /** The first and the last draft of the keywords that not all drafts have. A schema that states no draft has all keywords. */
 const KEYWORD_DRAFT_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map(
@@ -217,7 +217,7 @@ export class CompiledSchema {
     const expected = hasLength ? this.#checkSize('Length', [...text].length, 'a string with a length') : undefined;
     if (expected !== undefined) return expected;
     if (typeof pattern === 'string' && !patterns.matches(pattern, text)) return `a string with the pattern ${pattern}`;
-    const isValid = typeof format !== 'string' || (STRING_FORMATS.get(format)?.(text) ?? true);
+    const isValid = typeof format !== 'string' || matchesFormat(text, format, this.#draft);
     return isValid ? undefined : `a string in the format ${format}`;
   }
 

@@ -34,16 +34,24 @@ function isEmail(text: string): boolean {
 
 const isPointer = (text: string): boolean => (text === '' || text.startsWith('/')) && !/~(?![01])/.test(text);
 
-export const STRING_FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
-  ['date', isDate],
-  ['time', isTime],
-  ['date-time', (text) => isDate(text.slice(0, 10)) && /^t$/i.test(text.charAt(10)) && isTime(text.slice(11))],
-  ['email', isEmail],
-  ['hostname', isHostname],
-  ['ipv4', isIPv4],
-  ['ipv6', (text) => isIPv6(text) && !text.includes('%')],
-  ['uri', (text) => /^[a-z][a-z\d+.-]*:/i.test(text) && !NOT_IN_URI.test(text)],
-  ['uri-reference', (text) => !NOT_IN_URI.test(text)],
-  ['json-pointer', isPointer],
-  ['uuid', (text) => /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text)],
+/** Each format with the first draft that has it. */
+const STRING_FORMATS = new Map<string, readonly [number, (text: string) => boolean]>([
+  ['date-time', [4, (text) => isDate(text.slice(0, 10)) && /^t$/i.test(text.charAt(10)) && isTime(text.slice(11))]],
+  ['email', [4, isEmail]],
+  ['hostname', [4, isHostname]],
+  ['ipv4', [4, isIPv4]],
+  ['ipv6', [4, (text) => isIPv6(text) && !text.includes('%')]],
+  ['uri', [4, (text) => /^[a-z][a-z\d+.-]*:/i.test(text) && !NOT_IN_URI.test(text)]],
+  ['uri-reference', [6, (text) => !NOT_IN_URI.test(text)]],
+  ['json-pointer', [6, isPointer]],
+  ['date', [7, isDate]],
+  ['time', [7, isTime]],
 ]);
+
+/** Confluent's serializers read a schema without `$schema` as draft 7. */
+export function matchesFormat(text: string, format: string, draft = 7): boolean {
+  const entry = STRING_FORMATS.get(format);
+  if (entry === undefined) return true;
+  const [firstDraft, matches] = entry;
+  return draft < firstDraft || matches(text);
+}

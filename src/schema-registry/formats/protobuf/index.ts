@@ -118,12 +118,10 @@ class ProtobufSchema implements ParsedSchema {
     return encodePayload(text, this.#linked.file, this.#types(), original, options?.message);
   }
 
-  toConsoleJson(payload: Buffer, { keepsFieldNames = false }: ConsoleOptions): string {
-    return decodePayload(payload, this.#linked.file, this.#types(), {
-      withDefaults: true,
-      isJavaCompatible: true,
-      keepsFieldNames,
-    });
+  toConsoleJson(payload: Buffer, { keepsFieldNames = false }: ConsoleOptions, writer?: ParsedSchema): string {
+    // The message indexes are positions in the writer's file.
+    const { file } = writer instanceof ProtobufSchema ? writer.#linked : this.#linked;
+    return decodePayload(payload, file, this.#types(), { withDefaults: true, isJavaCompatible: true, keepsFieldNames });
   }
 
   fromConsoleJson(text: string, options: ConsoleOptions): Buffer {

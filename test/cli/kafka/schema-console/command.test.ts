@@ -1,13 +1,15 @@
 /** Goal: the schema console tools take Confluent's properties, read and print its JSON, and name what does not fit. */
+
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
+import { freePort } from '../../../support/processes.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
-import { InteractiveIo } from '../../../support/tool-io.ts';
+import { InteractiveIo, TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolFixture;
@@ -161,13 +163,12 @@ test.each([false, true])('a schema is named by references, its id or its subject
   expect(await send('use.latest.version=true')).toMatchObject(failure('there is no subject'));
   expect(await send(...text)).toEqual(DONE);
   const { id } = await latest();
-  const others = [
-    [`value.schema.id=${id}`],
-    [`use.schema.id=${id}`],
-    [...text, 'auto.register.schemas=false'],
-    [ORDER, 'auto.register=false', 'use.latest.version=true'],
-  ];
+  const others = [[`value.schema.id=${id}`], [`use.schema.id=${id}`], [...text, 'auto.register.schemas=false']];
   for (const words of others) expect(await send(...words)).toEqual(DONE);
+  expect(await send(ORDER, 'auto.register=false', 'use.latest.version=true')).toEqual({
+    ...DONE,
+    stderr: 'WARNING: the value schema is shop.Order, but values are written as the registered Outer\n',
+  });
   expect(await produce('avro', '{"total":1}', [ORDER])).toMatchObject(failure('incompatible'));
   expect((await consume('avro', 5, 'print.schema.ids=true')).stdout).toBe(`{"o":{"total":1}}\t${id}\n`.repeat(5));
 });
@@ -246,4 +247,145 @@ test('on a terminal, a wrong line can be typed again', async () => {
   io.stdin.end();
   const { code, stdout, stderr } = await running;
   expect([code, stdout + stderr]).toEqual([0, expect.stringMatching('not sent: .* line 1: total')]);
+});
+
+const LATEST = ['auto.register.schemas=false', 'use.latest.version=true'];
+
+async function register(subject: string, schema: string, schemaType = 'AVRO'): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const { url } = bench.broker;
+  await fetch(`${url}/config/${subject}`, { method: 'PUT', headers, body: '{"compatibility":"NONE"}' });
+  const body = JSON.stringify({ schema, schemaType });
+  expect((await fetch(`${url}/subjects/${subject}/versions`, { method: 'POST', headers, body })).status).toBe(200);
+}
+
+test('key.schema and value.schema select the types of union subjects', async () => {
+  const [paid, refunded] = [record('Paid', { n: 'int' }), record('Refunded', { n: 'int' })];
+  await register(`${topic}-key`, '["int","long"]');
+  await register(`${topic}-value`, `[${paid},${refunded}]`);
+  const words = [...LATEST, 'parse.key=true', 'key.schema="long"', `value.schema=${refunded}`];
+  expect(await produce('avro', '2\t{"n":3}', words)).toEqual(DONE);
+  expect(await payloads()).toEqual(['0206']);
+  const [stored] = await bench.broker.records(topic);
+  expect(Buffer.from(stored?.keyBytes ?? []).toString('hex', 5)).toBe('0204');
+});
+
+test('value.schema selects the message of a registered Protobuf file', async () => {
+  const file = (...names: string[]) =>
+    `syntax = "proto3"; ${names.map((name) => `message ${name} { int32 n = 1; }`).join(' ')}`;
+  await register(`${topic}-value`, file('Paid', 'Refunded'), 'PROTOBUF');
+  const send = (name: string) => produce('protobuf', '{"n":3}', [...LATEST, `value.schema=${file(name)}`]);
+  expect(await send('Refunded')).toEqual(DONE);
+  expect(await send('Lost')).toMatchObject(failure('no message "Lost"'));
+  expect(await payloads()).toEqual(['02020803']);
+});
+
+test('a JSON line is validated against the registered oneOf, whatever value.schema is', async () => {
+  await register(`${topic}-value`, '{"oneOf":[{"required":["a"]},{"required":["b"]}]}', 'JSON');
+  const words = [...LATEST, 'value.schema={"required":["b"]}'];
+  expect(await produce('json-schema', '{"b":1}\n{"a":1}\n{"a":1,"b":1}', words)).toMatchObject(failure('line 3'));
+});
+
+test.each([false, true])(
+  'use.latest.version converts keys and values, and prints their own ids (HTTP: %s)',
+  async (isHttp) => {
+    const strategy = 'value.subject.name.strategy=TopicRecordNameStrategy';
+    await produce('avro', '1\t{"total":2}', [ORDER, strategy, 'parse.key=true', 'key.schema="int"']);
+    const [key, value] = [await latest(`${topic}-key`), await latest(`${topic}-shop.Order`)];
+    await register(`${topic}-key`, '"double"');
+    await register(`${topic}-shop.Order`, record('shop.Order', { total: ['null', 'long'] }));
+    const words = [strategy, 'use.latest.version=true', 'print.key=true', 'print.schema.ids=true'];
+    if (isHttp) words.push(`schema.registry.url=${bench.broker.url}`);
+    expect((await consume('avro', 1, ...words)).stdout).toBe(`1.0\t${key.id}\t{"total":{"long":2}}\t${value.id}\n`);
+  },
+);
+
+test('a running consumer finds a newer latest version with its first record', async () => {
+  await produce('avro', '1', ['value.schema="int"']);
+  await register(`${topic}-value`, '"long"');
+  const io = new TestIo();
+  const args = argsOf(['use.latest.version=true', `schema.registry.url=${bench.broker.url}`]);
+  const running = ottla(`kafka-avro-console-consumer --topic ${topic} --from-beginning --max-messages 2`, { io, args });
+  await until('the first record', () => io.stdout.text === '1\n');
+  await produce('avro', '1.5', ['value.schema="double"']);
+  expect(await running).toMatchObject({ stdout: '1\n1.5\n', stderr: expect.not.stringContaining('WARNING') });
+});
+
+test('without a latest version that reads them, records are printed with one warning', async () => {
+  const lines = '{"total":1}\n{"total":2}\n';
+  await produce('json-schema', lines, [
+    `value.schema=${SCHEMAS['json-schema']}`,
+    'value.subject.name.strategy=TopicRecordNameStrategy',
+  ]);
+  const expectWarning = async (reason: string) => {
+    const { code, stdout, stderr } = await consume('json-schema', 2, 'use.latest.version=true');
+    expect([code, stdout, stderr.match(/^WARNING.*/gm)]).toEqual([0, lines, [expect.stringContaining(reason)]]);
+  };
+  await expectWarning('there is no subject');
+  await register(`${topic}-value`, '"int"');
+  await expectWarning('is AVRO, not JSON');
+  await register(`${topic}-value`, '{"properties":{"total":{"type":"string"}}}', 'JSON');
+  await expectWarning('total: a string is needed');
+});
+
+test.each<[string, (text: string) => Buffer]>([
+  ['UTF-8 with a BOM in each line', (text) => Buffer.from(text.replace(/^(?=.)/gm, '\uFEFF'))],
+  ['UTF-16LE', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+  ['UTF-16BE without a BOM', (text) => Buffer.from(text, 'utf16le').swap16()],
+])('input and schema files in %s are decoded, and a line is sent before the input ends', async (_name, encode) => {
+  writeFileSync(join(bench.directory, 'encoded.avsc'), encode('{"type":"string"}'));
+  const io = Object.assign(new InteractiveIo(), { terminal: new TestIo().terminal });
+  const running = produce('avro', '', ['value.schema.file=encoded.avsc'], { io });
+  const bytes = encode('"é"\r\n"😀"');
+  io.stdin.write(bytes.subarray(0, -3));
+  await until('the first record', async () => (await payloads()).length === 1);
+  io.stdin.end(bytes.subarray(-3));
+  expect(await running).toEqual(DONE);
+  expect(await payloads()).toEqual(['04c3a9', '08f09f9880']);
+});
+
+test('Latin-1 input gets a warning, and UTF-32 an error', async () => {
+  const send = (text: string) =>
+    produce('avro', '', ['value.schema=\uFEFF"string"'], { stdin: Buffer.from(text, 'latin1') });
+  expect(await send('"a"\n"é"\n"ü"')).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/^WARNING: line 2 .*UTF-8\n$/),
+  });
+  expect(await send('\xff\xfe\0\0"\0\0\0')).toMatchObject(failure('KafkaException: The input is in UTF-32'));
+});
+
+test.each([
+  ['acks=all', 'in this tool'],
+  ['print.key=true', 'in this tool'],
+  ['latest.compatibility.strict=true', 'in this tool'],
+  ['key.schema="int"', 'without parse.key=true'],
+  ['use.latest.version=true', 'without auto.register.schemas=false'],
+  ['value.schema.file=a.avsc', 'with value.schema'],
+  ['value.schema.full.name=A', 'for Avro'],
+])('the producer warns that %s has no effect %s', async (property, reason) => {
+  expect(await produce('avro', '', [ORDER, 'id.compatibility.strict=false', property])).toEqual({
+    ...DONE,
+    stderr: `WARNING: the property ${property.split('=')[0]} has no effect ${reason}\n`,
+  });
+});
+
+test('the consumer warns of each property without effect', async () => {
+  await produce('avro', '{"total":1}', [ORDER]);
+  const { stdout, stderr } = await consume(
+    'avro',
+    1,
+    'print.keys=true',
+    'print.value=false',
+    'print.offset=true',
+    ORDER,
+  );
+  expect(stdout).toBe('Offset:0\t{"total":1}\n');
+  expect(stderr.match(/\S+(?= has no effect)/g)).toEqual(['print.keys', 'print.value', 'value.schema']);
+});
+
+test('the hint for a closed local port names --schema-registry', async () => {
+  const port = await freePort();
+  expect(await produce('avro', '{"total":1}', [ORDER, `schema.registry.url=http://localhost:${port}`])).toMatchObject(
+    failure(`start the broker with --schema-registry ${port}`),
+  );
 });

@@ -10,6 +10,7 @@ import {
   type NumberRange,
   type ProtoField,
   type ProtoOption,
+  parseIntegerLiteral,
   SCALAR_TYPES,
 } from '../schema/model.ts';
 import type { MessageTypes } from '../values/message-types.ts';
@@ -23,7 +24,7 @@ import type {
   OptionsType,
   RangeDescriptor,
 } from './descriptor.ts';
-import { optionsToObject, parseIntegerLiteral } from './options-codec.ts';
+import { optionsToObject } from './options-codec.ts';
 
 /** The name that Confluent's registry gives to files that came as text. */
 const FILE_NAME = 'default';

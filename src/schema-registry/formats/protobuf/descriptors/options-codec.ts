@@ -10,6 +10,7 @@ import {
   type OptionNamePart,
   type OptionValue,
   type ProtoOption,
+  parseIntegerLiteral,
 } from '../schema/model.ts';
 import { isObject } from '../values/message-encoder.ts';
 import type { FieldType, MessageTypes, ProtoMessageType } from '../values/message-types.ts';
@@ -79,13 +80,6 @@ function toScalar({ type, enum: declaration }: FieldType, value: OptionValue): u
   if (type === 'float' || type === 'double') return SPECIAL_NUMBERS[word.toLowerCase()] ?? Number(word);
   if (INTEGER.test(word)) return parseIntegerLiteral(word);
   return declaration ? word : undefined;
-}
-
-/** Numbers can be written in hexadecimal and in octal. */
-export function parseIntegerLiteral(word: string): bigint {
-  const digits = word.replace(/^-/, '');
-  const value = BigInt(/^0[0-7]+$/.test(digits) ? `0o${digits.slice(1)}` : digits);
-  return word.startsWith('-') ? -value : value;
 }
 
 /** The options in the order of their numbers. */

@@ -175,3 +175,10 @@ export function decodeByteString(bytes: string): string {
 export function encodeByteString(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
+
+/** Numbers can be written in hexadecimal and in octal. */
+export function parseIntegerLiteral(word: string): bigint {
+  const digits = word.replace(/^-/, '');
+  const value = BigInt(/^0[0-7]+$/.test(digits) ? `0o${digits.slice(1)}` : digits);
+  return word.startsWith('-') ? -value : value;
+}

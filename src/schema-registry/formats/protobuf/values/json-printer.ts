@@ -5,6 +5,7 @@
 
 import { javaDouble, javaFloat } from '../../../../common/base/java/numbers.ts';
 import { printDouble } from '../../../../common/base/text/json-values.ts';
+import { defaultOf, javaPrintsDefault } from './defaults.ts';
 import { MAX_DURATION_SECONDS } from './json-times.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
 import { type FieldType, findValueName, type MessageTypes } from './message-types.ts';
@@ -19,7 +20,7 @@ const MAX_ANY_DEPTH = 20;
 export interface PrintOptions {
   /** True to print also the fields that writers leave out because they are zero or empty. */
   readonly withDefaults?: boolean;
-  /** True to order fields by number, and to print floats as Java does. */
+  /** True to order fields by number, and to print floats and defaults as Java does. */
   readonly isJavaCompatible?: boolean;
   readonly keepsFieldNames?: boolean;
 }
@@ -44,7 +45,8 @@ export class ProtoJsonPrinter {
     for (const field of withDefaults ? this.#types.get(fullName).fieldsByNumber.values() : []) {
       if (message.has(field)) continue;
       if (field.isRepeated || field.isMap) members.push([field, []]);
-      else if (!field.hasPresence && !field.isMessage) members.push([field, defaultOf(field)]);
+      else if (!field.isMessage && (isJavaCompatible ? javaPrintsDefault(field) : !field.hasPresence))
+        members.push([field, defaultOf(field)]);
     }
     if (isJavaCompatible) members.sort(([a], [b]) => a.number - b.number);
     return members.map(([field, value]) => {
@@ -135,15 +137,6 @@ export class ProtoJsonPrinter {
     this.#anyDepth--;
     return `${[start, ...members].join(',')}}`;
   }
-}
-
-/** Writers leave out the keys and values of a map that are the default of their type. */
-function defaultOf({ type, isMessage, enum: declaration }: FieldType): unknown {
-  if (isMessage) return new Map();
-  if (declaration) return declaration.values[0]?.number ?? 0;
-  if (type === 'string') return '';
-  if (type === 'bytes') return Buffer.alloc(0);
-  return type === 'bool' ? false : type.endsWith('64') ? 0n : 0;
 }
 
 /** The shortest number that means the same float: 0.1, not 0.10000000149011612. */

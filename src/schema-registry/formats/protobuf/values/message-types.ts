@@ -3,7 +3,14 @@
 import { groupBy } from '../../../../common/base/get-or-insert.ts';
 import { type Features, featureOf, featuresIn } from '../schema/features.ts';
 import type { ExtensionDeclaration, LinkedFile } from '../schema/linker.ts';
-import { decodeByteString, type Enum, findOption, type Message, type ProtoField } from '../schema/model.ts';
+import {
+  decodeByteString,
+  type Enum,
+  findOption,
+  type Message,
+  type OptionValue,
+  type ProtoField,
+} from '../schema/model.ts';
 import { defaultJsonName } from '../schema/normalizer.ts';
 
 export interface FieldType {
@@ -24,6 +31,9 @@ export interface FieldType {
   readonly isMap: boolean;
   /** False for a scalar that is not written when it has the default of its type. */
   readonly hasPresence: boolean;
+  /** True for `optional` in proto3, which is a oneof with one field in descriptors. */
+  readonly isProto3Optional: boolean;
+  readonly declaredDefault: OptionValue | undefined;
   /** The name of the oneof that the field belongs to. */
   readonly oneof: string | undefined;
   /** True for an enum that rejects undeclared numbers. */
@@ -107,6 +117,8 @@ export class MessageTypes {
       isGroup: field.group !== undefined,
       isRequired: field.label === 'required' || presence === 'LEGACY_REQUIRED',
       hasPresence: field.label !== undefined || presence !== 'IMPLICIT',
+      isProto3Optional: field.label === 'optional' && presence === 'IMPLICIT',
+      declaredDefault: findOption(field.options, 'default'),
       oneof: undefined,
       isClosedEnum: false,
     };
