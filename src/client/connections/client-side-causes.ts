@@ -5,7 +5,7 @@
 import { PeerError } from '../../common/network/errors.ts';
 import { tunnelTo } from '../../common/network/tunnels.ts';
 import type { KafkaClient } from '../client.ts';
-import type { OperationWait } from '../waits.ts';
+import type { OperationWait, WaitSubject } from '../waits.ts';
 import { routeText, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 
 interface ClientSideCause {
@@ -13,7 +13,10 @@ interface ClientSideCause {
   readonly hint: string;
 }
 
-const QUOTA_HINT = 'Raise the quota, or allow more time with default.api.timeout.ms';
+function timeoutSettingOf({ config }: KafkaClient, { isWrite, partition, topic, coordinatorKey }: WaitSubject): string {
+  if (config.kind !== 'producer' || (topic ?? coordinatorKey) === undefined) return 'default.api.timeout.ms';
+  return isWrite && partition !== undefined ? 'delivery.timeout.ms' : 'max.block.ms';
+}
 
 export function findClientSideCause(
   client: KafkaClient,
@@ -36,5 +39,6 @@ export function findClientSideCause(
     connectionError === undefined || (connectionError instanceof PeerError && connectionError.kind === 'silent');
   const text =
     isConnected && (ids === undefined || broker !== undefined) ? network.throttle.describe(broker) : undefined;
-  return text === undefined ? undefined : { text, hint: QUOTA_HINT };
+  if (text === undefined) return undefined;
+  return { text, hint: `Raise the quota, or allow more time with ${timeoutSettingOf(client, subject)}` };
 }

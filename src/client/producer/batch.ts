@@ -71,6 +71,11 @@ export class ProducerBatch {
   attempts = 0;
   /** True after an attempt that the broker may have appended without acknowledging it. */
   isPossiblyPersisted = false;
+  /**
+   * True when the batch has expired in flight. Its result is reported, but it stays in flight until its request ends,
+   * because the broker may still append it.
+   */
+  isExpired = false;
   /** Wall time before which the batch is not sent again. */
   retryAtMs = 0;
   /** Sequence number of the first record; -1 until the batch is first sent. */
@@ -197,6 +202,7 @@ export class PartitionQueue {
    * True when the first closed batch may be sent. With idempotence a retried batch is sent alone, so that later batches
    * do not arrive out of sequence. So is the very first one, because a broker accepts any sequence number from a new
    * producer. After a fallback from idempotence there is no producer id, and every batch is sent alone.
+   * None follows an expired batch in flight, whose epoch may be that of an aborted transaction.
    */
   mayDrain(nowMs: number, isIdempotent: boolean): boolean {
     const head = this.closed[0];
@@ -206,7 +212,7 @@ export class PartitionQueue {
     return (
       this.producerIdAndEpoch !== undefined &&
       head.attempts === 0 &&
-      this.inFlight.every((batch) => batch.attempts === 1)
+      this.inFlight.every((batch) => batch.attempts === 1 && !batch.isExpired)
     );
   }
 
@@ -239,9 +245,17 @@ export class PartitionQueue {
       .recordError(failures?.connectionError);
   }
 
+  /** The oldest closed or in-flight batch without a result. */
+  get oldest(): ProducerBatch | undefined {
+    let oldest = this.closed[0];
+    for (const batch of this.inFlight)
+      if (!batch.isExpired && batch.order < (oldest?.order ?? Infinity)) oldest = batch;
+    return oldest;
+  }
+
   /** What the oldest closed or in-flight batch is waiting for; undefined when there is none. */
   get wait(): OperationWait | undefined {
-    const batch = this.inFlight[0] ?? this.closed[0];
+    const batch = this.oldest;
     return batch && this.waitOf(batch);
   }
 

@@ -349,7 +349,9 @@ export class Producer {
     return this.client.environment.clock.schedule(Math.max(1, atMs - this.#nowMs()), () => {
       this.#expiryTimer = undefined;
       this.#sender.expire(this.#allQueues());
-      const oldest = Math.min(...this.#allQueues().map((queue) => queue.closed[0]?.createdAtMs ?? this.#nowMs()));
+      const oldest = Math.min(
+        ...this.#allQueues().map((queue) => (queue.oldest ?? queue.open)?.createdAtMs ?? this.#nowMs()),
+      );
       if (this.#incompleteBatchCount > 0)
         this.#expiryTimer = this.#scheduleExpiry(oldest + this.config.deliveryTimeoutMs);
     });

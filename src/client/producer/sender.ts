@@ -281,6 +281,8 @@ export class ProducerSender {
   #handleFailure(batch: ProducerBatch, error: KafkaError): void {
     const { queue } = batch;
     removeFrom(queue.inFlight, batch);
+    // The epoch stays, so that the broker can deduplicate the later batches. If there is a gap, it rejects the next one.
+    if (batch.isExpired) return;
     batch.isPossiblyPersisted ||= POSSIBLY_PERSISTED_ERRORS.has(error.errorName);
     const canSplit = batch.recordCount > 1 && !batch.isPossiblyPersisted;
     if (TOO_LARGE_ERRORS.has(error.errorName) && canSplit && this.#callbacks.onSplit !== undefined) {
@@ -341,25 +343,33 @@ export class ProducerSender {
     batch.queue.failures = undefined;
     batch.queue.deliveredAtMs = this.#nowMs();
     this.#callbacks.fallback?.onDelivered(batch);
-    this.#callbacks.onBatchComplete(batch, { error: undefined, baseOffset, logAppendTimeMs });
+    if (!batch.isExpired) this.#callbacks.onBatchComplete(batch, { error: undefined, baseOffset, logAppendTimeMs });
   }
 
-  /** Fails the batches that are older than delivery.timeout.ms and not in flight. */
+  /** Fails the batches that are older than delivery.timeout.ms, also those in flight, which a quota can delay without limit. */
   expire(queues: Iterable<PartitionQueue>): void {
     const nowMs = this.#nowMs();
     for (const queue of queues) {
-      for (;;) {
-        const head = queue.closed[0];
-        if (head === undefined || nowMs - head.createdAtMs < this.#config.deliveryTimeoutMs) break;
-        queue.closed.shift();
-        const count = head.recordCount === 0 ? head.builder.recordCount : head.recordCount;
-        const ageMs = nowMs - head.createdAtMs;
-        const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
-        const error = this.#client.waits.timeout(queue.waitOf(head), text);
-        if (head.attempts > 0) this.#failBatch(head, error);
-        else this.#callbacks.onBatchComplete(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
+      for (let batch = queue.oldest; batch !== undefined; batch = queue.oldest) {
+        if (nowMs - batch.createdAtMs < this.#config.deliveryTimeoutMs) break;
+        this.#expireBatch(batch, nowMs - batch.createdAtMs);
       }
     }
+    if (this.#transactions?.failure !== undefined) this.#failWaiting(this.#transactions.failure);
+  }
+
+  #expireBatch(batch: ProducerBatch, ageMs: number): void {
+    const { queue } = batch;
+    const isInFlight = batch !== queue.closed[0];
+    if (!isInFlight) queue.closed.shift();
+    batch.isExpired = isInFlight;
+    batch.isPossiblyPersisted ||= isInFlight;
+    const count = batch.recordCount === 0 ? batch.builder.recordCount : batch.recordCount;
+    const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
+    const outcome = isInFlight ? '. The batch is in flight, so its outcome is unknown.' : '';
+    const error = this.#client.waits.timeout(queue.waitOf(batch), text + outcome);
+    if (batch.attempts > 0 && !isInFlight) this.#failBatch(batch, error);
+    else this.#callbacks.onBatchComplete(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
   }
 
   /** Fails all batches that wait to be sent. */

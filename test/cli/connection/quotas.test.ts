@@ -54,7 +54,7 @@ test.each([1000, 6000])('every command finishes with a throttle time of %i ms', 
 test('a command whose time runs out names the quota', async () => {
   const { bootstrap } = await throttled(3_600_000);
   const lines = ['groups describe billing', 'topics describe orders', 'consume orders -e'];
-  // A producer waits for the responses to its requests, until the broker closes the idle connection.
+  // A producer waits for the two minutes of delivery.timeout.ms.
   if (IS_FULL_RUN) lines.push('produce orders');
   const check = async (line: string): Promise<void> => {
     const { stderr } = await run(`${line} -X client.id=mine`, { address: bootstrap });
@@ -92,6 +92,20 @@ test('a producer and a consumer finish under byte-rate quotas', async () => {
   expect(await limited(`produce orders ${oneByOne}`, { stdin })).toMatchObject({ code: 0 });
   // The first consumer uses up the quota.
   for (let i = 0; i < 2; i++) expect(await limited('consume orders -e')).toMatchObject({ code: 0, stdout: stdin });
+});
+
+test('throttled producers end after delivery.timeout.ms, and report the records in flight as unknown', async () => {
+  const limited = await withQuotas('producer_byte_rate=1');
+  const stdin = `${'a'.repeat(20_000)}\n`.repeat(8);
+  const settings = '-X batch.size=1 -X delivery.timeout.ms=6000 -X request.timeout.ms=5000';
+  const check = async (line: string): Promise<void> => {
+    const { code, stderr } = await limited(`${line} orders ${settings}`, { stdin });
+    expect(code).toBe(1);
+    expect(stderr).toContain('2 of 8 records were not delivered, and it is unknown whether 5 of 8 records were');
+    expect(stderr).toContain('allow more time with delivery.timeout.ms');
+    expect(stderr).not.toContain('default.api.timeout.ms');
+  };
+  await Promise.all(['produce', 'kafka-console-producer --topic'].map(check));
 });
 
 test('topics create outlasts its usual timeout under controller_mutation_rate', async () => {

@@ -141,7 +141,7 @@ async function produceWithProgress(
     io.stderr.write(singlePartitionHint(reader.topic, partition, io));
   if (report.lost === 0) return shutdown.exitCode ?? 0;
   // Kafka's tool ends with 0 here. But a script that sends data through a pipe must notice when records are lost.
-  io.stderr.write(`${report.lost} of ${report.accepted} records were not delivered\n`);
+  io.stderr.write(`${report.failureSummary}\n`);
   return shutdown.exitCode ?? 1;
 }
 

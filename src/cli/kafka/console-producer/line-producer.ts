@@ -9,6 +9,7 @@ import { printDeferredHints } from '../../framework/warnings.ts';
 import { JavaException } from '../../java/errors.ts';
 import { logLine } from '../../java/log-line.ts';
 import { BatchSizer } from '../../records/batch-sizer.ts';
+import { deliveryFailureText } from '../../records/delivery-failure.ts';
 import type { InteractiveLineReader } from '../../records/interactive-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
@@ -268,6 +269,7 @@ export class DeliveryReport {
   readonly #io: CommandContext;
   readonly #progress: Progress;
   #lost = 0;
+  #inDoubt = 0;
   #accepted = 0;
   #firstError: KafkaError | undefined;
   /** The partitions that have got records. */
@@ -278,9 +280,14 @@ export class DeliveryReport {
     this.#progress = progress;
   }
 
-  /** The number of accepted records that were not delivered. */
+  /** The number of accepted records that were not acknowledged. */
   get lost(): number {
     return this.#lost;
+  }
+
+  get failureSummary(): string {
+    const countText = (count: number): string => `${count} of ${this.#accepted} records were`;
+    return deliveryFailureText(this.#lost, this.#inDoubt, countText);
   }
 
   get accepted(): number {
@@ -303,6 +310,7 @@ export class DeliveryReport {
     const { error } = result;
     if (error === undefined) return void this.partitions.add(result.partition);
     this.#lost += result.recordCount;
+    if (result.isPossiblyPersisted) this.#inDoubt += result.recordCount;
     this.#firstError ??= error;
     if (!isLogged) return;
     this.#progress.clearLine();

@@ -12,6 +12,7 @@ import { type CommandContext, SIGNAL_EXIT_CODES } from '../../framework/context.
 import { CommandError, usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
+import { deliveryFailureText } from '../../records/delivery-failure.ts';
 import { printNote, toCommandError } from '../../records/messages.ts';
 import { StopSignal } from '../../records/stop-signal.ts';
 import { chooseTopic } from '../../records/topic-client.ts';
@@ -191,9 +192,6 @@ async function deliveryError(
       : new CommandError('CANCELLED', `the broker did not confirm them in time${waitReason}`);
   const countText = (count: number): string =>
     `${count} of ${pluralize(total, 'record', String)} ${plural(total, 'was', 'were')}`;
-  const clauses = [
-    ...(failed > inDoubt ? [`${countText(failed - inDoubt)} not delivered`] : []),
-    ...(inDoubt > 0 ? [`it is unknown whether ${countText(inDoubt)} delivered`] : []),
-  ];
-  return new CommandError(delivered > 0 ? 'INCOMPLETE' : code, `${clauses.join(', and ')}: ${message}`);
+  const summary = deliveryFailureText(failed, inDoubt, countText);
+  return new CommandError(delivered > 0 ? 'INCOMPLETE' : code, `${summary}: ${message}`);
 }
