@@ -42,7 +42,6 @@ function start(tool: string, args: readonly string[], options: CommandOptions) {
     columns: 80,
     clock: systemClock,
     random: systemRandom,
-    progress: {},
     onResize: () => () => {},
     onInterrupt(handler) {
       handlers.add(handler);

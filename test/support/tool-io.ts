@@ -27,7 +27,6 @@ export class TestIo implements CommandContext {
   readonly writes = false;
   readonly isWatching = false;
   readonly commands = COMMAND_LIST;
-  readonly progress = {};
   readonly target: CommandContext['target'] = { origins: new Map() };
   readonly warnings: CommandContext['warnings'] = { printed: new Set(), hints: new Map() };
   #interrupt: ((signal: ShutdownSignal) => void) | undefined;

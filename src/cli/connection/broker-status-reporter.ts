@@ -108,7 +108,6 @@ export class BrokerStatusReporter {
   }
 
   #printLine(text: string): void {
-    this.#io.progress.current?.clearLine();
     this.#io.stderr.write(`${text}\n`);
   }
 

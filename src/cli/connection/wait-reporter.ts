@@ -29,10 +29,7 @@ export class WaitReporter {
   constructor(io: CommandContext, reportedElsewhere?: BlockingCause['kind']) {
     this.#reportedElsewhere = reportedElsewhere;
     this.#io = io;
-    this.print = (text) => {
-      io.progress.current?.clearLine();
-      io.stderr.write(`${io.name}: ${text}\n`);
-    };
+    this.print = (text) => io.stderr.write(`${io.name}: ${text}\n`);
   }
 
   /** The environment of the command's clients, without a logger. */

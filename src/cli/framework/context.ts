@@ -62,8 +62,6 @@ export interface ProcessIo {
   readonly resolveHost?: (host: string) => Promise<string[]>;
   /** Shows a status line at the terminal. The next status replaces it, any other output removes it, and '' clears it. */
   readonly showStatus?: (line: string) => void;
-  /** The progress bar on stderr. Other output must clear its line first. */
-  readonly progress: { current?: { clearLine(): void } };
   /** Flushes all output and exits at once; for a tool that waits for something that will never happen. */
   readonly exit?: (exitCode: number) => void;
   readonly codeCache?: CodeCacheWriter;

@@ -133,7 +133,7 @@ export class BufferedOutput implements ToolOutput {
 }
 
 /** Creates `ProcessIo.showStatus` for a terminal where the outputs are printed too. A pipe or a file gets no status. */
-function statusLine(stream: NodeJS.WriteStream, outputs: readonly BufferedOutput[]): (line: string) => void {
+export function statusLine(stream: OutputStream, outputs: readonly BufferedOutput[]): (line: string) => void {
   let isShown = false;
   const show = (line: string): void => {
     if (stream.isTTY && (isShown || line !== '')) stream.write(`\r\x1b[K${safeLine(line)}`);
@@ -174,14 +174,12 @@ export class InterruptGuard {
   readonly #process: GuardedProcess;
   readonly #clock: Clock;
   readonly #stderr: ToolOutput;
-  readonly #progress: ProcessIo['progress'];
   readonly #hooks = new Set<Hook>();
   /** The monotonic time of the first signal. */
   #firstSignalMs: number | undefined;
   #wasForced = false;
 
-  constructor(process: GuardedProcess, clock: Clock, stderr: ToolOutput, progress: ProcessIo['progress'] = {}) {
-    this.#progress = progress;
+  constructor(process: GuardedProcess, clock: Clock, stderr: ToolOutput) {
     this.#process = process;
     this.#clock = clock;
     this.#stderr = stderr;
@@ -220,7 +218,6 @@ export class InterruptGuard {
   };
 
   #exitOrReport(signal: ShutdownSignal, waitsFor: string | undefined): void {
-    this.#progress.current?.clearLine();
     if (waitsFor !== undefined) {
       const again = signal === 'SIGINT' ? 'Ctrl-C again' : `another ${signal}`;
       this.#stderr.write(`waiting for ${waitsFor}; ${again} ends this at once\n`);
@@ -272,9 +269,10 @@ export function calledAs([file = '', command]: readonly string[]): string {
 
 /** The streams, the environment and the signals of this process. */
 export function processIo(): ProcessIo {
-  const stdout = new BufferedOutput(statsOf(STDOUT)?.isFile() ? fileStream(STDOUT) : process.stdout, systemClock);
+  const isStdoutFile = statsOf(STDOUT)?.isFile() === true;
+  const stdout = new BufferedOutput(isStdoutFile ? fileStream(STDOUT) : process.stdout, systemClock);
   const stderr = new BufferedOutput(process.stderr, systemClock, true);
-  const showStatus = statusLine(process.stderr, [stdout, stderr]);
+  const showStatus = statusLine(process.stderr, isStdoutFile ? [stderr] : [stdout, stderr]);
   const hangups = watchHangups();
   const sourceOf = (signal: ShutdownSignal): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
   const guarded: GuardedProcess = {
@@ -285,8 +283,7 @@ export function processIo(): ProcessIo {
       flushAndExit(exitCode, [stdout, stderr]);
     },
   };
-  const progress = {};
-  const guard = new InterruptGuard(guarded, systemClock, stderr, progress);
+  const guard = new InterruptGuard(guarded, systemClock, stderr);
   let stdin: Readable | undefined;
   return {
     // Opening stdin takes time and may keep the process alive, so only the tools that read it open it.
@@ -304,9 +301,7 @@ export function processIo(): ProcessIo {
       },
       stdout: process.stdout.isTTY === true,
       stderr: process.stderr.isTTY === true,
-      get isStdoutFile() {
-        return statsOf(process.stdout.fd)?.isFile() === true;
-      },
+      isStdoutFile,
       get isStdinDirectory() {
         return statsOf(STDIN)?.isDirectory() === true;
       },
@@ -324,6 +319,5 @@ export function processIo(): ProcessIo {
     onInterrupt: (run, waitsFor) => guard.listen(run, waitsFor),
     exit: guarded.end,
     showStatus,
-    progress,
   };
 }

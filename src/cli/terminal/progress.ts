@@ -10,15 +10,11 @@ const SHOW_DELAY_MS = 500;
 const FRAMES_PER_SECOND = 8;
 const BAR_COLUMNS = 20;
 const [COMPLETE_CHAR, INCOMPLETE_CHAR] = ['█', '░'];
-/** The escape sequences that save and restore the cursor. They are wrong after other lines have moved the screen. */
-const CURSOR_ESCAPES = ['\x1b7', '\x1b8'];
 
 /** The progress of long work, shown to a person at a terminal. */
 export interface Progress {
   /** Sets how much is done, and the total when it has changed. This is cheap and may be called for each step. */
   advanceTo(value: number, total?: number): void;
-  /** Clears the line of the bar before other text is printed. */
-  clearLine(): void;
   /** Removes the bar. The caller that started the progress must always call this. */
   stop(): void;
 }
@@ -35,7 +31,7 @@ export interface ProgressOptions {
 }
 
 /** A progress that is not shown. */
-export const NO_PROGRESS: Progress = { advanceTo() {}, clearLine() {}, stop() {} };
+export const NO_PROGRESS: Progress = { advanceTo() {}, stop() {} };
 
 /**
  * Shows the progress of long work on stderr, starting after half a second. It needs a terminal. It is not shown while stdout is a
@@ -110,24 +106,18 @@ class TerminalProgress implements Progress {
     this.#bar?.update(value, this.#payload());
   }
 
-  clearLine(): void {
-    if (this.#bar === undefined) return;
-    this.#io.stderr.write(Buffer.from('\r\x1b[K'));
-    // Written at once, so that the text on the other stream does not come first.
-    void this.#io.stderr.drained();
-  }
-
   stop(): void {
     this.#isStopped = true;
     this.#timer.cancel();
-    this.#bar?.stop();
+    if (this.#bar === undefined) return;
+    this.#bar.stop();
+    this.#io.showStatus?.('');
     this.#bar = undefined;
   }
 
   async #show(): Promise<void> {
     const { SingleBar: Bar, Format } = (await import('cli-progress')).default;
     if (this.#isStopped) return;
-    this.#io.progress.current = this;
     this.#bar = new Bar({
       format: safeLine(formatOf(this.#options)),
       stream: this.#stream(),
@@ -156,13 +146,13 @@ class TerminalProgress implements Progress {
     };
   }
 
-  /** Stderr in the form that cli-progress needs. */
+  /** Draws the text of cli-progress as the status line, which any other output removes first. Cursor movements are dropped. */
   #stream(): NodeJS.WritableStream {
-    const { stderr, columns } = this.#io;
+    const { showStatus, columns } = this.#io;
     const stream = new Writable({
       write(chunk, _encoding, done) {
         const text = String(chunk);
-        if (!CURSOR_ESCAPES.includes(text)) stderr.write(Buffer.from(text));
+        if (!text.startsWith('\x1b')) showStatus?.(text);
         done();
       },
     });

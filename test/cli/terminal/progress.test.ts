@@ -1,16 +1,17 @@
 /** Goal: long work shows its progress to a person at a terminal and to nobody else. */
 
+import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { BrokerStatusReporter } from '../../../src/cli/connection/broker-status-reporter.ts';
 import type { TerminalFlags } from '../../../src/cli/framework/context.ts';
+import { BufferedOutput, statusLine } from '../../../src/cli/framework/process-io.ts';
 import { printProgress, startProgress, withProgress } from '../../../src/cli/terminal/progress.ts';
 import { type Clock, systemClock } from '../../../src/common/base/clock.ts';
-import { disconnectError } from '../../../src/common/network/errors.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
 /** A terminal whose timers fire when the test calls `passTime`. */
 class TerminalIo extends TestIo {
+  readonly showStatus = (line: string): void => this.stderr.write(`\r\x1b[K${line}`);
   override readonly terminal: { -readonly [name in keyof TerminalFlags]: TerminalFlags[name] };
   override readonly clock: Clock;
   readonly delaysMs: number[] = [];
@@ -34,7 +35,7 @@ class TerminalIo extends TestIo {
   }
 }
 
-const CLEAR_LINE = '\x1b[2K';
+const CLEAR_LINE = '\r\x1b[K';
 
 test('quick work shows nothing', async () => {
   const io = new TerminalIo();
@@ -55,19 +56,6 @@ test('a bar appears on stderr after half a second, moves, and is cleared at the 
   progress.stop();
   expect(io.stderr.text.endsWith(CLEAR_LINE)).toBe(true);
   expect(io.stdout.text).toBe('');
-});
-
-test('a line about the broker does not run into the progress', async () => {
-  const io = new TerminalIo();
-  const progress = startProgress(io, { label: 'Creating topic a' });
-  io.passTime();
-  await until('the progress is drawn', () => io.stderr.text.includes('Creating topic a'));
-  const watch = new BrokerStatusReporter(io);
-  const error = disconnectError('refused', Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
-  watch.onConnectionEvent({ host: 'localhost', port: 1, isTls: false, isBootstrap: true, state: 'failed', error });
-  watch.end();
-  progress.stop();
-  expect(io.stderr.text).toContain('\r\x1b[Kno broker at localhost:1');
 });
 
 test('without a known total, the count and the rate are shown', async () => {
@@ -112,15 +100,26 @@ test('the progress of work on the brokers is printed once, on a line that stays'
   expect(pipe.stderr.text).toBe('');
 });
 
-test('other output that is printed during the work gets its own line', async () => {
-  const io = new TerminalIo();
-  const progress = startProgress(io, { label: 'Deleting' });
-  progress.clearLine();
-  expect(io.stderr.text).toBe('');
+test.each([
+  ['stderr', 'notice\n'],
+  ['stdout', 'notice\n'],
+  ['stdout', Buffer.from('notice\n')],
+] as const)('any write to %s removes the progress line, which returns below it (%#)', async (name, notice) => {
+  let screen = '';
+  const tty = Object.assign(new PassThrough(), { isTTY: true }).on('data', (chunk) => {
+    screen += chunk;
+  });
+  const outputs = { stdout: new BufferedOutput(tty, systemClock), stderr: new BufferedOutput(tty, systemClock, true) };
+  const io = Object.assign(new TerminalIo(), { showStatus: statusLine(tty, Object.values(outputs)) });
+  const rows = () => screen.split('\n').map((row) => row.split(CLEAR_LINE).at(-1));
+  const progress = startProgress(io, { label: 'Sent', unit: 'records' });
   io.passTime();
-  await until('the text is drawn', () => io.stderr.text.includes('Deleting …'));
-  progress.clearLine();
-  expect(io.stderr.text.endsWith('\r\x1b[K')).toBe(true);
+  await until('the progress is drawn', () => screen.includes('Sent: 0'));
+  outputs[name].write(notice);
+  await outputs[name].drained();
+  progress.advanceTo(2);
+  await until('the progress returns', () => screen.includes('Sent: 2'));
+  expect(rows()).toEqual(['notice', expect.stringMatching(/^Sent: 2 records/)]);
   progress.stop();
 });
 

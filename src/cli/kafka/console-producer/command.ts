@@ -126,10 +126,7 @@ async function produceWithProgress(
   } catch (error) {
     if (shutdown.exitCode === undefined) thrown = error;
   }
-  if (thrown !== undefined) {
-    progress.clearLine();
-    io.stderr.write(`${traceHead(thrown)}\n`);
-  }
+  if (thrown !== undefined) io.stderr.write(`${traceHead(thrown)}\n`);
   await producer.close();
   shutdown.release();
   progress.stop();

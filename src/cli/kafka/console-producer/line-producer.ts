@@ -313,7 +313,6 @@ export class DeliveryReport {
     if (result.isPossiblyPersisted) this.#inDoubt += result.recordCount;
     this.#firstError ??= error;
     if (!isLogged) return;
-    this.#progress.clearLine();
     result.forEachRecord(({ keyLength, valueLength }) => {
       logFailedRecord(this.#io, result.topic, keyLength, valueLength, error);
     });

@@ -3,7 +3,7 @@ import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
 import type { Result } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
-import { type Progress, withProgress } from '../../terminal/progress.ts';
+import { withProgress } from '../../terminal/progress.ts';
 import { futureException, type GroupsContext, printError, runtimeException } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
 import { printDeletions } from '../group-tools/delete.ts';
@@ -37,7 +37,7 @@ export async function resetOffsets(context: GroupsContext, request: ResetOffsets
   await withProgress(io, { label: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
     for (const [group, description] of described) {
       const previousOffsets = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
-      plans.push({ group, previousOffsets, offsets: await planOf(context, request, group, description, progress) });
+      plans.push({ group, previousOffsets, offsets: await planOf(context, request, group, description) });
       progress.advanceTo(plans.length);
     }
   });
@@ -50,7 +50,6 @@ async function planOf(
   request: ResetOffsetsOptions,
   group: string,
   description: Result<GroupDescription>,
-  progress: Progress,
 ): Promise<readonly PlannedOffset[]> {
   if (description instanceof KafkaError && description.errorName !== 'GROUP_ID_NOT_FOUND') {
     throw runtimeException(futureException(description));
@@ -60,7 +59,6 @@ async function planOf(
   const state = description instanceof KafkaError ? 'Dead' : description.state;
   if (state === 'Empty' || state === 'Dead') return resetGroup(context, request, group);
   const requirement = `Assignments can only be reset if the group '${group}' is inactive`;
-  progress.clearLine();
   printError(context.io, `${requirement}, but the current state is ${state}.`);
   return [];
 }

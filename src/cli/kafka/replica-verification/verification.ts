@@ -165,10 +165,7 @@ class Verification {
   }
 
   #print(text: string): void {
-    this.#progress.clearLine();
     this.#io.stdout.write(`${logDate(this.#io.clock.nowMs())}: ${text}\n`);
-    // The text must be written before the progress bar is drawn again.
-    void this.#io.stdout.drained();
   }
 
   #printDifference(difference: Difference): void {

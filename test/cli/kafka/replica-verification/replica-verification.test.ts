@@ -102,6 +102,7 @@ test('against a broker it reports the lag repeatedly until Ctrl-C', async () => 
 test('at a terminal it shows the progress, including new records, but not with --output json', async () => {
   const bench = await ToolFixture.start([{ name: 'orders', partitions: 2 }]);
   class TerminalIo extends TestIo {
+    readonly showStatus = (line: string): void => this.stderr.write(`\r\x1b[K${line}`);
     override readonly terminal = { stdin: true, stdout: true, stderr: true };
   }
   try {
@@ -117,12 +118,12 @@ test('at a terminal it shows the progress, including new records, but not with -
     );
     await bench.produce('orders', 0, 2);
     await until('new ones are', () => text.stderr.text.includes('100%, 5 of 5 records'));
-    await until('a report has a line of its own', () => text.stderr.text.includes('\r\x1b[K'));
+    await until('a report is printed', () => text.stdout.text.includes('max lag is'));
     text.interrupt('SIGINT');
     json.interrupt('SIGINT');
     expect(await Promise.all(runs)).toEqual([130, 130]);
     expect(text.stdout.text).toMatch(/^(\S+ \S+: (verification process is started|max lag is .*)\n)+$/);
-    expect(text.stderr.text.endsWith('\x1b[2K')).toBe(true);
+    expect(text.stderr.text.endsWith('\r\x1b[K')).toBe(true);
     expect(json.stderr.text).not.toContain('Comparing');
   } finally {
     await bench.close();

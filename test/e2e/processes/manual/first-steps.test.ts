@@ -16,7 +16,7 @@ test.skipIf(!HAS_PTY)('a broker, a topic, both console tools and a cluster', { t
   expect(outputOf('ottla groups')).toMatch(/workers +classic +0 +0 +orders/);
   expect(outputOf('ottla cluster up')).toContain('cluster ready on localhost:9092,localhost:9093,localhost:9094');
   // On a busy machine, the commands also say what they are waiting for, and then take that line back.
-  const lasting = shownLines(outputs).map((line) => line.split('\x1b[1G').at(-1) ?? '');
+  const lasting = shownLines(outputs).map((line) => line.split('\x1b[K').at(-1) ?? '');
   const printed = lasting
     .flatMap((line) => rowsOf(stripVTControlCharacters(line)))
     .map((row) => row.replaceAll(/<.*?>/g, ''));
