@@ -101,7 +101,10 @@ test('throttled producers end after delivery.timeout.ms, and report the records 
   const check = async (line: string): Promise<void> => {
     const { code, stderr } = await limited(`${line} orders ${settings}`, { stdin });
     expect(code).toBe(1);
-    expect(stderr).toContain('2 of 8 records were not delivered, and it is unknown whether 5 of 8 records were');
+    // A lookup may be one of the five requests in flight.
+    const [, unsent, unknown] =
+      /(\d) of 8 records were not delivered, and it is unknown whether ([45]) of 8/.exec(stderr) ?? [];
+    expect(Number(unsent) + Number(unknown), stderr).toBe(7);
     expect(stderr).toContain('allow more time with delivery.timeout.ms');
     expect(stderr).not.toContain('default.api.timeout.ms');
   };

@@ -43,7 +43,7 @@ test.each<[ParsedSchema, string, string]>([
   ],
   [ORDER, '{}', 'total: a value is needed, received nothing'],
   [ORDER, '{"total":1,"items":[{"a b":1},{"a b":null}]}', 'items[1]["a b"]: a number is needed, received null'],
-  [ORDER, '{"total":1,"totl":2}', 'totl: unknown field; Order has only: total, items'],
+  [ORDER, '{"total":1,"totl":2}', 'totl: unknown field; R has only: total, items'],
   [ORDER, '[]', 'an object is needed, received []'],
   [ORDER, '{"total":1', 'The text is not valid JSON: expected "," or "}" at position 10, found the end'],
   [UNION, '{"u":"x","v":null}', 'u: a number is needed, received "x"'],

@@ -346,7 +346,7 @@ test.each<[string, (text: string) => Buffer]>([
 
 test('Latin-1 input gets a warning, and UTF-32 an error', async () => {
   const send = (text: string) =>
-    produce('avro', '', ['value.schema=\uFEFF"string"'], { stdin: Buffer.from(text, 'latin1') });
+    produce('avro', '', ['value.schema=\uFEFF"string"'], { stdin: [Buffer.from(text, 'latin1')] });
   expect(await send('"a"\n"é"\n"ü"')).toMatchObject({
     code: 0,
     stderr: expect.stringMatching(/^WARNING: line 2 .*UTF-8\n$/),
