@@ -80,3 +80,10 @@ export async function withCause<E>(error: E): Promise<E | KafkaError> {
   explained.add(annotated);
   return annotated;
 }
+
+/** The error of a failed write. A timeout says so when the records may be in the log all the same. */
+export async function withDeliveryOutcome(error: KafkaError, isPossiblyPersisted: boolean): Promise<KafkaError> {
+  if (!isPossiblyPersisted || error.errorName !== 'REQUEST_TIMED_OUT') return error;
+  const { errorName, message } = await withCause(error);
+  return new KafkaError(errorName, `${message.replace(/\.$/, '')}; the outcome of the write is unknown`);
+}

@@ -1,6 +1,9 @@
 /** Goal: a throttled batch that expires in flight has one result, and harms neither later batches nor transactions. */
+
 import { expect, onTestFinished, test } from 'vitest';
+import { withDeliveryOutcome } from '../../../src/admin/inspect/cause.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
+import { timeoutError } from '../../../src/common/network/errors.ts';
 import { startBroker } from '../../../src/index.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
@@ -90,4 +93,12 @@ test('its transaction must abort, and the next one commits without it', async ()
   endThrottle();
   await finish(transactions?.commit());
   expect(await until('the commit marker', async () => (await values()) || false)).toBe('c');
+});
+
+test.each([
+  [true, 'Timed out; the outcome of the write is unknown'],
+  [false, 'Timed out.'],
+])('a timeout that is possibly persisted (%s) has the message "%s"', async (isPossiblyPersisted, message) => {
+  const error = await withDeliveryOutcome(timeoutError('Timed out.'), isPossiblyPersisted);
+  expect(error).toMatchObject({ errorName: 'REQUEST_TIMED_OUT', message });
 });

@@ -1,3 +1,4 @@
+import { withDeliveryOutcome } from '../../../admin/inspect/cause.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../../client/producer/producer.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
@@ -55,7 +56,9 @@ export async function produce(
 
 async function writeRecords(session: TestApiSession, topic: string, records: readonly ProducerRecord[]): Promise<void> {
   let failure: KafkaError | undefined;
-  const onBatch = ({ error }: BatchResult): void => {
+  let isInDoubt = false;
+  const onBatch = ({ error, isPossiblyPersisted }: BatchResult): void => {
+    isInDoubt ||= isPossiblyPersisted;
     failure ??= error;
   };
   await withProducer(session, { topics: [topic], onBatch }, async (producer) => {
@@ -68,7 +71,7 @@ async function writeRecords(session: TestApiSession, topic: string, records: rea
       );
     for (const record of records) if (!producer.send(topic, record)) await producer.drained();
     await producer.flush();
-    if (failure !== undefined) throw failure;
+    if (failure !== undefined) throw await withDeliveryOutcome(failure, isInDoubt);
   });
 }
 

@@ -1,4 +1,4 @@
-import { withCause } from '../../../admin/inspect/cause.ts';
+import { withCause, withDeliveryOutcome } from '../../../admin/inspect/cause.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../../client/producer/producer.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { messageOf } from '../../../common/base/errors.ts';
@@ -170,10 +170,9 @@ async function send(context: WebUiContext, { topic, record }: RecordToSend): Pro
   return locationOf(result);
 }
 
-function locationOf(result: BatchResult | undefined): RecordLocation {
-  const error = result?.error;
-  if (error !== undefined) throw error;
+async function locationOf(result: BatchResult | undefined): Promise<RecordLocation> {
   if (result === undefined) throw new Error('the producer has no result');
+  if (result.error !== undefined) throw await withDeliveryOutcome(result.error, result.isPossiblyPersisted);
   return { topic: result.topic, partition: result.partition, offset: result.baseOffset };
 }
 
