@@ -58,6 +58,7 @@ export const IMPORTS_BETWEEN_COMMANDS: Readonly<Record<string, string>> = {
   'kafka/preferred-replica-election -> kafka/leader-election': 'it is that tool with fixed options',
   'kafka/schema-console -> kafka/console-consumer': 'it is that tool with another default formatter',
   'kafka/schema-console -> kafka/console-producer': 'it is that tool with another default reader',
+  'ottla/tail -> ottla/consume': 'it is that command with the options of tail',
   'ottla/configs -> ottla/topics': 'it takes units and finds topics as ottla topics alter does',
   'ottla/completion -> ottla/schemas': 'it lists the subjects of the registry that the command would use',
   'ottla/compose -> ottla/cluster': 'it runs clusters, and reports them as ottla cluster does',

@@ -5,8 +5,8 @@ import { successfulResults } from '../../../client/results.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { newestRecords } from './newest.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
-import { skippingDamage } from './partitions/skip-damage.ts';
 import type { ConsumeSession } from './session.ts';
+import { skippingDamage } from './skip-damage.ts';
 
 /** The lookup only saves reading, so it is not worth a long wait. */
 const TIME_LOOKUP_TIMEOUT_MS = 2000;

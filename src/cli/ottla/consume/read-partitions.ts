@@ -8,9 +8,9 @@ import { printBanner, warnOfRanges } from './banner.ts';
 import { isBounded, startOf } from './options.ts';
 import { FollowingSource } from './partitions/following-source.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
-import { skippingDamage } from './partitions/skip-damage.ts';
 import { printTail, type TailOutput } from './print-tail.ts';
 import type { ConsumeSession } from './session.ts';
+import { skippingDamage } from './skip-damage.ts';
 
 /**
  * Applies the start options to partitions that have become available, and returns the ranges that are left to read.

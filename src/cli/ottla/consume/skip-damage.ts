@@ -1,9 +1,9 @@
-import { type DamagedOffsets, isDamageError, nextReadableOffset } from '../../../../admin/inspect/damaged-offsets.ts';
-import { Fetcher } from '../../../../client/consumer/fetcher.ts';
-import { nameOfPartition, type TopicPartition } from '../../../../common/base/topic-partition.ts';
-import type { DisplayRecordSource } from '../../../records/record-source.ts';
-import type { ConsumeSession } from '../session.ts';
-import { RangeSource } from './range-source.ts';
+import { type DamagedOffsets, isDamageError, nextReadableOffset } from '../../../admin/inspect/damaged-offsets.ts';
+import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import type { DisplayRecordSource } from '../../records/record-source.ts';
+import { RangeSource } from './partitions/range-source.ts';
+import type { ConsumeSession } from './session.ts';
 
 /** Makes a source of `fetcher` continue behind damaged offsets. */
 export function skippingDamage(
