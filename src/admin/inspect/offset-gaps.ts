@@ -54,6 +54,7 @@ export function findGaps(
   { records, abortedTransactions }: PartitionData,
   offset: number,
   onGap: (startOffset: number, endOffset: number) => void,
+  onAborted?: (startOffset: number, endOffset: number) => void,
 ): number {
   if (records === null) return offset;
   // Any marker ends its producer's transaction. No checksum is verified here, so opening one could throw.
@@ -65,6 +66,8 @@ export function findGaps(
     nextOffset = batch.lastOffset(records, at) + 1;
     const recordCount = filter.hasVisibleRecords(records, at) ? batch.recordCount(records, at) : 0;
     if (nextOffset - recordCount > from) onGap(from, nextOffset - recordCount);
+    if (recordCount === 0 && !batch.isControl(records, at))
+      onAborted?.(nextOffset - batch.recordCount(records, at), nextOffset);
   }
   return nextOffset;
 }

@@ -58,6 +58,8 @@ class LogScan {
   isDense: boolean | undefined;
   scanned = new OffsetSet();
   gaps = new OffsetSet();
+  /** The gaps that are aborted records. */
+  aborted = new OffsetSet();
   /** The start of an open transaction, if no other producer can have written markers after it. */
   openTransactionOffset = Number.POSITIVE_INFINITY;
   /** Where a metadata-only client assumes the last marker. Without this guess, many caught-up groups would show lag. */
@@ -80,7 +82,7 @@ class LogScan {
     this.#fromOffset = Math.min(this.#fromOffset, log.fromOffset ?? 0);
     this.lastUsedMs = nowMs;
     if (log.endOffset < before.endOffset) this.invalidateFrom(log.endOffset);
-    else if (this.gaps.rangeCount > MAX_GAPS) this.invalidateFrom(0);
+    else if (this.gaps.rangeCount + this.aborted.rangeCount > MAX_GAPS) this.invalidateFrom(0);
     else if (log.startOffset === before.startOffset && (log.sizeBytes ?? Number.NaN) < (before.sizeBytes ?? 0))
       this.lastPolicyCheck = undefined;
   }
@@ -88,6 +90,7 @@ class LogScan {
   invalidateFrom(offset: number): void {
     this.scanned.truncate(offset);
     this.gaps.truncate(offset);
+    this.aborted.truncate(offset);
     this.openTransactionOffset = Number.POSITIVE_INFINITY;
   }
 
@@ -174,6 +177,11 @@ export class RecordCounter {
     };
   }
 
+  /** The aborted records that {@link count} leaves out. */
+  countAborted(backlog: Backlog): number {
+    return this.#scans.get(nameOfPartition(backlog))?.aborted.sizeBetween(backlog.offset, backlog.endOffset) ?? 0;
+  }
+
   /** The records in whole logs. */
   total(logs: readonly (TopicPartition & LogOffsets)[]): RecordCount {
     const counts = logs.map(({ topic, partition, startOffset: offset, endOffset }) =>
@@ -213,7 +221,12 @@ export class RecordCounter {
         const offset = backlogs[at]?.offset ?? 0;
         if (fetched === undefined) return false;
         this.#budget.bytes -= fetched.records?.length ?? 0;
-        const nextOffset = findGaps(fetched, offset, (start, end) => scan.gaps.add(start, end));
+        const nextOffset = findGaps(
+          fetched,
+          offset,
+          (start, end) => scan.gaps.add(start, end),
+          (start, end) => scan.aborted.add(start, end),
+        );
         scan.scanned.add(offset, nextOffset);
         hasMoved ||= nextOffset > offset;
         const isOpen = fetched.lastStableOffset < fetched.highWatermark;
