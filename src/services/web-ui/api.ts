@@ -300,6 +300,8 @@ export interface TopicSummary {
   readonly isInternal: boolean;
   /** The records, without the markers of transactions and aborted records. */
   readonly recordCount: number;
+  /** The aborted records, which `recordCount` leaves out. Set when there are some. */
+  readonly abortedCount?: number | undefined;
   /** Set when `recordCount` may include offsets without a record, because they were not read. */
   readonly isEstimate?: true | undefined;
   readonly sizeBytes: number | null;

@@ -84,11 +84,12 @@ test.each(['its own page', 'ottla ui'])('%s shows the same numbers on every scre
     const chart = (await get<ChartData>(`${url}/curves/groups/mailer`)).values.lag?.at(-1);
     return {
       records: [...listed, topic, topic.partitions[0], status].map((shown) => shown?.recordCount),
+      aborted: [listed[0], topic, status].map((shown) => shown && 'abortedCount' in shown && shown.abortedCount),
       lags: [group.lag, flow?.edges.find((edge) => edge.group === 'mailer')?.lag, chart],
       isEstimate: topic.isEstimate ?? group.isLagEstimate,
     };
   };
-  await expect.poll(screens, PATIENCE).toEqual({ records: [3, 3, 3, 3, 3], lags: [2, 2, 2] });
+  await expect.poll(screens, PATIENCE).toEqual({ records: [3, 3, 3, 3, 3], aborted: [1, 1, 1], lags: [2, 2, 2] });
   const body = JSON.stringify({ topic: null, partition: null, to: { kind: 'latest' } });
   const preview = { method: 'POST', body, headers: { 'content-type': 'application/json' } };
   expect(await get<OffsetChange[]>(`${url}/groups/mailer/offsets/preview`, preview)).toMatchObject([

@@ -5,6 +5,7 @@ import { unquoted } from '../../../common/base/text/json-reader.ts';
 import { parseInstant } from '../../../common/base/text/timestamps.ts';
 import { wildcardMatcher } from '../wildcard.ts';
 import type { QueriedRecord } from './conditions.ts';
+import { ANY_MEMBER, type PathStep } from './field-names.ts';
 
 /** A value in a search. Without quotes, `null` also means a missing key or value, and digits mean a number. */
 export interface Literal {
@@ -19,19 +20,6 @@ export interface FieldValue {
 }
 
 export type FieldPredicate = (actual: FieldValue) => boolean;
-
-const ANY_MEMBER = Symbol('any member');
-type PathStep = string | number | typeof ANY_MEMBER;
-
-/** One step of a path: `.name`, `[0]`, `[-1]`, `[*]`, `[]`, `."any name"` or `["any name"]`. */
-export const PATH_STEP = String.raw`\.([\p{L}\p{M}\p{N}_$@-]+)|\[(-?\d{1,9}|\*?)\]|\.("(?:[^"\\]|\\.)*")|\[("(?:[^"\\]|\\.)*"|'[^']*')\]`;
-
-export function parsePathSteps(path: string): PathStep[] {
-  return [...path.matchAll(new RegExp(PATH_STEP, 'gu'))].map(([, name, index, dotted, bracketed = '']) => {
-    if (index !== undefined) return index === '' || index === '*' ? ANY_MEMBER : Number(index);
-    return name ?? withoutEscapes((dotted ?? bracketed).slice(1, -1));
-  });
-}
 
 /** The maximum number of path steps that are tried in both camelCase and snake_case. */
 const MAX_ALIASED_STEPS = 6;
@@ -48,8 +36,6 @@ export function withProtobufNames(steps: readonly PathStep[]): PathStep[][] {
   return paths;
 }
 
-export const withoutEscapes = (text: string): string => text.replaceAll(/\\(.)/g, '$1');
-
 const MISSING: FieldValue = { text: '', kind: 'missing' };
 
 /** A whole key or value. A string that was written with a schema is JSON; its quotes count only if the search has quotes, too. */
@@ -60,16 +46,21 @@ export function keyOrValueOf(record: QueriedRecord, part: 'key' | 'value', liter
   return isString ? fieldValueOfJson(text) : { text, kind: 'text' };
 }
 
-function fieldValueOfJson(json: string): FieldValue {
+export function fieldValueOfJson(json: string): FieldValue {
   if (json.startsWith('"'))
     return { text: json.length > 1 && json.endsWith('"') ? unquoted(json) : json, kind: 'text' };
   return { text: json, kind: isNumber(json) ? 'text' : 'word' };
 }
 
 /** True when a value at a path within JSON text passes the test. Numbers keep all their digits. */
-export function testPath(json: string, steps: readonly PathStep[], test: FieldPredicate, depth = 0): boolean {
+export function testPath(
+  json: string,
+  steps: readonly PathStep[],
+  test: (json: string) => boolean,
+  depth = 0,
+): boolean {
   const step = steps[depth];
-  if (step === undefined) return test(fieldValueOfJson(json));
+  if (step === undefined) return test(json);
   if (typeof step === 'number' && step < 0) {
     const member = [...jsonMembers(json)].at(step);
     return typeof member?.name === 'number' && testPath(member.text, steps, test, depth + 1);

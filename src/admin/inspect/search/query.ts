@@ -13,17 +13,16 @@ import {
   partitionCondition,
   recordCondition,
 } from './conditions.ts';
+import { type Field, PATH_STEP, parsePathSteps, withoutEscapes } from './field-names.ts';
 import {
   comparisonPredicate,
   type FieldPredicate,
+  fieldValueOfJson,
   isOperator,
   keyOrValueOf,
   type Literal,
-  PATH_STEP,
-  parsePathSteps,
   testPath,
   wildcardPredicate,
-  withoutEscapes,
   withProtobufNames,
 } from './fields.ts';
 import { hintForValue, hintForWord } from './warnings.ts';
@@ -36,6 +35,8 @@ export interface Query extends Condition {
   readonly hasInternalTopics: boolean;
   /** How its times were interpreted, and warnings about ambiguous times, sizes and terms. */
   readonly notes: readonly string[];
+  /** The fields to show with each match: the JSON paths and headers that it names. */
+  readonly fields: readonly Field[];
   /** Names the paths that led to no plain value in any record that `matches` has looked at. They may be misspelled. */
   readonly unmatchedPathWarnings: () => string[];
 }
@@ -107,6 +108,7 @@ class Parser {
   readonly #re2js: Re2js | undefined;
   readonly #maxRegexWork: number;
   readonly #paths: PathUsage[] = [];
+  readonly #fields: Field[] = [];
   /** The start of a word that would continue the value before it, had the two been in quotes. */
   #afterValue = -1;
   /** The end of the last word that caused a warning. An operator after it gets no second warning. */
@@ -133,6 +135,7 @@ class Parser {
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
       notes: this.#notes.filter((note) => note !== undefined),
+      fields: this.#fields,
       unmatchedPathWarnings: () => this.#paths.flatMap(unmatchedPathWarning),
     };
   }
@@ -301,7 +304,9 @@ class Parser {
     const protobufPaths = withProtobufNames(steps);
     const usage: PathUsage = { name: part + path, at, reached: 'no record' };
     this.#paths.push(usage);
-    const trackingTest: FieldPredicate = (found) => {
+    this.#fields.push({ part, steps });
+    const trackingTest = (json: string): boolean => {
+      const found = fieldValueOfJson(json);
       const isMatch = test(found);
       const nested = found.kind === 'word' && !isMatch ? NESTED[found.text.charAt(0)] : undefined;
       if (usage.reached !== 'value') usage.reached = nested ?? 'value';
@@ -343,20 +348,31 @@ class Parser {
 
   #header(): Condition {
     const name = this.#take(HEADER_NAME)?.[0];
-    if (name !== undefined) return header(name, this.#headerTest());
+    if (name !== undefined) return this.#headerCondition(name, this.#headerTest());
     const at = this.#position;
     const { text, isQuoted } = this.#literal('header:');
     const equalsAt = text.indexOf('=');
     if (equalsAt < 0) {
       if (isQuoted && /^\s*(?:[<>=]|!=)/.test(this.#text.slice(this.#position)))
-        return header(text, this.#headerTest());
+        return this.#headerCondition(text, this.#headerTest());
       if (!isQuoted && text.includes(':')) this.#warn(text, at, 'is the name of a header', 'its value follows after =');
-      return header(text, () => true);
+      return this.#headerCondition(text, () => true);
     }
     const value = { text: text.slice(equalsAt + 1), isQuoted };
     if (!isQuoted) this.#warn(value.text, at + equalsAt + 1, 'is compared as text', hintForValue(':', value.text));
     if (!isQuoted && value.text === '') this.#afterValue = this.#nextWordPosition();
-    return header(text.slice(0, equalsAt), wildcardPredicate(value));
+    return this.#headerCondition(text.slice(0, equalsAt), wildcardPredicate(value));
+  }
+
+  #headerCondition(name: string, test: FieldPredicate): Condition {
+    this.#fields.push({ part: 'header', pattern: name });
+    const isName = wildcardMatcher(name);
+    return recordCondition(({ headers }) =>
+      headers.some(
+        ({ key, value }) =>
+          isName(key) && test({ text: value?.toString() ?? '', kind: value === null ? 'missing' : 'text' }),
+      ),
+    );
   }
 
   #headerTest(): FieldPredicate {
@@ -402,14 +418,4 @@ class Parser {
       at,
     );
   }
-}
-
-function header(name: string, test: FieldPredicate): Condition {
-  const isName = wildcardMatcher(name);
-  return recordCondition(({ headers }) =>
-    headers.some(
-      ({ key, value }) =>
-        isName(key) && test({ text: value?.toString() ?? '', kind: value === null ? 'missing' : 'text' }),
-    ),
-  );
 }

@@ -9,9 +9,11 @@ import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { interceptLinkClicks, navigate, pathSegments, query } from './route.ts';
 import { FaultBadge } from './screens/faults.tsx';
 import { SearchHelp } from './screens/records/search-help.tsx';
-import { prefetchRecords } from './screens/records/state.ts';
+import { prefetchRecords } from './screens/records/use-records.ts';
+import { readView } from './screens/records/view.ts';
 import { SCREENS, screenPath } from './screens.ts';
 import { closePrefetchedStream, otherWebUis, readOnlyReason, request, testApiDisabledReason } from './server.ts';
+import { watchMidnight } from './times.ts';
 
 const BADGE_REFRESH_MS = 15_000;
 const CONNECTING_MESSAGE_DELAY_MS = 1000;
@@ -139,7 +141,7 @@ function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
 }
 
 async function start(): Promise<void> {
-  if (screenPath(pathSegments.value) === 'records') prefetchRecords(query.value.get('q') ?? '');
+  if (screenPath(pathSegments.value) === 'records') prefetchRecords(readView(query.value));
   // `ottla ui` needs a few seconds to detect that its cluster is unreachable.
   const connectingTimer = setTimeout(
     () => render(<p class="empty faint">Connecting to the broker…</p>, document.body),
@@ -156,6 +158,7 @@ async function start(): Promise<void> {
       if (!serverInfo.allowsControl) testApiDisabledReason.value = 'Requires --allow-control at broker start.';
       interceptLinkClicks();
       listenToKeys();
+      watchMidnight();
       render(<App serverInfo={serverInfo} />, document.body);
       return;
     } catch (error) {

@@ -1,4 +1,4 @@
-import { computed, signal } from '@preact/signals';
+import { batch, computed, signal } from '@preact/signals';
 
 /** All view state is in the URL, so that links, reload and the back button work. */
 const currentUrl = signal(new URL(location.href));
@@ -6,6 +6,29 @@ const currentUrl = signal(new URL(location.href));
 /** The decoded parts of the path: `/topics/orders/0/12` is `['topics', 'orders', '0', '12']`. */
 export const pathSegments = computed(() => currentUrl.value.pathname.split('/').slice(1).map(decodeSegment));
 export const query = computed(() => currentUrl.value.searchParams);
+
+/** Identifies the current entry of the browser's history, also after a reload. */
+export const entryId = signal(identifyEntry());
+/** They run before another entry becomes the current one, and before the page is unloaded. */
+export const leaveListeners = new Set<() => void>();
+
+function identifyEntry(): string {
+  if (typeof history.state !== 'string') history.replaceState(crypto.getRandomValues(new Uint32Array(2)).join('-'), '');
+  return history.state;
+}
+
+function leaveEntry(): void {
+  for (const listener of leaveListeners) listener();
+}
+
+function onUrlChange(): void {
+  const id = identifyEntry();
+  if (id !== entryId.value) leaveEntry();
+  batch(() => {
+    entryId.value = id;
+    currentUrl.value = new URL(location.href);
+  });
+}
 
 function decodeSegment(part: string): string {
   try {
@@ -24,25 +47,24 @@ export function pathTo(...names: readonly (string | number)[]): string {
 export function navigate(href: string, replace = false): void {
   const next = new URL(href, location.href);
   if (next.href === location.href) return;
-  if (replace) history.replaceState(null, '', next);
+  if (replace) history.replaceState(history.state, '', next);
   else history.pushState(null, '', next);
-  currentUrl.value = next;
+  onUrlChange();
   if (!replace) scrollTo(0, 0);
 }
 
 /** Sets a query parameter of the current URL; an empty value removes it. */
-export function setQuery(name: string, value: string, replace = true): void {
+export function setQuery(name: string, value: string): void {
   const next = new URL(location.href);
   if (value === '') next.searchParams.delete(name);
   else next.searchParams.set(name, value);
-  navigate(next.href, replace);
+  navigate(next.href, true);
 }
 
 /** Makes same-origin links navigate without a page load. */
 export function interceptLinkClicks(): void {
-  addEventListener('popstate', () => {
-    currentUrl.value = new URL(location.href);
-  });
+  addEventListener('popstate', onUrlChange);
+  addEventListener('pagehide', leaveEntry);
   addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;
     const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;

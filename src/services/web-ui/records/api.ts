@@ -20,6 +20,31 @@ export interface RecordSummary {
   readonly headerCount: number;
   /** null when the record was written without a transaction. */
   readonly transaction: { readonly producerId: ExactInt64; readonly state: TransactionState } | null;
+  /** One for each field column of the list, if it has any; null when the record lacks the field. */
+  readonly cells?: readonly (FieldCell | null)[] | undefined;
+}
+
+/** The beginning of a field's value. A `string` has no quotes. Several values are `json`, with commas between them. */
+export interface FieldCell {
+  readonly text: string;
+  readonly kind: 'string' | 'number' | 'json' | 'binary';
+}
+
+/** What a list has besides its search. In a URL, the lists are the repeated parameters `column` and `hide`. */
+export interface ListOptions {
+  /** The pickers, with the values of the search terms of the same names. Empty means not set. */
+  readonly topic: string;
+  readonly partition: string;
+  readonly start: string;
+  /** The fields that get a column besides those of the search. */
+  readonly columns: readonly string[];
+  /** The fields of the search that get no column. */
+  readonly hiddenColumns: readonly string[];
+}
+
+export interface FieldColumn {
+  readonly name: string;
+  readonly isSearched: boolean;
 }
 
 /** `unknown`: the web UI has not found the end of the transaction, or cannot read the partition. */
@@ -60,13 +85,22 @@ export interface LiveRecordsEvent extends RecordsEvent {
   readonly truncatedOffsets: PartitionOffsets;
   /** Set when the rate is too high to list all records: the position before `records`, where it is not the log end. */
   readonly sampleOffsets?: PartitionOffsets | undefined;
+  readonly error?: RecordPage['error'];
 }
 
-/** POST /_/records/page returns the {@link RecordPage} next to a position. */
-export interface PageRequest {
+export interface ListRequest extends Partial<ListOptions> {
   readonly query: string;
   /** The time that the query's relative times refer to. */
   readonly nowMs: number;
+}
+
+/** POST /_/records/rows returns the {@link RecordSummary} of those records that still exist and match, in this order. */
+export interface RowsRequest extends ListRequest {
+  readonly records: readonly RecordLocation[];
+}
+
+/** POST /_/records/page returns the {@link RecordPage} next to a position. */
+export interface PageRequest extends ListRequest {
   readonly offsets: PartitionOffsets;
   readonly direction: Direction;
 }
@@ -92,6 +126,7 @@ export interface RecordPage extends ReadProblems {
 /** Event `history` of GET /_/records/live, the first one: a short page at the query's start, by default the newest records. */
 export interface RecordsHistory extends RecordPage {
   readonly direction: Direction;
+  readonly columns: readonly FieldColumn[];
   /** The position before the page. */
   readonly startOffsets: PartitionOffsets;
   /** The number of offsets in the other direction, without those that `records` events will bring. */
@@ -116,7 +151,7 @@ export interface SchemaSample {
 /** Event `problem` of GET /_/records/live and /search: the query has an error. No other event follows. */
 export interface QueryProblem {
   readonly text: string;
-  /** The position of the character in the query where the error was found. */
+  /** The position of the character in the query where the error was found; -1 for an error in a picker. */
   readonly at: number;
 }
 
@@ -124,11 +159,13 @@ export interface QueryProblem {
 export interface LiveStatus {
   /** The topic that the query names. */
   readonly topic?:
-    | { readonly name: string; readonly recordCount: number; readonly isEstimate?: boolean | undefined }
+    | ({ readonly name: string } & Pick<LiveStatus, 'recordCount' | 'abortedCount' | 'isEstimate'>)
     | undefined;
   readonly recordsPerSecond: number;
   /** All records that the topics hold, without internal topics. */
   readonly recordCount: number;
+  /** The aborted records, which `recordCount` leaves out. Set when there are some. */
+  readonly abortedCount?: number | undefined;
   /** Set when `recordCount` may include offsets without a record, because they were not read. */
   readonly isEstimate?: true | undefined;
   readonly topicCount: number;
@@ -259,4 +296,4 @@ export interface RecordLocation {
 }
 
 // GET /_/records/export?q=QUERY downloads the matching records as NDJSON, the format of `ottla consume --output json`.
-// With list=QUERY instead of q, here and in GET /_/records/live, the query may have `start:`.
+// With list=QUERY instead of q, here and in GET /_/records/live, the query may have `start:` and ListOptions.

@@ -1,6 +1,7 @@
 /** Reads and edits the terms of a search that the Records screen also shows as controls. The browser uses this, too. */
+import { parseTimestampInput } from '../../../common/base/text/timestamps.ts';
 
-export type ControlName = 'topic' | 'partition' | 'start';
+type ControlName = 'topic' | 'partition' | 'start';
 
 interface Token {
   readonly text: string;
@@ -14,8 +15,9 @@ interface ControlTerm {
   readonly end: number;
 }
 
-/** A parenthesis, a regular expression, or a word with its quoted parts. */
-const TOKEN = /[()]|\/(?:[^/\\]|\\.)+\/i?(?=[\s)]|$)|(?:"(?:[^"\\]|\\.)*"?|(?<=[:=<>] ?)'[^']*'(?=[\s)]|$)|[^\s()"])+/g;
+/** A parenthesis, a regular expression, a phrase, or a word with its quoted parts. */
+const TOKEN =
+  /[()]|\/(?:[^/\\]|\\.)+\/i?(?=[\s)]|$)|"(?:[^"\\]|\\.)*"?|(?:(?<=[:=<>.[])"(?:[^"\\]|\\.)*"?|(?<=[:=<>] ?)'[^']*'(?=[\s)]|$)|[^\s()])+/g;
 
 /** The tokens outside of parentheses, and those parentheses. */
 function topLevelTokens(search: string): Token[] {
@@ -31,37 +33,60 @@ function topLevelTokens(search: string): Token[] {
 
 const isOr = ({ text }: Token): boolean => text.toLowerCase() === 'or';
 
+const withoutQuotes = (value: string): string => value.replace(/^(["'])(.*)\1$/, '$2');
+const endsWithOperator = (token: string): boolean => /^(?:(?:key|value)[^:=<>!]*)?[=<>!]+$/i.test(token);
+
+const IS_VALUE: Readonly<Record<ControlName, (value: string) => boolean>> = {
+  topic: (value) => /^[^"\\]+$/.test(value),
+  partition: (value) => /^\d{1,15}$/.test(value),
+  // Text such as `start:failed` is searched for.
+  start: (value) =>
+    startKindOf(value) !== 'time' || /^[@+-]?\d/.test(value) || parseTimestampInput(value, 0) !== undefined,
+};
+
 /** Finds the first term of a name that applies to the whole search. */
-export function findTerm(
-  search: string,
-  name: ControlName,
-  accepts?: (value: string) => boolean,
-): ControlTerm | undefined {
+export function findTerm(search: string, name: ControlName): ControlTerm | undefined {
   const tokens = topLevelTokens(search);
   if (name !== 'start' && tokens.some(isOr)) return undefined;
   for (const [i, { text, at }] of tokens.entries()) {
     const [previous, next] = [tokens[i - 1], tokens[i + 1]];
-    const isOperand = /^(?:not$|(?:(?:key|value)[^:=<>!]*)?[=<>!]+$)/i.test(previous?.text ?? '');
+    const isOperand = previous !== undefined && (/^not$/i.test(previous.text) || endsWithOperator(previous.text));
     if (!text.startsWith(`${name}:`) || isOperand) continue;
-    const value = text.slice(name.length + 1).replace(/^(["'])(.*)\1$/, '$2');
-    if (accepts?.(value) === false) continue;
+    const value = withoutQuotes(text.slice(name.length + 1));
+    if (!IS_VALUE[name](value)) continue;
     if (previous?.text.toLowerCase() === 'and') return { value, from: previous.at, end: at + text.length };
     return { value, from: at, end: next?.text.toLowerCase() === 'and' ? next.at + next.text.length : at + text.length };
   }
   return undefined;
 }
 
-/** Sets terms, and moves them to the front. An empty value removes a term. */
-export function withTerms(search: string, changes: Partial<Record<ControlName, string>>): string {
-  let rest = search.trim();
-  const [topic, partition, start] = (['topic', 'partition', 'start'] as const).map((name) => {
-    const term = findTerm(rest, name);
-    if (term !== undefined) rest = `${rest.slice(0, term.from)}${rest.slice(term.end).trimStart()}`.trim();
-    const value = changes[name] ?? term?.value ?? '';
-    return value && `${name}:${/[\s()"']/.test(value) ? JSON.stringify(value) : value}`;
+/** Moves terms from a search to the pickers, where that keeps the meaning. */
+export function moveTermsToPickers<T extends Readonly<Record<ControlName | 'query', string>>>(view: T): T {
+  let moved = view;
+  for (const name of ['topic', 'partition', 'start'] as const) {
+    const { query } = moved;
+    const term = findTerm(query, name);
+    if (term === undefined || (name !== 'start' && view[name] !== '' && view[name] !== term.value)) continue;
+    moved = {
+      ...moved,
+      [name]: term.value,
+      query: (query.slice(0, term.from) + query.slice(term.end).trimStart()).trim(),
+    };
+  }
+  return moved;
+}
+
+/** Rewrites the values of `after:`, `before:` and `start:`. A new value must not need quotes. */
+export function replaceTimes(search: string, replace: (time: string) => string): string {
+  let previous = '';
+  return search.replace(TOKEN, (token) => {
+    const match = endsWithOperator(previous) ? null : /^(after|before|start):(.+)$/.exec(token);
+    previous = token;
+    if (match === null) return token;
+    const time = withoutQuotes(match[2] ?? '');
+    const replaced = replace(time);
+    return replaced === time ? token : `${match[1]}:${replaced}`;
   });
-  if ((topic || partition) && topLevelTokens(rest).some(isOr)) rest = `(${rest})`;
-  return [topic, partition, start, rest].filter(Boolean).join(' ');
 }
 
 export type StartKind = 'newest' | 'oldest' | 'offset' | 'time';

@@ -11,10 +11,11 @@ import { codecName } from '../../../common/records/compression.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { RecordContent, RecordDetail, RecordGroup } from '../api.ts';
-import { isText, LogRecord, truncateUtf8 } from './log-record.ts';
+import { LogRecord } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
 import { readRange } from './read-range.ts';
 import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
+import { isText, truncateUtf8 } from './utf8.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
 /** The bytes for the hexadecimal view. */

@@ -4,22 +4,25 @@ import { transactionalIds } from '../../../admin/inspect/transactions.ts';
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
-import { isObject, type JsonObject } from '../../../common/base/json-object.ts';
+import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { HttpError, type HttpResult, type Route, type RouteRequest } from '../../../http/route.ts';
-import type { Direction, PageRequest, RecordDetail, RecordTransaction, SchemaSample, TopicChoices } from '../api.ts';
+import type { Direction, RecordDetail, RecordTransaction, SchemaSample, TopicChoices } from '../api.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { RateTracker } from '../rates.ts';
 import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
 import { describeRecord, type FoundRecord, findRecord, groupsOf, produceCommandFor } from './detail.ts';
 import { exportRecords } from './export.ts';
+import { readListOptions } from './list-options.ts';
 import { type ListQuery, parseListQuery, parseSearch } from './list-query.ts';
+import { isPageRequest, isRowsRequest, MAX_ROWS } from './list-requests.ts';
 import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { produceRecord, readNewRecord } from './produce-record.ts';
 import { producerOf } from './producer.ts';
 import { endOffsetsOf, isInQueryScope, offlineError, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import { readRows } from './rows.ts';
 import { type PageOptions, readPage } from './scan.ts';
 import { LazyDecoder } from './schema-decoding.ts';
 import { SearchCursors, search } from './search.ts';
@@ -44,6 +47,7 @@ class RecordRoutes {
     { method: 'GET', path: '/_/records/search', handle: (request) => this.#search(request) },
     // The offsets of thousands of partitions do not fit into a URL.
     { method: 'POST', path: '/_/records/page', handle: (request) => this.#page(request) },
+    { method: 'POST', path: '/_/records/rows', handle: (request) => this.#rows(request) },
     { method: 'GET', path: '/_/records/topics', handle: () => this.#topics() },
     { method: 'GET', path: '/_/records/sample', handle: (request) => this.#sample(request) },
     { method: 'GET', path: '/_/records/export', handle: (request) => this.#export(request) },
@@ -80,7 +84,9 @@ class RecordRoutes {
   /** `list` is a search that may have `start:`. In `q`, which programs of earlier releases use, that is text. */
   #parseQuery({ query }: RouteRequest): Promise<ListQuery> {
     const [list, nowMs] = [query.get('list'), this.#context.clock.nowMs()];
-    return list === null ? parseSearch(query.get('q') ?? '', nowMs) : parseListQuery(list, nowMs);
+    return list === null
+      ? parseSearch(query.get('q') ?? '', nowMs)
+      : parseListQuery(list, nowMs, readListOptions(query));
   }
 
   /** Opens a stream. EventSource cannot read an error response, so an error in the query is sent as an event. */
@@ -123,10 +129,29 @@ class RecordRoutes {
     if (!isPageRequest(body))
       throw new HttpError(400, 'a page needs query, nowMs, offsets by partition, and the direction "older" or "newer"');
     const { offsets, direction } = body;
-    const query = await parseListQuery(body.query, body.nowMs).catch(rejectQuery);
+    const query = await parseListQuery(body.query, body.nowMs, body).catch(rejectQuery);
     const options = this.#pageOptions(request, query, direction);
     const page = await readPage(rangesFrom(await this.#ranges(query, direction), offsets, direction), options);
     return { json: { ...page, error: page.error ?? offlineError(query, this.#logs.offlineLogs) } };
+  }
+
+  async #rows(request: RouteRequest): Promise<HttpResult> {
+    const body = await request.json();
+    if (!isRowsRequest(body))
+      throw new HttpError(
+        400,
+        `rows need query, nowMs, and at most ${MAX_ROWS} records with topic, partition and offset`,
+      );
+    const query = await parseListQuery(body.query, body.nowMs, body).catch(rejectQuery);
+    const logs = await this.#logs.refresh((log) => isInQueryScope(query, log));
+    // Their rows would look deleted.
+    const wanted = new Set(body.records.map(nameOfPartition));
+    const error = offlineError(
+      query,
+      this.#logs.offlineLogs.filter((log) => wanted.has(nameOfPartition(log))),
+    );
+    if (error !== undefined) throw new HttpError(503, error);
+    return { json: await readRows(logs, body.records, this.#pageOptions(request, query, 'newer')) };
   }
 
   async #ranges(query: Query, direction: Direction): Promise<ScanRange[]> {
@@ -244,18 +269,8 @@ class RecordRoutes {
 }
 
 function rejectQuery(error: unknown): never {
-  throw error instanceof QueryError ? new HttpError(400, `${error.message} (character ${error.at + 1})`) : error;
-}
-
-function isPageRequest(body: JsonObject): body is JsonObject & PageRequest {
-  const { query, nowMs, offsets, direction } = body;
-  const hasOffsets = isObject(offsets) && Object.values(offsets).every(Number.isSafeInteger);
-  return (
-    typeof query === 'string' &&
-    Number.isFinite(nowMs) &&
-    hasOffsets &&
-    (direction === 'older' || direction === 'newer')
-  );
+  if (!(error instanceof QueryError)) throw error;
+  throw new HttpError(400, error.at < 0 ? error.message : `${error.message} (character ${error.at + 1})`);
 }
 
 function parseLocation({ topic = '', partition = '', offset = '' }: RouteRequest['params']) {
@@ -279,9 +294,15 @@ function recordTotals(context: WebUiContext, logs: ClusterLogs): LiveOptions['to
     return {
       recordsPerSecond: Math.round(topics.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0)),
       recordCount: topics.reduce((sum, { recordCount }) => sum + recordCount, 0),
+      abortedCount: states.reduce((sum, { abortedCount }) => sum + abortedCount, 0) || undefined,
       isEstimate: topics.some(({ isEstimate }) => isEstimate) || undefined,
       topicCount: topics.length,
-      topics: topics.map(({ name, recordCount, isEstimate }) => ({ name, recordCount, isEstimate })),
+      topics: topics.map(({ name, recordCount, abortedCount, isEstimate }) => ({
+        name,
+        recordCount,
+        abortedCount,
+        isEstimate,
+      })),
     };
   };
 }

@@ -1,4 +1,3 @@
-import type { Query } from '../../../admin/inspect/search/query.ts';
 import { isRetriable } from '../../../client/index.ts';
 import { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
@@ -54,9 +53,9 @@ interface AppendedRange extends ScanRange {
   readonly truncatedOffset: number | undefined;
 }
 
-/** The tabs that show the same query. */
+/** The tabs that show the same query with the same columns. */
 interface Subscription {
-  readonly query: Query;
+  readonly query: ListQuery;
   readonly tabs: Set<BrowserTab>;
 }
 
@@ -87,16 +86,16 @@ export class LiveRecords {
   /** Sends the existing records at the query's start, and then the new ones until the stream is closed. */
   async open(query: ListQuery, stream: EventStream): Promise<void> {
     const { clock } = this.#options;
-    const { text } = query;
+    const key = JSON.stringify([query.text, query.columns]);
     const tab: BrowserTab = { stream, isReady: false, unsent: undefined };
-    const subscription = this.#subscriptions.get(text) ?? { query, tabs: new Set() };
-    this.#subscriptions.set(text, subscription);
+    const subscription = this.#subscriptions.get(key) ?? { query, tabs: new Set() };
+    this.#subscriptions.set(key, subscription);
     subscription.tabs.add(tab);
     const timeSlicer = new TimeSlicer(clock);
     stream.onClose(() => {
       timeSlicer.isStopped = true;
       subscription.tabs.delete(tab);
-      if (subscription.tabs.size === 0) this.#subscriptions.delete(text);
+      if (subscription.tabs.size === 0) this.#subscriptions.delete(key);
       if (this.#subscriptions.size === 0) this.#stop();
     });
     this.#started ??= this.#start();
@@ -122,6 +121,7 @@ export class LiveRecords {
       ...page,
       error: page.error ?? offlineError(query, logs.offlineLogs),
       direction,
+      columns: query.columns,
       startOffsets,
       totalBehind: countOffsets(ranges) - page.total,
       endOffsets,
@@ -197,9 +197,10 @@ export class LiveRecords {
     const limit = hasFilter || countOffsets(ranges) <= MAX_RECORDS ? MAX_RECORDS : SAMPLE_RECORDS;
     const budgetMs = hasFilter ? FILTER_BUDGET_MS : Number.POSITIVE_INFINITY;
     const options = { clock, decoder, query, limit, budgetMs, timeSlicer: new TimeSlicer(clock) };
-    const { records, offsets, scanned, total } = await readPage(ranges, { ...options, direction: 'older' });
+    const { records, offsets, scanned, total, error } = await readPage(ranges, { ...options, direction: 'older' });
     const event: LiveRecordsEvent = {
       records,
+      error,
       skipped: total - scanned,
       endOffsets: endOffsetsOf(ranges),
       truncatedOffsets: Object.fromEntries(
@@ -224,8 +225,8 @@ export class LiveRecords {
     this.#isCounting = false;
     if (counts === undefined) return;
     const { topics, ...sums } = counts;
-    for (const [text, { tabs }] of this.#subscriptions) {
-      const name = findTerm(text, 'topic')?.value;
+    for (const { query, tabs } of this.#subscriptions.values()) {
+      const name = findTerm(query.text, 'topic')?.value;
       const status: LiveStatus = {
         ...sums,
         topic: topics?.find((topic) => topic?.name === name),
@@ -247,6 +248,7 @@ function merge(earlier: LiveRecordsEvent, later: LiveRecordsEvent): LiveRecordsE
     truncatedOffsets[name] = Math.min(offset, truncatedOffsets[name] ?? offset);
   return {
     ...later,
+    error: later.error ?? earlier.error,
     skipped: earlier.skipped + earlier.records.length + later.skipped,
     endOffsets: { ...earlier.endOffsets, ...later.endOffsets },
     truncatedOffsets,
@@ -255,6 +257,6 @@ function merge(earlier: LiveRecordsEvent, later: LiveRecordsEvent): LiveRecordsE
 
 function flush(tab: BrowserTab): void {
   const { isReady, unsent, stream } = tab;
-  if (!isReady || unsent === undefined || unsent.records.length + unsent.skipped === 0) return;
+  if (!isReady || unsent === undefined || (unsent.records.length + unsent.skipped === 0 && !unsent.error)) return;
   if (stream.send('records', unsent)) tab.unsent = undefined;
 }

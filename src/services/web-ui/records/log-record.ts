@@ -1,9 +1,11 @@
-import { isUtf8 } from 'node:buffer';
 import type { QueriedRecord } from '../../../admin/inspect/search/conditions.ts';
+import type { Field } from '../../../admin/inspect/search/field-names.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import type { RecordCursor, RecordHeader } from '../../../common/records/record-cursor.ts';
 import type { ContentFormat, RecordSummary } from '../api.ts';
+import { cellsOf } from './field-columns.ts';
 import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
+import { isText, truncateUtf8 } from './utf8.ts';
 
 /** The length of a key or value in a list. */
 const PREVIEW_BYTES = 240;
@@ -66,7 +68,7 @@ export class LogRecord implements QueriedRecord {
   }
 
   /** @param producerId set for a transactional record */
-  summary(producerId?: ExactInt64): RecordSummary {
+  summary(producerId?: ExactInt64, fields?: readonly Field[]): RecordSummary {
     const { topic, partition, offset, timestampMs, sizeBytes, headers } = this;
     const key = preview(this.key, this.decodedKey);
     const value = preview(this.value, this.decodedValue);
@@ -83,6 +85,7 @@ export class LogRecord implements QueriedRecord {
       sizeBytes,
       headerCount: headers.length,
       transaction,
+      cells: fields?.length ? cellsOf(this, fields) : undefined,
     };
   }
 }
@@ -104,18 +107,4 @@ function preview(
   }
   const text = head.toString().replaceAll(/\s+/g, ' ');
   return { text, format: /^ ?[{[]/.test(text) ? 'json' : 'text' };
-}
-
-/** Truncates at a character boundary. */
-export function truncateUtf8(bytes: Buffer, maxBytes: number): Buffer {
-  if (bytes.length <= maxBytes) return bytes;
-  let end = maxBytes;
-  while (end > maxBytes - 4 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
-  return bytes.subarray(0, end);
-}
-
-/** True for UTF-8 without control characters, except tabs and line ends. */
-export function isText(bytes: Buffer): boolean {
-  for (const byte of bytes) if (byte < 32 && byte !== 9 && byte !== 10 && byte !== 13) return false;
-  return isUtf8(bytes);
 }

@@ -206,7 +206,7 @@ export class PartitionScan implements MergeHead {
         const decoded = record.decode(decoder);
         if (decoded !== undefined) await decoded;
         if (query.matches(record)) {
-          step.matches.push(record.summary(producerId));
+          step.matches.push(record.summary(producerId, query.fields));
           step.arrivals.push({ offset: cursor.offset, arrivalMs });
         }
         if (count % RECORDS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();

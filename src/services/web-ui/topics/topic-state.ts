@@ -30,6 +30,7 @@ export interface TopicState {
   readonly partitions: readonly PartitionState[];
   /** True when the `recordCount` of a partition may include offsets without a record. */
   isEstimate: boolean;
+  abortedCount: number;
 }
 
 /** Reads the state of all topics, or of some, and updates the shared record counter. */
@@ -47,7 +48,9 @@ export async function readTopicStates(context: WebUiContext, names?: readonly st
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { partition, startOffset: offset, endOffset } = state;
-      const { count, isExact } = counter.count({ topic: topic.name, partition, offset, endOffset });
+      const range = { topic: topic.name, partition, offset, endOffset };
+      const { count, isExact } = counter.count(range);
+      topic.abortedCount += counter.countAborted(range);
       state.recordCount = count;
       topic.isEstimate ||= !isExact;
     }
@@ -79,7 +82,7 @@ async function readOffsets(context: WebUiContext, names?: readonly string[]): Pr
       if (log === undefined && leader >= 0) remote.push({ topic, partition, state });
       return state;
     });
-    topics.push({ name: topic, topicId: id, isInternal, partitions, isEstimate: false });
+    topics.push({ name: topic, topicId: id, isInternal, partitions, isEstimate: false, abortedCount: 0 });
     if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
   if (remote.length === 0) return topics;
@@ -151,6 +154,7 @@ export function summarizeTopic(
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     isInternal,
     recordCount,
+    abortedCount: topic.abortedCount || undefined,
     isEstimate: topic.isEstimate || undefined,
     sizeBytes,
     recordsPerSecond: produceRateOf(topic, rates, context),

@@ -97,7 +97,10 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       await control('Start offset').fill('5');
       await page.keyboard.press('Enter');
       await untilFirst(page, 32);
-      expect(await search.inputValue()).toBe('topic:orders partition:2 start:5');
+      expect([await search.inputValue(), new URL(page.url()).search]).toEqual([
+        '',
+        '?topic=orders&partition=2&start=5',
+      ]);
       await page.goBack();
       await untilFirst(page, 2);
       await page.goForward();
@@ -106,6 +109,7 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       await press(page, 'Older');
       await untilFirst(page, 2);
 
+      await control('Partition').selectOption('');
       await search.focus();
       await page.getByRole('note').getByText('start:oldest').waitFor();
       await search.fill(`tea topic:orders start:${new Date(FIRST_MS + 41).toISOString()}`);

@@ -8,7 +8,7 @@ import { sizeText } from '../../../../common/base/text/sizes.ts';
 import type { ChartData, ChartMarker, SeriesName } from '../../charts/api.ts';
 import { fillChartGaps } from '../../charts/fill-gaps.ts';
 import { request, useFetch } from '../server.ts';
-import { formatTime } from '../times.ts';
+import { formatTime, timeOfDay } from '../times.ts';
 import { groupMarkers, timeAxisMinutes, yAxisMax } from './chart-layout.ts';
 import './charts.css';
 
@@ -347,7 +347,7 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
       y: { range: ({ data: [, ...values] }) => [0, Math.max(4, yAxisMax(values) * 1.25)] },
     },
     axes: [
-      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => formatTime(ms)) },
+      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => timeOfDay(new Date(ms))) },
       { ...axis, size: 72, values: (_, ticks) => ticks.map((value) => format(value)) },
     ],
     series: [

@@ -14,12 +14,21 @@ export interface ListEnd {
   readonly load: () => void;
 }
 
+/** A scroll position: the first visible item, and the part of its height that is scrolled out of view. */
+export interface ListAnchor {
+  readonly key: string;
+  readonly fraction: number;
+}
+
 interface Paging {
   readonly caption: string;
   readonly top: ListEnd;
   readonly bottom: ListEnd;
   /** True when the visible rows stay in place as items come and go above them. */
   readonly keepsPosition: boolean;
+  /** The list scrolls to each new target once. */
+  readonly target: ListAnchor | undefined;
+  readonly onScroll: (anchor: ListAnchor) => void;
 }
 
 export interface ListProps<T> {
@@ -67,9 +76,12 @@ export function List<T>({
   paging,
 }: ListProps<T>): JSX.Element {
   const container = useRef<HTMLDivElement>(null);
+  const headRow = useRef<HTMLDivElement>(null);
+  const reachedTarget = useRef<ListAnchor | undefined>(undefined);
   const first = useSignal(0);
   const visible = useSignal(Math.ceil(screen.height / ROW_PX));
   const rowPx = useSignal(ROW_PX);
+  const drawnRowPx = rowPx.value;
   const selected = useSignal<string | undefined>(undefined);
   const isAtTop = useSignal(true);
   const isAtBottom = useSignal(true);
@@ -81,15 +93,30 @@ export function List<T>({
     selected.value = current;
   }, [current]);
 
+  const scrollToTarget = (element: HTMLElement): void => {
+    const target = paging?.target;
+    if (target === undefined || target === reachedTarget.current) return;
+    const rows = items.findIndex((item) => keyOf(item) === target.key) + target.fraction;
+    onScrolledChange?.(rows > 1);
+    // The rows must be drawn first, with their real height.
+    if (element.clientHeight === 0 || rowPx.value !== drawnRowPx) return;
+    reachedTarget.current = target;
+    element.scrollTop = Math.round(rows * rowPx.value);
+    previous.current.scrollTop = element.scrollTop;
+  };
   const measure = (): void => {
     const element = container.current;
     if (element === null) return;
     rowPx.value = Number.parseInt(getComputedStyle(element).getPropertyValue('--row'), 10) || ROW_PX;
+    scrollToTarget(element);
+    if (headRow.current !== null) headRow.current.scrollLeft = element.scrollLeft;
     first.value = Math.max(0, Math.floor(element.scrollTop / rowPx.value) - OVERSCAN_ROWS);
     visible.value = Math.ceil((element.scrollTop + element.clientHeight) / rowPx.value) + OVERSCAN_ROWS - first.value;
     const { scrollTop, clientHeight, scrollHeight } = element;
     // A narrow window hides the list behind an open item.
-    if (clientHeight === 0) return;
+    if (clientHeight === 0 || rowPx.value !== drawnRowPx) return;
+    const topItem = items[Math.floor(scrollTop / rowPx.value)];
+    if (topItem !== undefined) paging?.onScroll({ key: keyOf(topItem), fraction: (scrollTop / rowPx.value) % 1 });
     const belowPx = scrollHeight - scrollTop - clientHeight;
     const isMovingUp = scrollTop < previous.current.scrollTop;
     previous.current.scrollTop = scrollTop;
@@ -128,12 +155,14 @@ export function List<T>({
     if (pendingTurn.current !== 0 && (hasChanged || isLast)) scrollByRows(pendingTurn.current, false);
     measure();
   }, [items]);
+  const latestMeasure = useRef(measure);
+  latestMeasure.current = measure;
   useLayoutEffect(() => {
     // The observer also reports the initial size. Measuring here would force a layout before the data is requested.
-    const observer = new ResizeObserver(measure);
+    const observer = new ResizeObserver(() => latestMeasure.current());
     if (container.current !== null) observer.observe(container.current);
     return () => observer.disconnect();
-  }, []);
+  }, [drawnRowPx]);
 
   const move = (delta: number): void => {
     const index = items.findIndex((item) => keyOf(item) === selected.value);
@@ -163,12 +192,21 @@ export function List<T>({
         ]),
   ]);
 
+  const revealColumn = ({ target }: Event): void => {
+    if (target instanceof Element) target.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    container.current?.scrollTo({ left: headRow.current?.scrollLeft ?? 0 });
+  };
+
   // The same rows stay mounted, so that one of them keeps the focus.
   const from = Math.min(Math.max(0, first.value + shift), Math.max(0, items.length - visible.value));
   const visibleItems = items.slice(from, from + visible.value);
   return (
     <div class="list" style={{ '--columns': columns }}>
-      {head !== undefined && <div class="list-head">{head}</div>}
+      {head !== undefined && (
+        <div class="list-head" ref={headRow} onFocusIn={revealColumn}>
+          {head}
+        </div>
+      )}
       <div
         class="list-rows"
         ref={container}
@@ -178,7 +216,7 @@ export function List<T>({
         {items.length === 0 ? (
           empty
         ) : (
-          <div style={{ height: `${items.length * rowPx.value}px` }}>
+          <div class="list-body" style={{ height: `${items.length * rowPx.value}px` }}>
             <ul aria-label={label} style={{ transform: `translateY(${from * rowPx.value}px)` }}>
               {visibleItems.map((item) => {
                 const key = keyOf(item);

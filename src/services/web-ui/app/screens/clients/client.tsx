@@ -9,7 +9,7 @@ import { Filter, filterText } from '../../components/query-controls.tsx';
 import { Stat, Stats } from '../../components/stats.tsx';
 import { pathTo, query } from '../../route.ts';
 import { useEventStream } from '../../server.ts';
-import { formatExactTime } from '../../times.ts';
+import { formatExactTime, needsDate } from '../../times.ts';
 
 const MAX_BUFFERED = 1000;
 const MAX_SHOWN = 200;
@@ -165,7 +165,7 @@ function Request({ request, onOpen }: { readonly request: WireRequest; readonly 
       }}
     >
       <summary>
-        <time>{formatExactTime(timeMs).slice(11)}</time>
+        <time>{formatExactTime(timeMs).slice(needsDate(timeMs) ? 0 : 11)}</time>
         <span>{name}</span>
         <span class="number">{tookMs} ms</span>
         <span class="problem">{errors.join(', ')}</span>

@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { formatPathStep } from '../../../../../admin/inspect/search/field-names.ts';
 import { formatCount } from '../../../../../common/base/text/counts.ts';
 import { type JsonMember, jsonMembers } from '../../../../../common/base/text/json-members.ts';
 import { unquoted } from '../../../../../common/base/text/json-reader.ts';
@@ -7,6 +8,7 @@ import { sizeText } from '../../../../../common/base/text/sizes.ts';
 import type { RecordContent } from '../../../api.ts';
 import { FormatBadge, HighlightedJson, Payload } from '../../components/payload.tsx';
 import { pathTo, query, setQuery } from '../../route.ts';
+import { ColumnToggle } from './columns.tsx';
 
 /** Members that are shown at first, and with each click on "more". */
 const MEMBERS_PER_PAGE = 100;
@@ -22,13 +24,15 @@ const VIEW_LABELS: Readonly<Record<string, string>> = { tree: 'Tree', text: 'Raw
 
 interface TreeProps {
   readonly name?: string | number;
+  /** Its name in the search language. */
+  readonly path: string;
   readonly text: string;
   /** The number of levels that are expanded initially. */
   readonly levels: number;
 }
 
 /** A collapsible JSON value. Numbers keep their precision, because the text is never parsed. */
-function Tree({ name, text, levels }: TreeProps): JSX.Element {
+function Tree({ name, path, text, levels }: TreeProps): JSX.Element {
   const limit = useSignal(MEMBERS_PER_PAGE);
   const isExpanded = useSignal(levels > 0);
   const label = name === undefined ? null : <span class="json-name">{name}</span>;
@@ -36,7 +40,8 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
     const isString = text.startsWith('"');
     return (
       <div class="json-line">
-        {label} <span class={isString ? 'json-string' : 'json-literal'}>{isString ? unquoted(text) : text}</span>
+        {label && <ColumnToggle name={path}>{name === '' ? '""' : name}</ColumnToggle>}{' '}
+        <span class={isString ? 'json-string' : 'json-literal'}>{isString ? unquoted(text) : text}</span>
       </div>
     );
   }
@@ -53,39 +58,43 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
   const preview = text.length > PREVIEW_LENGTH ? `${text.slice(0, PREVIEW_LENGTH)}…` : text;
   const isArray = text.trimStart().startsWith('[');
   return (
-    <details
-      open={isExpanded.value}
-      onToggle={(event) => {
-        event.stopPropagation();
-        isExpanded.value = event.currentTarget.open;
-      }}
-    >
-      <summary>
-        {label} <span class="faint">{members.length > 0 ? text.trimStart()[0] : preview}</span>
-      </summary>
-      <div class="json-members">
-        {members.map((member) => (
-          <Tree
-            key={member.name}
-            name={member.name}
-            text={member.text}
-            levels={text.length < AUTO_EXPAND_LENGTH ? levels - 1 : 0}
-          />
-        ))}
-        {hasMore && (
-          <button
-            type="button"
-            class="quiet"
-            onClick={() => {
-              limit.value += MEMBERS_PER_PAGE;
-            }}
-          >
-            {formatCount(MEMBERS_PER_PAGE)} more
-          </button>
-        )}
-      </div>
-      {members.length > 0 && <div class="json-line faint">{isArray ? ']' : '}'}</div>}
-    </details>
+    <div class="json-node">
+      {label && <ColumnToggle name={path} />}
+      <details
+        open={isExpanded.value}
+        onToggle={(event) => {
+          event.stopPropagation();
+          isExpanded.value = event.currentTarget.open;
+        }}
+      >
+        <summary>
+          {label} <span class="faint">{members.length > 0 ? text.trimStart()[0] : preview}</span>
+        </summary>
+        <div class="json-members">
+          {members.map((member) => (
+            <Tree
+              key={member.name}
+              name={member.name}
+              path={path + formatPathStep(member.name)}
+              text={member.text}
+              levels={text.length < AUTO_EXPAND_LENGTH ? levels - 1 : 0}
+            />
+          ))}
+          {hasMore && (
+            <button
+              type="button"
+              class="quiet"
+              onClick={() => {
+                limit.value += MEMBERS_PER_PAGE;
+              }}
+            >
+              {formatCount(MEMBERS_PER_PAGE)} more
+            </button>
+          )}
+        </div>
+        {members.length > 0 && <div class="json-line faint">{isArray ? ']' : '}'}</div>}
+      </details>
+    </div>
   );
 }
 
@@ -147,8 +156,11 @@ export function ContentView({ content }: { readonly content: RecordContent }): J
         )}
       </div>
       {problem !== null && <p class="problem">{problem}</p>}
+      {view === 'tree' && /^\s*[{[]/.test(text ?? '') && (
+        <p class="faint column-hint">Click a field or header name to show it as a column.</p>
+      )}
       <div class="content">
-        {view === 'tree' && <Tree key={base64} text={text ?? ''} levels={MAX_LEVELS} />}
+        {view === 'tree' && <Tree key={base64} path="value" text={text ?? ''} levels={MAX_LEVELS} />}
         {view === 'text' && <pre>{format === 'text' ? text : <HighlightedJson text={text ?? ''} />}</pre>}
         {view === 'bytes' && <pre class="bytes">{hexLines(base64)}</pre>}
       </div>

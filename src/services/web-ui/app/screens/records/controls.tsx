@@ -1,17 +1,18 @@
-/** The controls and the search box. Both show and edit the same query, the URL parameter `q`. */
+/** The pickers, and the search box that searches within them. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { isInternalTopic } from '../../../../../common/base/internal-topics.ts';
 import type { TopicChoices } from '../../../api.ts';
-import { findTerm, type StartKind, startKindOf, withTerms } from '../../../records/control-terms.ts';
+import { moveTermsToPickers, replaceTimes, type StartKind, startKindOf } from '../../../records/control-terms.ts';
 import { Search } from '../../components/basics.tsx';
 import { Combobox } from '../../components/combobox.tsx';
 import { bindInput } from '../../components/hooks.ts';
-import { query, setQuery } from '../../route.ts';
 import { useFetch } from '../../server.ts';
-import { withLocalZone } from '../../times.ts';
+import { inLocalZone, withLocalZone } from '../../times.ts';
+import { changeView } from './change-view.ts';
 import { SearchHelp } from './search-help.tsx';
+import { type RecordView, withTopic } from './view.ts';
 
 const SEARCH_DEBOUNCE_MS = 250;
 const STARTS: Readonly<Record<StartKind, { readonly label: string; readonly initialValue: string }>> = {
@@ -21,15 +22,13 @@ const STARTS: Readonly<Record<StartKind, { readonly label: string; readonly init
   time: { label: 'Time', initialValue: '1h' },
 };
 
-/** Each change of a control is an entry of the browser's history. */
-function change(terms: Parameters<typeof withTerms>[1]): void {
-  setQuery('q', withTerms(query.value.get('q') ?? '', terms), false);
+function change(pickers: Partial<RecordView>): void {
+  changeView((view) => ({ ...moveTermsToPickers(view), ...pickers }));
 }
 
-export function RecordControls({ text }: { readonly text: string }): JSX.Element {
-  const topic = findTerm(text, 'topic')?.value ?? '';
-  const partition = findTerm(text, 'partition')?.value ?? '';
-  const start = findTerm(text, 'start')?.value ?? 'newest';
+export function RecordControls({ view }: { readonly view: RecordView }): JSX.Element {
+  const { topic, partition } = view;
+  const start = moveTermsToPickers(view).start || 'newest';
   const kind = startKindOf(start);
   const reloadCount = useSignal(0);
   const reload = (): void => void reloadCount.value++;
@@ -48,7 +47,7 @@ export function RecordControls({ text }: { readonly text: string }): JSX.Element
         value={topic}
         options={[...userTopics, ...names.filter(isInternalTopic)]}
         onOpen={reload}
-        onChange={(name) => change({ topic: name, partition: '' })}
+        onChange={(name) => changeView((old) => withTopic(old, name))}
       />
       <div class="control">
         <label for="records-partition">Partition</label>
@@ -78,7 +77,7 @@ export function RecordControls({ text }: { readonly text: string }): JSX.Element
             </option>
           ))}
         </select>
-        {(kind === 'offset' || kind === 'time') && <StartField kind={kind} value={start} />}
+        {(kind === 'offset' || kind === 'time') && <StartField kind={kind} value={inLocalZone(start)} />}
       </div>
     </>
   );
@@ -123,6 +122,7 @@ export function SearchBar({
   const hasFocus = useSignal(false);
   const timer = useRef(0);
   const searched = useRef(text);
+  const isUnsent = useRef(false);
   // The text also changes through the controls, links and the back button. This field's own search must not overwrite
   // newer keystrokes.
   useLayoutEffect(() => {
@@ -132,17 +132,27 @@ export function SearchBar({
   useEffect(() => () => clearTimeout(timer.current), []);
   const search = (): void => {
     clearTimeout(timer.current);
-    const next = typed.value.trim() === '' ? '' : typed.value;
-    if (next === searched.current) return;
-    searched.current = next;
-    setQuery('q', next);
+    if (!isUnsent.current) return;
+    isUnsent.current = false;
+    const query = typed.value.trim() === '' ? '' : replaceTimes(typed.value, withLocalZone);
+    searched.current = query;
+    changeView((view) => ({ ...view, query, hiddenColumns: query === '' ? [] : view.hiddenColumns }), true);
   };
   // The help must not cover the results of what is being typed.
   const isEdited = useSignal(false);
   const showsHelp = hasFocus.value && problem === undefined && (!isEdited.value || typed.value === '');
   return (
-    <div
+    <form
       class="tools record-search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        search();
+        changeView((view) => {
+          const moved = moveTermsToPickers(view);
+          typed.value = searched.current = moved.query;
+          return moved;
+        }, true);
+      }}
       onFocusIn={() => {
         hasFocus.value = true;
         isEdited.value = false;
@@ -158,6 +168,7 @@ export function SearchBar({
         error={problem}
         onInput={(input) => {
           typed.value = input;
+          isUnsent.current = true;
           isEdited.value = true;
           clearTimeout(timer.current);
           timer.current = window.setTimeout(search, SEARCH_DEBOUNCE_MS);
@@ -168,6 +179,6 @@ export function SearchBar({
           <SearchHelp />
         </div>
       )}
-    </div>
+    </form>
   );
 }

@@ -11,6 +11,7 @@ import { useKeys } from '../../keys.ts';
 import { navigate, pathTo } from '../../route.ts';
 import { readOnlyReason, useFetch } from '../../server.ts';
 import { formatAgo, formatExactTime } from '../../times.ts';
+import { ColumnToggle } from './columns.tsx';
 import { ContentView, InlineContent } from './content.tsx';
 import { RecordForm } from './form.tsx';
 
@@ -171,7 +172,7 @@ function RecordMetadata(props: MetadataProps): JSX.Element {
       {headers.map(({ name, value }, i) => (
         // Several headers may have the same name.
         <Field key={`${i} ${name}`} name={i === 0 ? 'Headers' : ''}>
-          <code class="json-name">{name}:</code> <InlineContent content={value} />
+          <ColumnToggle name={`header:${name}`}>{name}:</ColumnToggle> <InlineContent content={value} />
         </Field>
       ))}
       <Field name="Timestamp">

@@ -3,12 +3,21 @@ import type {
   Direction,
   LiveRecordsEvent,
   PartitionOffsets,
+  RecordLocation,
   RecordPage,
   RecordSummary,
   RecordsHistory,
 } from '../../../api.ts';
 
 export const MAX_WINDOW_RECORDS = 2000;
+
+/** A window without the contents of its records. */
+export interface SavedWindow extends Bounds {
+  readonly records: readonly (RecordLocation & { readonly timestampMs: number })[];
+  readonly endOffsets: PartitionOffsets;
+}
+
+type Bounds = Pick<RecordWindow, 'positions' | 'hasMore'>;
 
 /**
  * The part of a query's result that the browser holds: exactly the matching records between two positions. When it
@@ -88,21 +97,53 @@ export class RecordWindow {
     return count;
   }
 
+  /** Saves the part between two indexes of `records`. */
+  save(from: number, end: number): SavedWindow {
+    const bounds = structuredClone({ positions: this.positions, hasMore: this.hasMore });
+    const records = crop(bounds, this.records, from, end).map(({ topic, partition, offset, timestampMs }) => ({
+      timestampMs,
+      topic,
+      partition,
+      offset,
+    }));
+    return { ...bounds, records, endOffsets: { ...this.#endOffsets } };
+  }
+
+  /** Returns to a saved window, with those of its records that are left. Returns the number of offsets appended since. */
+  restore(saved: SavedWindow, records: readonly RecordSummary[]): number {
+    const endOffsets = this.#endOffsets;
+    Object.assign(this.positions, structuredClone(saved.positions));
+    Object.assign(this.hasMore, saved.hasMore);
+    this.#endOffsets = { ...saved.endOffsets };
+    this.records = records;
+    return this.reconnect(endOffsets);
+  }
+
   #append(records: readonly RecordSummary[]): void {
     const all = [...this.records, ...records];
-    for (const dropped of all.splice(0, all.length - this.#capacity)) {
-      this.positions.older[nameOfPartition(dropped)] = dropped.offset + 1;
-      this.hasMore.older = true;
-    }
-    this.records = all;
+    this.records = crop(this, all, all.length - this.#capacity, all.length);
   }
 
   #prepend(records: readonly RecordSummary[]): void {
-    const all = [...records, ...this.records];
-    for (const dropped of all.splice(this.#capacity).reverse()) {
-      this.positions.newer[nameOfPartition(dropped)] = dropped.offset;
-      this.hasMore.newer = true;
-    }
-    this.records = all;
+    this.records = crop(this, [...records, ...this.records], 0, this.#capacity);
   }
+}
+
+/** Returns the records between two indexes, and moves the bounds over the others. */
+function crop(
+  { positions, hasMore }: Bounds,
+  records: readonly RecordSummary[],
+  from: number,
+  end: number,
+): RecordSummary[] {
+  const kept = records.slice(0, end);
+  for (const dropped of kept.splice(0, from)) {
+    positions.older[nameOfPartition(dropped)] = dropped.offset + 1;
+    hasMore.older = true;
+  }
+  for (const dropped of records.slice(end).reverse()) {
+    positions.newer[nameOfPartition(dropped)] = dropped.offset;
+    hasMore.newer = true;
+  }
+  return kept;
 }

@@ -1,45 +1,45 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { ServerInfo } from '../../../api.ts';
-import { findTerm, withTerms } from '../../../records/control-terms.ts';
+import { moveTermsToPickers } from '../../../records/control-terms.ts';
 import { Action } from '../../components/action.tsx';
 import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible } from '../../components/basics.tsx';
 import { useDialog } from '../../components/hooks.ts';
 import { useKeys } from '../../keys.ts';
 import { navigate, pathSegments, query, setQuery } from '../../route.ts';
 import { readOnlyReason } from '../../server.ts';
+import { ShownColumns } from './columns.tsx';
 import { RecordControls, SearchBar } from './controls.tsx';
 import { RecordDetails } from './detail.tsx';
 import { RecordForm } from './form.tsx';
 import { RecordRows } from './rows.tsx';
 import { SearchHelp } from './search-help.tsx';
-import { type RecordList, useRecords } from './state.ts';
+import type { RecordList } from './state.ts';
 import { StatusLine } from './status-line.tsx';
-
-/** The state of the list as a URL query string, so that links keep it. */
-function queryString(text: string, isPaused = false): string {
-  const parameters = [text !== '' && `q=${encodeURIComponent(text)}`, isPaused && 'paused=1'].filter(Boolean);
-  return parameters.length === 0 ? '' : `?${parameters.join('&')}`;
-}
+import { useRecords } from './use-records.ts';
+import { ALL_RECORDS, apiPathOf, isEverything, onlyTopicOf, queryStringOf, type RecordView, readView } from './view.ts';
 
 export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const [, topic, partition, offset] = pathSegments.value;
   const isOpen = topic !== undefined && partition !== undefined && offset !== undefined;
   const isInteracting = useSignal(false);
   const dialog = useDialog<'write'>();
-  const text = query.value.get('q') ?? '';
+  const view = readView(query.value);
   const isPaused = query.value.has('paused');
   const hold = { isPaused, isReading: isOpen || isInteracting.value };
-  const { list, connection } = useRecords(text, hold);
-  const search = queryString(text, isPaused);
-  const chosenTopic = /^[\w.-]+$/.exec(findTerm(text, 'topic')?.value ?? '')?.[0];
+  const { list, connection } = useRecords(view, hold);
+  const search = queryStringOf(view, { paused: query.value.get('paused') });
+  const chosenTopic = onlyTopicOf(view);
 
   const openProduceForm = dialog.opener('write');
   const togglePause = (): void => setQuery('paused', isPaused ? '' : '1');
   const showNewest = (): void => {
     const isNewestFirst = list.isNewestFirst.value;
+    navigate(
+      `/${queryStringOf(isNewestFirst ? view : { ...moveTermsToPickers(view), start: '' })}`,
+      isNewestFirst && !isOpen,
+    );
     if (isNewestFirst) list.showNewest();
-    navigate(`/${queryString(isNewestFirst ? text : withTerms(text, { start: '' }))}`, isNewestFirst && !isOpen);
   };
   useKeys([
     {
@@ -57,7 +57,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
     <>
       <ConnectionLostBanner connection={connection} />
       <div class="tools">
-        <RecordControls text={text} />
+        <RecordControls view={view} />
         <button type="button" class="pause" onClick={togglePause}>
           <svg viewBox="0 0 12 12" aria-hidden="true">
             <path d={isPaused ? 'M2 1l9 5-9 5z' : 'M2 1h3v10H2zM7 1h3v10H7z'} />
@@ -66,22 +66,27 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
         </button>
         <span class="space wide" />
         <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={openProduceForm} />
-        <a class="button" href={`/_/records/export?list=${encodeURIComponent(text)}`} download>
+        <a class="button" href={apiPathOf('export', view)} download>
           Export
         </a>
       </div>
-      <SearchBar text={text} problem={list.problem.value} />
-      <StatusLine list={list} search={text} {...hold} showNewest={showNewest} />
+      <SearchBar text={view.query} problem={list.problem.value} />
+      <StatusLine list={list} view={view} {...hold} showNewest={showNewest} />
       <div class={isOpen ? 'records with-record' : 'records'}>
         <RecordRows
           key={list.generation.value}
           list={list}
           current={isOpen ? `${topic}/${partition}/${offset}` : undefined}
           search={search}
+          hasTopic={chosenTopic === undefined}
           isInteracting={isInteracting}
-          empty={<Empty serverInfo={serverInfo} list={list} text={text} />}
+          empty={<Empty serverInfo={serverInfo} list={list} view={view} />}
         />
-        {isOpen && <RecordDetails topic={topic} partition={partition} offset={offset} search={search} />}
+        {isOpen && (
+          <ShownColumns.Provider value={list.columns.value}>
+            <RecordDetails topic={topic} partition={partition} offset={offset} search={search} />
+          </ShownColumns.Provider>
+        )}
       </div>
       {dialog.name === 'write' && (
         <RecordForm
@@ -98,13 +103,13 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
 interface EmptyProps {
   readonly serverInfo: ServerInfo;
   readonly list: RecordList;
-  readonly text: string;
+  readonly view: RecordView;
 }
 
 /** Shows getting-started commands on a new broker, and search examples when nothing was found. */
-function Empty({ serverInfo, list, text }: EmptyProps): JSX.Element | null {
+function Empty({ serverInfo, list, view }: EmptyProps): JSX.Element | null {
   const { status, hasMore, loading, problem } = list;
-  if (text !== '') {
+  if (!isEverything(view)) {
     if (problem.value !== undefined) {
       return (
         <div class="empty">
@@ -112,7 +117,7 @@ function Empty({ serverInfo, list, text }: EmptyProps): JSX.Element | null {
         </div>
       );
     }
-    return hasMore.value === undefined ? <Loading /> : <NothingFound list={list} text={text} />;
+    return hasMore.value === undefined ? <Loading /> : <NothingFound list={list} view={view} />;
   }
   if (status.value === undefined || hasMore.value === undefined) return <Loading />;
   if (status.value.recordCount > 0 || loading.value !== undefined) return null;
@@ -138,8 +143,9 @@ function Empty({ serverInfo, list, text }: EmptyProps): JSX.Element | null {
   );
 }
 
-function NothingFound({ list, text }: Omit<EmptyProps, 'serverInfo'>): JSX.Element {
-  const hasFilter = withTerms(text, { topic: '', partition: '', start: '' }) !== '';
+function NothingFound({ list, view }: Omit<EmptyProps, 'serverInfo'>): JSX.Element {
+  const text = view.query;
+  const hasFilter = moveTermsToPickers(view).query !== '';
   const isUnfinished = list.hasMore.value?.[list.isNewestFirst.value ? 'older' : 'newer'];
   if (!hasFilter && list.loading.value !== undefined) return <Loading />;
   const title = `No ${hasFilter ? 'matching ' : ''}records${list.hasMore.value?.older ? ' after this start' : ''}`;
@@ -148,9 +154,9 @@ function NothingFound({ list, text }: Omit<EmptyProps, 'serverInfo'>): JSX.Eleme
       <h1>{isUnfinished ? 'No matches so far' : title}</h1>
       <p class="faint">
         New matching records appear here live.{' '}
-        {/^[\w.-]+$/.test(text) && (
+        {view.topic === '' && /^[\w.-]+$/.test(text) && (
           <>
-            For a topic, search for <a href={`/${queryString(`topic:${text}`)}`}>topic:{text}</a>.
+            For a topic, search for <a href={`/${queryStringOf({ ...ALL_RECORDS, topic: text })}`}>topic:{text}</a>.
           </>
         )}
       </p>

@@ -1,8 +1,8 @@
 import { batch, signal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
 import { messageOf } from '../../../../../common/base/errors.ts';
 import type {
   Direction,
+  FieldColumn,
   LiveRecordsEvent,
   LiveStatus,
   PageRequest,
@@ -11,34 +11,34 @@ import type {
   RecordPage,
   RecordSummary,
   RecordsHistory,
+  RowsRequest,
   TransactionalRecord,
   TransactionState,
 } from '../../../api.ts';
-import { type ConnectionState, prefetchStream, request, useEventStream, useFetch } from '../../server.ts';
+import type { ListAnchor } from '../../components/list.tsx';
+import { request } from '../../server.ts';
+import { inLocalZone } from '../../times.ts';
+import type { ListPosition } from './positions.ts';
 import { MAX_WINDOW_RECORDS, RecordWindow } from './record-window.ts';
+import { ALL_RECORDS, type RecordView, rowsKeyOf } from './view.ts';
 
 /** Pages are loaded until they have this many records. */
 const MIN_LOADED_RECORDS = 50;
 const HIGHLIGHT_MS = 1200;
 /** Larger batches are not highlighted: the whole list would flicker. */
 const MAX_HIGHLIGHTED = 10;
-const TRANSACTION_POLL_MS = 1000;
+/** A saved position has this many records on either side of the first visible one. */
+const SAVED_RECORDS = 300;
 const RETRY_MS = 2000;
 const SAMPLING_NOTICE_MS = 5000;
 
-interface LiveEvents {
-  readonly history: RecordsHistory;
-  readonly records: LiveRecordsEvent;
-  readonly status: LiveStatus;
-  readonly problem: QueryProblem;
-  readonly remarks: readonly string[];
-}
-
-interface Hold {
+export interface Hold {
   readonly isPaused: boolean;
   /** True while the list is scrolled, has the focus, or has an open record. */
   readonly isReading: boolean;
 }
+
+const isTimeNote = (note: string): boolean => /^(?:start|after|before) /.test(note);
 
 export function keyOf({ topic, partition, offset }: RecordLocation): string {
   return `${topic}/${partition}/${offset}`;
@@ -48,6 +48,8 @@ export function keyOf({ topic, partition, offset }: RecordLocation): string {
 export class RecordList {
   /** In display order. */
   readonly records = signal<readonly RecordSummary[]>([]);
+  /** The field columns that `records` have cells for. */
+  readonly columns = signal<readonly FieldColumn[]>([]);
   readonly isNewestFirst = signal(true);
   /** Undefined until the first records have arrived. */
   readonly hasMore = signal<Readonly<Record<Direction, boolean>> | undefined>(undefined);
@@ -61,7 +63,8 @@ export class RecordList {
   readonly problem = signal<string | undefined>(undefined);
   /** Names a topic, partition or offset that does not exist. */
   readonly warning = signal<string | undefined>(undefined);
-  readonly readError = signal<string | undefined>(undefined);
+  /** The distinct errors of the loaded pages. */
+  readonly readErrors = signal<readonly string[]>([]);
   /** The query's time bounds as the server parsed them, and its warnings. */
   readonly notes = signal<readonly string[]>([]);
   readonly loading = signal<Direction | undefined>(undefined);
@@ -71,7 +74,15 @@ export class RecordList {
   readonly isPaging = signal(false);
   /** False when the last change of `records` should push the visible rows down. */
   keepsPosition = false;
-  #query = '';
+  /** Where the list is scrolled to, and where it has to scroll to. */
+  anchor: ListAnchor | undefined;
+  target: ListAnchor | undefined;
+  #view = ALL_RECORDS;
+  #history: RecordsHistory | undefined;
+  /** The position whose records are awaited. Until then, the rows on the screen stay. */
+  #restoring: ListPosition | undefined;
+  /** The error of a page without progress. It ends when a retry succeeds. */
+  #retriedError: string | undefined;
   #hold: Hold = { isPaused: false, isReading: false };
   #nowMs = 0;
   #window: RecordWindow | undefined;
@@ -92,12 +103,12 @@ export class RecordList {
       this.status.value = event;
     },
     remarks: (notes: readonly string[]): void => {
-      this.notes.value = notes;
+      this.notes.value = notes.map((note) => (isTimeNote(note) ? inLocalZone(note) : note));
     },
     problem: ({ text, at }: QueryProblem): void => {
       this.records.value = [];
       this.hasMore.value = undefined;
-      this.problem.value = `Character ${at + 1}: ${text}`;
+      this.problem.value = at < 0 ? text : `Character ${at + 1}: ${text}`;
     },
   };
 
@@ -111,13 +122,43 @@ export class RecordList {
     return this.#highlightedKeys.value.has(keyOf(record));
   }
 
-  /** The old records stay on the screen until those of the new query arrive. */
-  setQuery(query: string): void {
+  /** Undefined while the list follows the newest records. */
+  get position(): ListPosition | undefined {
+    const { anchor } = this;
+    if (this.#restoring !== undefined || this.#window === undefined || anchor === undefined || this.isLive)
+      return this.#restoring;
+    const index = this.#window.records.findIndex((record) => keyOf(record) === anchor.key);
+    if (index < 0) return undefined;
+    return {
+      rowsKey: rowsKeyOf(this.#view),
+      window: this.#window.save(index - SAVED_RECORDS, index + SAVED_RECORDS),
+      anchor,
+      nowMs: this.#nowMs,
+      timeNotes: this.notes.value.filter(isTimeNote),
+      pendingCount: this.pendingCount.value,
+      isPaging: this.isPaging.value || index + SAVED_RECORDS < this.#window.records.length,
+      readErrors: this.readErrors.value.filter((error) => error !== this.#retriedError),
+    };
+  }
+
+  returnTo(position: ListPosition | undefined): void {
+    if (position?.rowsKey !== rowsKeyOf(this.#view)) return;
+    const isHeld = this.#window?.records.some((record) => keyOf(record) === position.anchor.key);
+    if (isHeld && this.#restoring === undefined) {
+      this.target = this.anchor = { ...position.anchor };
+      this.#show();
+    } else void this.#restore(position);
+  }
+
+  /** The old records stay on the screen until those of the new view arrive. Other columns keep the position. */
+  setView(view: RecordView): void {
     this.#cancelLoad();
-    this.#query = query;
+    this.#restoring = rowsKeyOf(view) === rowsKeyOf(this.#view) ? this.position : undefined;
+    this.#view = view;
     this.#window = undefined;
     this.notes.value = [];
-    this.warning.value = this.readError.value = undefined;
+    this.warning.value = undefined;
+    this.readErrors.value = [];
     this.pendingCount.value = 0;
     this.isSampling.value = false;
   }
@@ -137,7 +178,7 @@ export class RecordList {
   showNewest(): void {
     const isFar = this.isPaging.value || this.pendingCount.value > MAX_WINDOW_RECORDS;
     this.isPaging.value = this.#isStopped = false;
-    this.generation.value++;
+    this.#scrollToTop();
     if (!this.#window?.hasMore.newer) return;
     if (isFar) this.#jumpToEnd();
     else void this.#load('newer');
@@ -186,22 +227,72 @@ export class RecordList {
     this.#cancelLoad();
     this.problem.value = undefined;
     this.warning.value = event.warning;
-    this.readError.value = event.error;
-    if (this.#window !== undefined && this.#window.records.length > 0 && !this.isLive) {
-      const appended = this.#window.reconnect(event.endOffsets);
-      const isFiltered = event.records.length < event.scanned;
-      this.pendingCount.value += isFiltered ? Math.min(appended, this.#window.beyond(event.records).length) : appended;
+    this.#history = event;
+    if (this.#window?.records.length && !this.isLive && this.#restoring === undefined) {
+      this.#addError(event.error);
+      this.#countMissed(this.#window.reconnect(event.endOffsets), event);
       this.#show();
       return;
     }
     this.#window = new RecordWindow(event);
     this.#nowMs = event.nowMs;
     this.#isStopped = false;
+    this.readErrors.value = event.error === undefined ? [] : [event.error];
     this.isNewestFirst.value = event.direction === 'older';
     this.isPaging.value = this.#window.hasMore.newer;
+    if (this.#restoring === undefined) this.#showStart(event);
+    else void this.#restore(this.#restoring);
+  }
+
+  #showStart({ records, direction }: RecordsHistory): void {
+    this.#scrollToTop();
+    if (records.length < MIN_LOADED_RECORDS) void this.#load(direction);
+  }
+
+  #scrollToTop(): void {
+    this.#restoring = this.target = this.anchor = undefined;
     this.generation.value++;
     this.#show();
-    if (event.records.length < MIN_LOADED_RECORDS) void this.#load(event.direction);
+  }
+
+  /** Counts the matches among the offsets that were appended while the list had no stream. */
+  #countMissed(appended: number, { records, scanned }: RecordsHistory): void {
+    const isFiltered = records.length < scanned;
+    this.pendingCount.value += isFiltered ? Math.min(appended, this.#window?.beyond(records).length ?? 0) : appended;
+  }
+
+  /** Reads the rows of a position again, once the stream is open. If they are gone, the list opens at its start. */
+  async #restore(position: ListPosition): Promise<void> {
+    this.#cancelLoad();
+    this.#restoring = position;
+    const [recordWindow, history] = [this.#window, this.#history];
+    if (recordWindow === undefined || history === undefined) return;
+    const body: RowsRequest = { ...this.#view, nowMs: position.nowMs, records: position.window.records };
+    const records = await request<RecordSummary[]>('POST', '/_/records/rows', body).catch(() => []);
+    if (recordWindow !== this.#window || position !== this.#restoring) return;
+    // Another timestamp at an offset means that the topic was created again.
+    const timestamps = new Map(position.window.records.map((record) => [keyOf(record), record.timestampMs]));
+    if (records.length === 0 || records.some((it) => it.timestampMs !== timestamps.get(keyOf(it))))
+      return this.#showStart(history);
+    this.#restoring = undefined;
+    this.#nowMs = position.nowMs;
+    this.notes.value = [...position.timeNotes, ...this.notes.value.filter((note) => !isTimeNote(note))];
+    this.pendingCount.value = position.pendingCount;
+    this.#countMissed(recordWindow.restore(position.window, records), history);
+    this.isPaging.value = position.isPaging;
+    for (const error of position.readErrors) this.#addError(error);
+    // If the first visible record is gone, the next newer one takes its place.
+    const [saved, left] = [[...timestamps.keys()], new Set(records.map(keyOf))];
+    const key = saved.slice(saved.indexOf(position.anchor.key)).find((it) => left.has(it)) ?? position.anchor.key;
+    this.target = this.anchor = { ...position.anchor, key };
+    this.#show();
+    // Only the drawn list knows whether it is scrolled.
+    requestAnimationFrame(() => this.setHold(this.#hold));
+  }
+
+  #addError(error: string | undefined): void {
+    if (error !== undefined && !this.readErrors.value.includes(error))
+      this.readErrors.value = [...this.readErrors.value, error];
   }
 
   #onRecords(event: LiveRecordsEvent): void {
@@ -209,6 +300,7 @@ export class RecordList {
     if (recordWindow === undefined) return;
     const { records, skipped, sampleOffsets } = event;
     this.#eventCount++;
+    this.#addError(event.error);
     if (recordWindow.records.length === 0 && !recordWindow.hasMore.older) this.warning.value = undefined;
     if (recordWindow.truncate(event.truncatedOffsets)) this.#cancelLoad();
     const hasRoom = recordWindow.records.length + records.length <= MAX_WINDOW_RECORDS;
@@ -244,7 +336,7 @@ export class RecordList {
 
   async #load(direction: Direction): Promise<void> {
     const recordWindow = this.#window;
-    if (!recordWindow?.hasMore[direction] || this.loading.value === direction) return;
+    if (!recordWindow?.hasMore[direction] || this.loading.value === direction || this.#restoring) return;
     this.#cancelLoad();
     const loadId = this.#loadId;
     this.loading.value = direction;
@@ -252,7 +344,7 @@ export class RecordList {
     for (let found = 0, scanned = 0; found < MIN_LOADED_RECORDS && recordWindow.hasMore[direction] && !isStuck; ) {
       const eventCount = this.#eventCount;
       const page = await fetchPage({
-        query: this.#query,
+        ...this.#view,
         nowMs: this.#nowMs,
         offsets: recordWindow.positions[direction],
         direction,
@@ -267,10 +359,12 @@ export class RecordList {
       } else if (isFull) this.isPaging.value = true;
       this.progress.value =
         page.scanned < page.total ? { scanned: scanned + page.scanned, total: scanned + page.total } : undefined;
-      this.readError.value = page.error;
       found += page.records.length;
       scanned += page.scanned;
       isStuck = page.scanned === 0 && page.total > 0;
+      this.readErrors.value = this.readErrors.value.filter((error) => error !== this.#retriedError);
+      this.#retriedError = isStuck ? page.error : undefined;
+      this.#addError(page.error);
       this.#show();
     }
     this.#cancelLoad();
@@ -286,8 +380,9 @@ export class RecordList {
   }
 
   #show(): void {
-    if (this.#window === undefined) return;
+    if (this.#window === undefined || this.#restoring !== undefined) return;
     const { records, hasMore } = this.#window;
+    this.columns.value = this.#history?.columns ?? [];
     this.keepsPosition = !this.isLive;
     this.records.value = this.isNewestFirst.value ? [...records].reverse() : [...records];
     this.hasMore.value = { ...hasMore };
@@ -321,25 +416,4 @@ function fetchPage(body: PageRequest): Promise<RecordPage> {
     total: 1,
     error: messageOf(error),
   }));
-}
-
-const livePath = (query: string): string => `/_/records/live?list=${encodeURIComponent(query)}`;
-
-/** Opens the record stream before the first render. */
-export function prefetchRecords(query: string): void {
-  prefetchStream(livePath(query), Object.keys(new RecordList().handlers));
-}
-
-/** Keeps a list up to date with the records that match a query. */
-export function useRecords(
-  query: string,
-  hold: Hold,
-): { readonly list: RecordList; readonly connection: ConnectionState } {
-  const list = useMemo(() => new RecordList(), []);
-  useLayoutEffect(() => list.setQuery(query), [query]);
-  useLayoutEffect(() => list.setHold(hold), [hold.isPaused, hold.isReading]);
-  useEffect(() => () => list.stopLoading(), []);
-  const connection = useEventStream<LiveEvents>(livePath(query), list.handlers);
-  useFetch('/_/records/transactions', { load: () => list.refreshTransactions(), refreshMs: TRANSACTION_POLL_MS });
-  return { list, connection: connection.value };
 }

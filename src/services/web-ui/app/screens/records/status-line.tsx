@@ -1,21 +1,23 @@
 import type { JSX } from 'preact';
 import { approxPrefix, formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import { findTerm } from '../../../records/control-terms.ts';
+import type { LiveStatus } from '../../../api.ts';
 import type { RecordList } from './state.ts';
+import { isEverything, onlyTopicOf, type RecordView } from './view.ts';
 
 const MAX_NAMED_TOPICS = 3;
 
 interface StatusLineProps {
   readonly list: RecordList;
-  readonly search: string;
+  readonly view: RecordView;
   readonly isPaused: boolean;
   readonly isReading: boolean;
   readonly showNewest: () => void;
 }
 
 /** Shows whether the list is live, the record count and rate, and the button that jumps to the newest records. */
-export function StatusLine({ list, search, isPaused, isReading, showNewest }: StatusLineProps): JSX.Element {
+export function StatusLine({ list, view, isPaused, isReading, showNewest }: StatusLineProps): JSX.Element {
   const { status, pendingCount, isPaging, isNewestFirst } = list;
+  const problems = [list.warning.value ?? [], list.readErrors.value].flat();
   const progress = list.progress.value;
   const unreadableTopics = status.value?.unreadableTopics ?? [];
   const isLive = !isPaused && !isPaging.value && (isNewestFirst.value ? !isReading : !list.hasMore.value?.newer);
@@ -27,7 +29,7 @@ export function StatusLine({ list, search, isPaused, isReading, showNewest }: St
         </span>
       )}
       <span class="faint" role="status">
-        {[search ? matchesText(list) : totalsText(list), topicText(list, search), ...list.notes.value]
+        {[isEverything(view) ? totalsText(list) : matchesText(list), topicText(list, view), ...list.notes.value]
           .filter(Boolean)
           .join(' · ')}
       </span>
@@ -40,13 +42,12 @@ export function StatusLine({ list, search, isPaused, isReading, showNewest }: St
           .
         </span>
       )}
-      {[list.warning.value, list.readError.value].map(
-        (text) =>
-          text !== undefined && (
-            <span key={text} class="problem" role="alert">
-              {text}
-            </span>
-          ),
+      {problems.length > 0 && (
+        <div class="problem read-errors" role="alert">
+          {problems.map((text) => (
+            <p key={text}>{text}</p>
+          ))}
+        </div>
       )}
       {progress !== undefined && (
         <span>
@@ -70,18 +71,31 @@ export function StatusLine({ list, search, isPaused, isReading, showNewest }: St
 
 function matchesText({ records, hasMore: { value: hasMore } }: RecordList): string {
   if (hasMore === undefined) return '';
-  return `${pluralize(records.value.length, 'record')} ${hasMore.older || hasMore.newer ? 'loaded' : 'found'}`;
+  const aborted = records.value.filter(({ transaction }) => transaction?.state === 'aborted').length;
+  const suffix = aborted === 0 ? '' : `, including ${formatCount(aborted)} aborted`;
+  return `${pluralize(records.value.length, 'record')} ${hasMore.older || hasMore.newer ? 'loaded' : 'found'}${suffix}`;
 }
 
 /** The status may still be that of the previous search. */
-function topicText({ status, records }: RecordList, search: string): string {
+function topicText({ status, records }: RecordList, view: RecordView): string {
   const topic = status.value?.topic;
-  if (!topic || topic.name !== findTerm(search, 'topic')?.value || topic.recordCount <= records.value.length) return '';
-  return `${approxPrefix(topic.isEstimate)}${pluralize(topic.recordCount, 'record')} in ${topic.name}`;
+  if (
+    !topic ||
+    topic.name !== onlyTopicOf(view) ||
+    topic.recordCount + (topic.abortedCount ?? 0) <= records.value.length
+  )
+    return '';
+  return countText(topic, topic.name);
 }
 
 function totalsText({ status: { value: status } }: RecordList): string {
   if (status === undefined) return '';
   const rate = status.recordsPerSecond > 0 ? ` · ${formatCount(status.recordsPerSecond)} records/s` : '';
-  return `${approxPrefix(status.isEstimate)}${pluralize(status.recordCount, 'record')} in ${pluralize(status.topicCount, 'topic')}${rate}`;
+  return countText(status, pluralize(status.topicCount, 'topic')) + rate;
+}
+
+function countText(counts: Pick<LiveStatus, 'recordCount' | 'abortedCount' | 'isEstimate'>, scope: string): string {
+  const prefix = approxPrefix(counts.isEstimate);
+  const suffix = counts.abortedCount ? `, plus ${prefix}${formatCount(counts.abortedCount)} aborted` : '';
+  return `${prefix}${pluralize(counts.recordCount, 'record')} in ${scope}${suffix}`;
 }

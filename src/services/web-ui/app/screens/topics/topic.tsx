@@ -22,7 +22,8 @@ import {
 } from '../../server.ts';
 import { RecordForm } from '../records/form.tsx';
 import { RecordRows } from '../records/rows.tsx';
-import { useRecords } from '../records/state.ts';
+import { useRecords } from '../records/use-records.ts';
+import { ALL_RECORDS } from '../records/view.ts';
 import { Configs } from './configs.tsx';
 
 const INITIAL_PARTITIONS = 12;
@@ -89,6 +90,7 @@ function TopicStats({ topic }: { readonly topic: TopicDetail }): JSX.Element {
     <section class="panel summary" aria-label="Summary">
       <Stats>
         <Stat label="Records">{approxPrefix(topic.isEstimate) + formatCount(topic.recordCount)}</Stat>
+        {topic.abortedCount !== undefined && <Stat label="Aborted records">+{formatCount(topic.abortedCount)}</Stat>}
         {sizeBytes !== null && <Stat label="Size">{sizeText(sizeBytes)}</Stat>}
         <Stat label="Records/s">{topic.isRateKnown ? formatCount(topic.recordsPerSecond) : '…'}</Stat>
         <Stat label="Partitions">{formatCount(topic.partitionCount)}</Stat>
@@ -115,7 +117,7 @@ function TopicStats({ topic }: { readonly topic: TopicDetail }): JSX.Element {
 function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
   const isInteracting = useSignal(false);
   const filter = `topic:${topic}`;
-  const { list } = useRecords(filter, { isPaused: false, isReading: isInteracting.value });
+  const { list } = useRecords({ ...ALL_RECORDS, topic }, { isPaused: false, isReading: isInteracting.value });
   const search = `?q=${encodeURIComponent(filter)}`;
   const isLoading = list.hasMore.value === undefined || list.loading.value !== undefined;
   const isDenied = list.status.value?.unreadableTopics.includes(topic) === true;
@@ -130,6 +132,7 @@ function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
       <RecordRows
         list={list}
         search={search}
+        hasTopic={false}
         previewCount={NEWEST_RECORDS}
         isInteracting={isInteracting}
         empty={<p class="faint">{list.problem.value ?? empty}</p>}

@@ -125,7 +125,9 @@ function topicCells(topic: TopicSummary, retention: string | undefined): JSX.Ele
       </span>
       <span class="number wide">{formatCount(topic.partitionCount)}</span>
       <span class="number wide">{topic.replicationFactor}</span>
-      <span class="number">{approxPrefix(topic.isEstimate) + formatCount(topic.recordCount)}</span>
+      <span class="number" title={topic.abortedCount ? `plus ${formatCount(topic.abortedCount)} aborted` : undefined}>
+        {approxPrefix(topic.isEstimate) + formatCount(topic.recordCount)}
+      </span>
       <span class="number">{topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes)}</span>
       <span class="number wide">{topic.recordsPerSecond > 0 && formatCount(topic.recordsPerSecond)}</span>
       <span class="wide" title={retention}>
