@@ -191,6 +191,7 @@ test('the server of ottla ui refuses every change, and tells its page', async ()
   expect((await send('POST', '/_/records/transactions', { records: [] })).status).toBe(200);
   const page = { query: '', nowMs: 0, offsets: {}, direction: 'newer' };
   expect((await send('POST', '/_/records/page', page)).status).toBe(200);
+  expect((await send('POST', '/_/records/rows', { ...page, records: [] })).status).toBe(200);
   io.interrupt('SIGINT');
   await serving;
   expect(await everything()).toEqual(before);

@@ -42,7 +42,7 @@ const NOT_FOUND = {
 };
 
 /** Web UI queries that use POST because they are too large for a URL. */
-const READ_ONLY_POST = /^\/_\/(?:records\/(?:page|transactions)|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
+const READ_ONLY_POST = /^\/_\/(?:records\/(?:page|rows|transactions)|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
 
 /** True for a request that is known to change nothing. */
 function isReadOnly(request: RequestHead): boolean {

@@ -28,6 +28,7 @@ async function lastCells(topic: string, columns: readonly string[], query = '') 
 test.each([
   [`{"pad":"${'x'.repeat(999)}","a":{"b":9223372036854775807}}`, 'value.a.b', 'number 9223372036854775807'],
   ['{"a":[{"b":1},{},{"b":"x"}]}', 'value.a[*].b', 'json 1, "x"'],
+  ['["x"]', 'value[*]', 'json "x"'],
   ['[1,2.50]', 'value[-1]', 'number 2.50'],
   ['{"a":{\n  "b": 1\n}}', 'value.a', 'json {"b": 1}'],
   ['{"a":"K\\u00f6ln"}', 'value.a', 'string Köln'],

@@ -1,6 +1,6 @@
 /** Chooses the field columns of a record list, and reads their cells. */
 import type { QueriedRecord } from '../../../admin/inspect/search/conditions.ts';
-import { type Field, formatField, parseField } from '../../../admin/inspect/search/field-names.ts';
+import { ANY_MEMBER, type Field, formatField, parseField } from '../../../admin/inspect/search/field-names.ts';
 import { testPath, withProtobufNames } from '../../../admin/inspect/search/fields.ts';
 import { wildcardMatcher } from '../../../admin/inspect/wildcard.ts';
 import { isNumber } from '../../../common/base/text/decimal.ts';
@@ -48,7 +48,7 @@ export function cellsOf(record: QueriedRecord, fields: readonly Field[]): (Field
     const values: string[] = [];
     for (const path of content.isProtobuf ? withProtobufNames(field.steps) : [field.steps])
       testPath(content.json, path, (json) => values.push(json) > MAX_CELL_LENGTH);
-    return cellOf(values);
+    return cellOf(values, field.steps.includes(ANY_MEMBER));
   });
 }
 
@@ -71,10 +71,10 @@ function headerValues({ headers }: QueriedRecord, pattern: string): string[] {
     });
 }
 
-function cellOf(values: readonly string[]): FieldCell | null {
+function cellOf(values: readonly string[], isList = false): FieldCell | null {
   const [first] = values;
   if (first === undefined) return null;
-  if (values.length === 1) {
+  if (values.length === 1 && !isList) {
     if (isNumber(first)) return { text: truncate(first), kind: 'number' };
     const text = first.startsWith('"') ? truncate(unquoted(first)) : '';
     if (!AMBIGUOUS_STRING.test(text)) return { text, kind: 'string' };

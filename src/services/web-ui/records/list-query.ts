@@ -23,13 +23,31 @@ export interface ListQuery extends Query {
   /** The time that relative times refer to. */
   readonly nowMs: number;
   readonly start: Start;
+  /** The values of the pickers, or else of terms that apply to the whole search. */
+  readonly topic: string | undefined;
+  readonly partition: string | undefined;
   /** One for each of `fields`. */
   readonly columns: readonly FieldColumn[];
 }
 
 /** A search from the newest record, in which `start:20` is text. Throws {@link QueryError}. */
 export async function parseSearch(text: string, nowMs: number): Promise<ListQuery> {
-  return { ...(await parseQuery(text, nowMs)), text, nowMs, start: { kind: 'newest' }, fields: [], columns: [] };
+  return {
+    ...(await parseQuery(text, nowMs)),
+    ...scopeOf(text),
+    text,
+    nowMs,
+    start: { kind: 'newest' },
+    fields: [],
+    columns: [],
+  };
+}
+
+function scopeOf(
+  text: string,
+  { topic, partition }: Partial<ListOptions> = {},
+): Pick<ListQuery, 'topic' | 'partition'> {
+  return { topic: topic || findTerm(text, 'topic')?.value, partition: partition || findTerm(text, 'partition')?.value };
 }
 
 /** The position of an error that is in a picker, and not in the search. */
@@ -50,7 +68,14 @@ export async function parseListQuery(
   const query = await parseWithinPickers(filter, nowMs, options);
   const { start, notes = [] } = parseStart(value, nowMs, term ? text.indexOf(':', from) + 1 : IN_PICKER);
   const chosen = chooseColumns(query.fields, options);
-  return { ...query, ...chosen, nowMs, start, notes: [...notes, ...query.notes, ...chosen.notes] };
+  return {
+    ...query,
+    ...chosen,
+    ...scopeOf(filter, options),
+    nowMs,
+    start,
+    notes: [...notes, ...query.notes, ...chosen.notes],
+  };
 }
 
 /** The search is parsed on its own, so nothing in it can reach beyond the pickers. */
@@ -119,12 +144,10 @@ export async function startOffsetsOf(
  * @param logs the partitions in the query's scope
  */
 export function rangeWarning(
-  { text, start, matchesPartition }: ListQuery,
+  { topic, partition, start, matchesPartition }: ListQuery,
   logs: readonly ReadableLog[],
   partitionCounts: ReadonlyMap<string, number>,
 ): string | undefined {
-  const topic = findTerm(text, 'topic')?.value;
-  const partition = findTerm(text, 'partition')?.value;
   if (topic !== undefined && !topic.includes('*')) {
     const count = partitionCounts.get(topic);
     if (count === undefined) {

@@ -4,7 +4,6 @@ import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { EventStream } from '../../../http/route.ts';
 import type { LiveRecordsEvent, LiveStatus, RecordsHistory } from '../api.ts';
-import { findTerm } from './control-terms.ts';
 import { type ListQuery, rangeWarning, startOffsetsOf } from './list-query.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
 import {
@@ -226,10 +225,9 @@ export class LiveRecords {
     if (counts === undefined) return;
     const { topics, ...sums } = counts;
     for (const { query, tabs } of this.#subscriptions.values()) {
-      const name = findTerm(query.text, 'topic')?.value;
       const status: LiveStatus = {
         ...sums,
-        topic: topics?.find((topic) => topic?.name === name),
+        topic: topics?.find((topic) => topic?.name === query.topic),
         unreadableTopics: logs.unreadableTopics,
       };
       for (const { stream } of tabs) stream.send('status', status);

@@ -78,6 +78,7 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     await firstCells(page).toEqual(['199', '<i>x</i>', 't1', '[1]']);
     await page.getByRole('button', { name: 'Remove column value.total' }).press('Enter');
     await firstCells(page).toEqual(['<i>x</i>', 't1', '[1]']);
+    expect(await page.locator('.field-head button:focus').count()).toBe(1);
     await page.reload();
     await firstCells(page).toEqual(['<i>x</i>', 't1', '[1]']);
     await page.goBack();

@@ -64,7 +64,16 @@ export function ColumnHead({
   return (
     <span class={isNumeric ? 'field-head number' : 'field-head'} title={column.name}>
       <TruncatedName text={columnLabel(column)} />
-      <button type="button" aria-label={`Remove column ${column.name}`} onClick={() => removeColumn(column)}>
+      <button
+        type="button"
+        aria-label={`Remove column ${column.name}`}
+        onClick={({ currentTarget }) => {
+          const buttons = [...document.querySelectorAll<HTMLElement>('.field-head button')];
+          const index = buttons.indexOf(currentTarget);
+          (buttons[index + 1] ?? buttons[index - 1])?.focus();
+          removeColumn(column);
+        }}
+      >
         <svg viewBox="0 0 8 8" aria-hidden="true">
           <path d="M1 1l6 6M7 1L1 7" />
         </svg>
@@ -81,11 +90,11 @@ export function Cell({
   readonly isNumeric: boolean;
 }): JSX.Element {
   return (
-    <code
+    <span
       class={`record-field is-${cell?.kind ?? 'missing'}${isNumeric ? ' number' : ''}`}
       title={cell?.text ?? 'Not in this record'}
     >
-      {cell?.kind === 'json' ? <HighlightedJson text={cell.text} /> : cell?.text}
-    </code>
+      <code>{cell?.kind === 'json' ? <HighlightedJson text={cell.text} /> : cell?.text}</code>
+    </span>
   );
 }

@@ -71,9 +71,19 @@ export function RecordRows({
   const topicColumnLength = records.reduce((max, { topic }) => Math.max(max, topic.length), 0) + ':0'.length;
   const columns = list.columns.value;
   const { areNumeric, style } = useMemo(() => layoutColumns(records, columns.map(columnLabel)), [records, columns]);
+  const container = useRef<HTMLDivElement>(null);
+  const columnCount = useRef(columns.length);
+  // An added column may lie beyond the right edge.
+  useLayoutEffect(() => {
+    const rows = container.current?.querySelector('.list-rows');
+    if (columnCount.current > 0 && columns.length === columnCount.current + 1)
+      rows?.scrollTo({ left: rows.scrollWidth });
+    columnCount.current = columns.length;
+  }, [columns.length]);
   const hasDates = records.some(({ timestampMs }) => needsDate(timestampMs));
   return (
     <div
+      ref={container}
       style={{
         ...style,
         '--place-width': `${topicColumnLength * CHARACTER_PX}px`,
