@@ -88,7 +88,7 @@ export interface LiveRecordsEvent extends RecordsEvent {
   readonly error?: RecordPage['error'];
 }
 
-export interface ListRequest extends Partial<ListOptions> {
+interface ListRequest extends Partial<ListOptions> {
   readonly query: string;
   /** The time that the query's relative times refer to. */
   readonly nowMs: number;
