@@ -1,5 +1,4 @@
-/** Finds and describes the offsets that a search cannot read. */
-import { KafkaError } from '../../common/base/kafka-error.ts';
+/** Describes the offsets that a search cannot read. */
 import { comparePartitions, nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 
 export interface DamagedOffsets extends TopicPartition {
@@ -9,37 +8,7 @@ export interface DamagedOffsets extends TopicPartition {
   readonly cause?: string;
 }
 
-/** Probes spread out slowly, because intact records between two of them are taken for damaged ones. */
-const PROBE_SPACING = 1 / 8;
 const MAX_NAMED_RANGES = 10;
-
-export function isDamageError(error: unknown): boolean {
-  return error instanceof KafkaError && (error.errorName === 'CORRUPT_MESSAGE' || error.errorName === 'INVALID_RECORD');
-}
-
-/**
- * The first offset in [from, end) at which `read` succeeds, or `end`. A fetch response does not say where damage ends.
- * Rejects with any other error of `read`.
- */
-export async function nextReadableOffset(
-  from: number,
-  end: number,
-  read: (offset: number) => unknown,
-): Promise<number> {
-  let [damaged, readable] = [from - 1, end];
-  while (damaged + 1 < readable) {
-    const distance = Math.min((damaged - from) * PROBE_SPACING, (readable - damaged) / 2);
-    const offset = damaged + Math.max(1, Math.floor(distance));
-    try {
-      await read(offset);
-      readable = offset;
-    } catch (error) {
-      if (!isDamageError(error)) throw error;
-      damaged = offset;
-    }
-  }
-  return readable;
-}
 
 /** Sorts ranges, and joins those that touch. */
 export function joinDamaged(ranges: readonly DamagedOffsets[]): DamagedOffsets[] {

@@ -38,6 +38,7 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
   requests: [''],
   topics: ['', 'create more', 'describe orders', 'alter orders -p 2', 'empty orders --yes', 'delete orders --yes'],
   produce: ['orders', 'orders -X transactional.id=t'],
+  tail: ['orders'],
   consume: ['orders -e', 'orders -g billing -e'],
   schemas: ['', 'delete orders-value'],
   acls: ['', 'delete --all --yes'],

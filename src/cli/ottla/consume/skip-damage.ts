@@ -1,4 +1,5 @@
-import { type DamagedOffsets, isDamageError, nextReadableOffset } from '../../../admin/inspect/damaged-offsets.ts';
+import { isDamageError, nextReadableOffset } from '../../../admin/inspect/damage-probe.ts';
+import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { DisplayRecordSource } from '../../records/record-source.ts';

@@ -14,7 +14,9 @@ const OMITTED = ['group', 'exit', 'max', 'format', 'fromBeginning', 'tail', 'off
 function parseCount(text: string): number {
   if (/^\+[01]$/.test(text)) return Number.POSITIVE_INFINITY;
   if (text.startsWith('+'))
-    throw new InvalidArgumentError('Each partition has its own offsets. To start at one, use ottla consume --offset.');
+    throw new InvalidArgumentError(
+      'Each partition has its own offsets. The consume command starts at one with --offset.',
+    );
   return tailCount(text.replace(/^-/, ''));
 }
 
@@ -39,10 +41,10 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
     'ottla tail orders -k customer-7 -n 1': 'Print the newest record of one key',
   },
   hints: {
-    '-g --group': 'To join a consumer group, use ottla consume -g GROUP.',
+    '-g --group': 'Only the consume command joins a consumer group.',
     '-e --exit': 'It is not needed: without -f, the command exits.',
     '--from-beginning': 'To print all records, use -n all.',
-    '--offset --until': 'For a range of offsets or times, use ottla consume.',
+    '--offset --until': 'Only the consume command reads a range of offsets or times.',
   },
   async run(args, { lines, follow, ...options }, io) {
     // As in `tail -5`.

@@ -1,4 +1,4 @@
-import { isDamageError } from '../../../admin/inspect/damaged-offsets.ts';
+import { isDamageError } from '../../../admin/inspect/damage-probe.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient } from '../../../client/index.ts';

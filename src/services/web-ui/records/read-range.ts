@@ -1,4 +1,5 @@
-import { type DamagedOffsets, isDamageError, nextReadableOffset } from '../../../admin/inspect/damaged-offsets.ts';
+import { isDamageError, nextReadableOffset } from '../../../admin/inspect/damage-probe.ts';
+import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import type { ScanRange } from './ranges.ts';
 

@@ -34,9 +34,9 @@ test.each([
 });
 
 test.each([
-  ['orders -n +5', 'use ottla consume --offset'],
+  ['orders -n +5', 'starts at one with --offset'],
   ['orders -n x', 'invalid value "x" for --lines'],
-  ['orders -g billing', 'use ottla consume -g'],
+  ['orders -g billing', 'the consume command joins'],
   ['ordres', 'ottla tail: unknown topic "ordres". Did you mean orders?'],
 ])('tail %s fails with "%s"', async (line, message) => {
   expect(await fixture.run(tail, line.split(' '))).toEqual({

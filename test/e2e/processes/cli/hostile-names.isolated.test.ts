@@ -235,6 +235,7 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   ],
   'kafka-streams-application-reset': ['--application-id=$CLASSIC --dry-run'],
   'kafka-transactions': ['list', 'describe --transactional-id=$NAME'],
+  tail: ['t'],
   consume: ['t --max 1', 't --max 1 --output json'],
   doctor: ['', '--output json'],
   topics: ['', 'describe t'],
