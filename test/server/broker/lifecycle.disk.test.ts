@@ -166,7 +166,11 @@ describe('a broker does not start', () => {
     const dataDir = newFolder();
     await (await start({ dataDir, clusterId: 'mine' })).close();
     await refused({ dataDir, config: { 'node.id': 5 } }, /belongs to node 1, but node.id is 5/, 'INVALID_CONFIG');
-    await refused({ dataDir, clusterId: 'yours' }, /belongs to cluster mine/, 'INVALID_CONFIG');
+    await refused(
+      { dataDir, clusterId: 'yours' },
+      /(\S+) belongs to cluster mine.* delete .*\1, which deletes all data/,
+      'INVALID_CONFIG',
+    );
   });
 
   test.each([

@@ -2,6 +2,7 @@ import { isAbsolute, join, resolve } from 'node:path';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { randomUuid } from '../../../common/base/random.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
+import { deleteDataAdvice } from '../../../common/base/system/files/storage-error.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import {
   isScramSupported,
@@ -91,9 +92,11 @@ function formattedDirectories({ config, clusterId }: FormatPlan): string[] {
     const path = join(directory, 'meta.properties');
     const storedId = properties.get('cluster.id');
     if (storedId !== undefined && storedId !== clusterId) {
+      const stale = directoriesOf(config).filter((it) => readMetaPropertiesFile(it)?.get('cluster.id') === storedId);
       throw new JavaException(
         'java.lang.RuntimeException',
-        `Invalid cluster.id in: ${path}. Expected ${clusterId}, but read ${storedId}`,
+        `Invalid cluster.id in: ${path}. Expected ${clusterId}, but read ${storedId}. ` +
+          `To keep the data, use that id. For a new cluster, ${deleteDataAdvice(stale)}.`,
       );
     }
     const nodeId = properties.get('node.id');

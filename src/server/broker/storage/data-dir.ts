@@ -4,7 +4,7 @@ import type { Logger } from '../../../common/base/logger.ts';
 import { randomUuid } from '../../../common/base/random.ts';
 import { tagWithSettings, withOrigins } from '../../../common/base/setting-origins.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
-import { storageError } from '../../../common/base/system/files/storage-error.ts';
+import { deleteDataAdvice, storageError } from '../../../common/base/system/files/storage-error.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { isUuid, type Uuid } from '../../../common/base/uuid.ts';
 import { BOOTSTRAP_FEATURE_LEVELS } from '../../../common/configs/features.ts';
@@ -153,14 +153,9 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
     else if (!offline.has(directory)) checkIsNew(fileSystem, directory);
   }
   for (const [directory, properties] of found) checkIdentity(options, directory, properties, directory === first);
+  checkClusterId(found, options.clusterId);
   const [known] = found.values();
   const clusterId = known?.clusterId ?? options.clusterId ?? randomUuid(options.random);
-  for (const [directory, properties] of found) {
-    if (properties.clusterId !== clusterId) {
-      const other = `${directory} belongs to cluster ${properties.clusterId}`;
-      throw configError(`${other}, but another directory of log.dirs to ${clusterId}`, 'log.dirs');
-    }
-  }
   let metadataDirectoryId = found.get(first)?.directoryId ?? '';
   for (const directory of directories) {
     if (found.has(directory) || offline.has(directory)) continue;
@@ -258,11 +253,25 @@ function checkIdentity(
       'broker.id',
     );
   }
-  if (options.clusterId !== undefined && properties.clusterId !== options.clusterId) {
-    const actual = `${directory} belongs to cluster ${properties.clusterId}`;
+}
+
+/** Throws unless all formatted directories belong to one cluster, and to the given one if there is one. */
+function checkClusterId(found: ReadonlyMap<string, MetaProperties>, givenId: string | undefined): void {
+  const [first] = found.values();
+  const expectedId = givenId ?? first?.clusterId;
+  for (const [directory, { clusterId }] of found) {
+    if (clusterId === expectedId) continue;
+    const actual = `${directory} belongs to cluster ${clusterId}`;
+    const advice = deleteDataAdvice([...found.keys()].filter((it) => found.get(it)?.clusterId === clusterId));
+    if (givenId === undefined) {
+      throw configError(
+        `${actual}, but another directory of log.dirs to ${expectedId}. Correct log.dirs, or ${advice}`,
+        'log.dirs',
+      );
+    }
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${actual}, but the given cluster id is ${options.clusterId}. Use the directory's id, ${MOVE_AWAY_HINT}`,
+      `${actual}, but the given cluster id is ${givenId}. Use the directory's id, or ${advice}`,
     );
   }
 }

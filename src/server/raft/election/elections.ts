@@ -4,6 +4,7 @@
  */
 import { dirname, join } from 'node:path';
 import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
+import { deleteDataAdvice } from '../../../common/base/system/files/storage-error.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { ErrorCode, type ErrorName, errorNameOf } from '../../../common/protocol/error-codes.ts';
 import type {
@@ -237,9 +238,11 @@ export function logUnexpectedError(core: RaftCore, api: string, errorCode: numbe
   const error = `a ${api} response has the unexpected error ${errorNameOf(errorCode)}`;
   const isOtherCluster = errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
   const path = join(dirname(directory), 'meta.properties');
-  logger.error(
-    isOtherCluster ? `${error}: ${path} has cluster.id=${clusterId}, the other node a different one` : error,
-  );
+  // Both nodes may log this, and neither knows which id is the intended one.
+  const mismatch =
+    `${path} has cluster.id=${clusterId}, the other node a different one. ` +
+    `Only if this node's id is the wrong one, stop it and ${deleteDataAdvice([dirname(directory)])}`;
+  logger.error(isOtherCluster ? `${error}: ${mismatch}` : error);
 }
 
 export function handleVoteResponse(core: RaftCore, voterId: number, result: RaftResult<'Vote'>): boolean {

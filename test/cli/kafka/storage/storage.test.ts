@@ -83,8 +83,18 @@ describe('format', () => {
     const other = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s', '-g']);
     expect(other.stderr).toBe(
       `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${join(folder, 'data/meta.properties')}. ` +
-        `Expected other, but read ${CLUSTER_ID}\n`,
+        `Expected other, but read ${CLUSTER_ID}. To keep the data, use that id. ` +
+        `For a new cluster, delete ${join(folder, 'data')}, which deletes all data there.\n`,
     );
+  });
+
+  test('an invalid cluster.id names each directory of the old cluster, and no other', async () => {
+    const [a, b, empty] = ['a', 'b', 'empty'].map((name) => join(folder, name));
+    await format(writeConfig(`log.dirs=${folder}/a,${folder}/b`), '--standalone');
+    const config = writeConfig(`log.dirs=${folder}/a,${folder}/b,${folder}/empty`);
+    const { stderr } = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s']);
+    expect(stderr).toContain(`delete ${a} and ${b}, which`);
+    expect(stderr).not.toContain(empty);
   });
 
   test('with a static quorum, the snapshot has neither a kraft version nor voters', async () => {

@@ -6,6 +6,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { pollUntil } from '../../../../common/base/async/deadline.ts';
 import { hostAndPort, isThisMachine } from '../../../../common/base/hosts.ts';
 import { realDirectory } from '../../../../common/base/system/files/real-directory.ts';
+import { deleteDataAdvice } from '../../../../common/base/system/files/storage-error.ts';
 import { type RecentProcess, recentProcesses } from '../../../../common/base/system/processes/recent-processes.ts';
 import { hintText } from '../../../../common/base/text/hint.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
@@ -331,7 +332,7 @@ export async function placeClassicBroker(context: StartContext): Promise<NodePla
   if (clusterId !== undefined && controller !== undefined && controller.clusterId !== clusterId) {
     throw invalidConfigError(
       `${directory} belongs to cluster ${clusterId}, but the controller at ${connectText} has cluster ${controller.clusterId}; its dataDir was deleted or changed`,
-      "Start the controller with its former dataDir. Or delete the broker's log.dirs, with all topics, to join the new cluster.",
+      `Start the controller with its former dataDir. To join the new cluster instead, ${deleteDataAdvice([directory, 'any other log.dirs'])}.`,
     );
   }
   if (controller !== undefined && !containsClusterData(controller.dataDir ?? '', controller.clusterId)) {

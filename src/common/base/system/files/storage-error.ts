@@ -16,3 +16,8 @@ export function storageError(directory: string, error: unknown): KafkaError {
           : `cannot be used: ${messageOf(error)}`;
   return new KafkaError('KAFKA_STORAGE_ERROR', `the data directory ${directory} ${reason}`, { cause: error });
 }
+
+/** Ends a sentence about data directories with another cluster id. */
+export function deleteDataAdvice(directories: readonly string[]): string {
+  return `delete ${directories.join(' and ')}, which deletes all data there`;
+}
