@@ -236,7 +236,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
   }
 
   #respondToZooKeeperClient({ command, message }: ZooKeeperClientError): void {
-    const response = this.#options.fourLetterResponse?.(command);
+    const response = command === undefined ? undefined : this.#options.fourLetterResponse?.(command);
     if (response === undefined) this.close(message);
     else {
       this.#socket.write(Buffer.from(response));

@@ -2,9 +2,11 @@
  * Splits a connection into requests. Read as a frame size, `GET ` is more than a gigabyte. So HTTP is only looked for when a size is
  * about to be rejected, and Kafka requests pay nothing for it. A socket.request.max.bytes above 1.19 GB turns HTTP off.
  */
+
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { NetworkBufferPool } from './buffer-pool.ts';
+import { FOUR_LETTER_COMMANDS } from './four-letter-commands.ts';
 import type { ByteReader } from './tcp-server.ts';
 
 const RECEIVE_BUFFER_BYTES = 64 * 1024;
@@ -144,8 +146,7 @@ export class FrameReader implements ByteReader {
   #checkSize(size: number, at: number, end: number): number {
     const isAtStart = this.#isAtStart;
     this.#isAtStart = false;
-    if (isAtStart && isZooKeeperStart(size, at, end))
-      throw new ZooKeeperClientError(FOUR_LETTER_COMMANDS.get(size) ?? '');
+    if (isAtStart && isZooKeeperStart(size, at, end)) throw new ZooKeeperClientError(FOUR_LETTER_COMMANDS.get(size));
     if (size >= 0 && size <= this.maxFrameBytes) return size;
     const start = Buffer.alloc(4);
     start.writeInt32BE(size);
@@ -168,10 +169,6 @@ export function isBorrowed(frame: Buffer): boolean {
 
 const ZOOKEEPER_CLIENT_MESSAGE =
   "the client uses the ZooKeeper protocol, which ottla does not serve; use a broker's address instead, as with --bootstrap-server";
-/** ZooKeeper's four-letter commands for health checks, read as the size of a frame. */
-const FOUR_LETTER_COMMANDS = new Map(
-  ['ruok', 'srvr', 'stat', 'mntr', 'conf', 'dump', 'isro'].map((word) => [Buffer.from(word).readInt32BE(), word]),
-);
 
 /** ZooKeeper's ConnectRequest has the protocol version 0, three numbers, a password of 16 bytes, and perhaps a read-only flag. */
 function isZooKeeperStart(size: number, at: number, end: number): boolean {
@@ -180,10 +177,10 @@ function isZooKeeperStart(size: number, at: number, end: number): boolean {
 }
 
 export class ZooKeeperClientError extends KafkaError {
-  /** The four-letter command; empty for a client that opens a session. */
-  readonly command: string;
+  /** The four-letter command; undefined for a client that opens a session. */
+  readonly command: string | undefined;
 
-  constructor(command: string) {
+  constructor(command: string | undefined) {
     super('INVALID_REQUEST', ZOOKEEPER_CLIENT_MESSAGE);
     this.command = command;
   }

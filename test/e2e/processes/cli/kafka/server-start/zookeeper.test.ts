@@ -31,7 +31,11 @@ test("the controller in ZooKeeper's place serves the steps of a start script", a
   await run(
     'kafka-run-class.sh -daemon -name zookeeper org.apache.zookeeper.server.quorum.QuorumPeerMain zookeeper.properties',
   );
-  expect([await send('ruok'), await send('ruok\n'), await send('mntr')]).toEqual(['imok', 'imok', '']);
+  expect([await send('ruok'), await send('ruok\n')]).toEqual(['imok', 'imok']);
+  for (const word of ['mntr', 'isro', 'envi', 'wchs'])
+    expect(await send(`${word}\n`)).toBe(
+      `${word} is not executed because it is not in the whitelist. ottla supports only ruok, srvr and stat.\n`,
+    );
   expect(await send('srvr\n')).toMatch(/^Zookeeper version: \d.*\nMode: standalone\n$/s);
   expect(await send('stat\n')).toMatch(/\nClients:\n \/.*\nMode: standalone\n$/s);
   expect([await shell('ZK ls /brokers/ids'), await shell('ZK ls /kafka/brokers/ids')]).toEqual([
