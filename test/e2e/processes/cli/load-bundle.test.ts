@@ -9,6 +9,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -260,16 +261,22 @@ describe('cached compiled code', () => {
     expect(await run(process.execPath, args, { env })).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('makes room by removing its oldest files, and no others', async () => {
+  test('stays within 64 MiB by removing its least recently used files at a write, and no others', async () => {
     writeBundle('6 * 7');
-    mkdirSync(cacheDirectory(env), { recursive: true, mode: 0o700 });
-    const names = ['notes.txt', ...Array.from({ length: 100 }, (_, i) => `tool${i}-0123456789abcdef-v20.0.0.cache`)];
-    for (const [i, name] of names.entries()) {
-      writeFileSync(join(cacheDirectory(env), name), '');
-      utimesSync(join(cacheDirectory(env), name), i, i);
-    }
     await runBundle();
-    expect(names.filter((name) => !caches().includes(name))).toEqual(names.slice(1, 21));
+    const own = Array.from({ length: 5 }, (_, i) => `tool${i}-0123456789abcdef-v20.0.0.cache`);
+    const names = ['notes.txt', 'other.cache', `${own[0]}.backup`, `${own[0]}.4711`, ...own];
+    for (const [i, name] of names.entries()) {
+      const path = join(cacheDirectory(env), name);
+      writeFileSync(path, '');
+      truncateSync(path, 16 * 2 ** 20);
+      utimesSync(path, name === own[0] ? names.length : i, i);
+    }
+    const removed = () => names.filter((name) => !caches().includes(name));
+    await runBundle();
+    expect(removed()).toEqual([]);
+    await runBundle('use-new');
+    expect(removed()).toEqual([`${own[0]}.4711`, own[1], own[2]]);
   });
 
   test('does not create a home folder that is missing', async () => {

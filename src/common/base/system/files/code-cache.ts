@@ -4,6 +4,7 @@ import {
   closeSync,
   existsSync,
   fstatSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -20,8 +21,8 @@ import { isPrivate, isPrivateDirectory, isXdgPath, userTemporaryDirectory } from
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const CACHE_FILE = /-[0-9a-f]{16}-v\d.*\.cache(?:\.\d+)?$/;
-/** This many files are enough for all commands of two versions. */
-const MAX_FILES = 100;
+/** The limit of all files together. A command needs 1 to 4 MiB for each build of ottla and of Node. */
+const MAX_BYTES = 64 * 2 ** 20;
 const CHECKSUM_BYTES = 20;
 
 /** A cache has only the functions that have run, so it grows with each new use of its command. */
@@ -101,8 +102,8 @@ export class CodeCache {
     const temporary = `${this.#path}.${process.pid}`;
     try {
       makePrivateDirectory(dirname(this.#path));
-      removeOldest(dirname(this.#path));
       const content = Buffer.concat([code, Buffer.from(`\n${uses.join()}`)]);
+      makeRoom(this.#path, content.length + CHECKSUM_BYTES);
       writeFileSync(temporary, Buffer.concat([content, this.#checksum(content)]), { flag: 'wx', mode: 0o600 });
       renameSync(temporary, this.#path);
     } catch {
@@ -125,15 +126,19 @@ function makePrivateDirectory(directory: string): void {
   if (!isPrivateDirectory(directory)) throw new Error(`other users can write to ${directory}`);
 }
 
-/** Evicts several files at once, so that few runs have to do this. */
-function removeOldest(directory: string): void {
-  const names = readdirSync(directory).filter((name) => CACHE_FILE.test(name));
-  if (names.length < MAX_FILES) return;
-  const files = names
-    .map((name) => join(directory, name))
-    .map((path) => ({ path, writtenMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
-    .sort((a, b) => b.writtenMs - a.writtenMs);
-  for (const { path } of files.slice(MAX_FILES * 0.8)) tryToRemove(path);
+/** Evicts the least recently used files until a new version of `target` fits. Access times tell the use, so a read costs nothing. */
+function makeRoom(target: string, sizeBytes: number): void {
+  const directory = dirname(target);
+  const others = readdirSync(directory).flatMap((name) => {
+    const path = join(directory, name);
+    const stats = CACHE_FILE.test(name) && path !== target ? lstatSync(path, { throwIfNoEntry: false }) : undefined;
+    return stats?.isFile() ? { path, size: stats.size, usedMs: Math.max(stats.atimeMs, stats.mtimeMs) } : [];
+  });
+  let totalBytes = sizeBytes;
+  for (const { path, size } of others.sort((a, b) => b.usedMs - a.usedMs)) {
+    totalBytes += size;
+    if (totalBytes > MAX_BYTES) tryToRemove(path);
+  }
 }
 
 function tryToRemove(path: string): void {
