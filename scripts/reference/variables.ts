@@ -47,7 +47,19 @@ const INTERNAL: Variables = {
     'From ottla to the processes that it starts',
   OTTLA_COMPOSE_NODE: 'From `ottla compose exec` to the tools inside it',
   'OTTLA_EXEC_CLUSTER_DIR OTTLA_EXEC_CLUSTER_ID': 'From `ottla exec` to the ottla commands inside it',
-  [['BOOTSTRAP_SERVERS', 'CA_FILE', 'CONTAINERS', 'DATA_DIR', 'KEY', 'MARK', 'OPTIONS', 'PORT', 'PROJECT', 'URL']
+  [[
+    'BOOTSTRAP_SERVERS',
+    'CA_FILE',
+    'CONTAINERS',
+    'DATA_DIR',
+    'JEST_TIMEOUT',
+    'KEY',
+    'MARK',
+    'OPTIONS',
+    'PORT',
+    'PROJECT',
+    'URL',
+  ]
     .map((name) => `OTTLA_SUITE_${name}`)
     .join(' ')]: 'From the vitest and jest setups to the test files',
 };

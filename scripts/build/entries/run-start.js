@@ -1,1 +1,6 @@
-module.exports = (project) => require('./library.js')('library').suite.startRun(project);
+// vitest passes its project, and jest its global config.
+module.exports = (context) => {
+  const { recordJestTimeout, suite } = require('./library.js')('library');
+  recordJestTimeout(context);
+  return suite.startRun(context);
+};

@@ -30,7 +30,7 @@ export interface WaitOptions {
 export const DEFAULT_TIMEOUT_MS = 4000;
 /** A wait ends this long after its timeout, even when the brokers do not respond. */
 const GRACE_MS = 250;
-/** Vitest and Jest time out a test after 5 s. A shorter wait must have thrown its full explanation by then. */
+/** Without ottla's setups, Vitest and Jest time out a test after 5 s. A shorter wait must have thrown its full explanation by then. */
 const TEST_RUNNER_DEADLINE_MS = 4700;
 const MIN_DOCTOR_TIMEOUT_MS = 400;
 const MAX_DOCTOR_TIMEOUT_MS = 3000;

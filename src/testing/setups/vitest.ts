@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { needsSerialRun, PROJECT_ENV, type RunOptions, registerOptions } from './suite.ts';
+import { type RunnerTimeouts, vitestTimeouts } from './timeouts.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -12,7 +13,10 @@ export interface VitestPlugin {
 /** The part of a project's settings that the plugin reads. */
 interface ViteSettings {
   plugins?: unknown[];
-  readonly test?: { readonly setupFiles?: string | string[]; readonly projects?: (string | ViteSettings)[] };
+  readonly test?: RunnerTimeouts & {
+    readonly setupFiles?: string | string[];
+    readonly projects?: (string | ViteSettings)[];
+  };
 }
 
 /**
@@ -34,6 +38,7 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
       const existing = [test.setupFiles].flat();
       return {
         test: {
+          ...vitestTimeouts(test),
           sharedViteServer: false,
           env: { [PROJECT_ENV]: project },
           globalSetup: [join(__dirname, 'run-start.js')],
