@@ -146,7 +146,7 @@ function buildNodeJar(platform, install) {
     run('mvn', ['-q', '-B', 'install:install-file', `-Dfile=${jar}`, '-DgeneratePom=true', ...names], project);
 }
 
-main('build:java', 'the options are --install, --javadoc and --node PLATFORM', () => {
+await main('build:java', 'the options are --install, --javadoc and --node PLATFORM', () => {
   const options = {
     install: { type: 'boolean' },
     javadoc: { type: 'boolean' },

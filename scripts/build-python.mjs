@@ -7,7 +7,7 @@ import { root } from './build/project.mjs';
 import { main, Refusal } from './build/steps.mjs';
 import { buildWheels, WHEELS } from './build/wheels.mjs';
 
-main('build:python', 'the arguments are FOLDER and --platform NAME', () => {
+await main('build:python', 'the arguments are FOLDER and --platform NAME', () => {
   const options = { platform: { type: 'string', multiple: true, default: ['any'] } };
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const kinds = values.platform.map((name) => {

@@ -79,7 +79,7 @@ function takeKey() {
   return armored ? { armored, passphrase } : undefined;
 }
 
-main('release', USAGE, () => {
+await main('release', USAGE, () => {
   const { values, positionals } = parseArgs({ options: { 'no-java': { type: 'boolean' } }, allowPositionals: true });
   if (positionals.length > 1) throw new Refusal(`there is more than one folder; ${USAGE}`);
   // npm runs a script in the clone's root, but a relative path means the folder in which the user is.

@@ -16,12 +16,12 @@ export class Refusal extends Error {}
  * Runs a script's work, and prints a refusal or a wrong argument as one line.
  * @param {string} name
  * @param {string} usage
- * @param {() => void} work
+ * @param {() => void | Promise<void>} work
  */
-export function main(name, usage, work) {
+export async function main(name, usage, work) {
   try {
     if (process.argv.includes('--help')) console.log(`${name}: ${usage}`);
-    else work();
+    else await work();
   } catch (error) {
     const isUsage = String(error.code).startsWith('ERR_PARSE_ARGS');
     if (!isUsage && !(error instanceof Refusal) && error.syscall === undefined) throw error;
