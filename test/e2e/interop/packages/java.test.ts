@@ -3,10 +3,11 @@
  * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. One sample has
  * Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
  * The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
- * Outside the full run, Maven runs one test class of one sample.
+ * Outside the full run, Maven runs only the guide's first example.
  */
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -18,7 +19,9 @@ import {
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
+import { codeBlocks, fileNameOf } from '../../../support/doc-pages.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
+import { writeExample } from '../../../support/guide-examples.ts';
 import { FAST_JVM } from '../../../support/java.ts';
 import {
   BackgroundProcess,
@@ -32,12 +35,33 @@ import {
 } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { until } from '../../../support/wait.ts';
-import { release, VERSION } from './installs.ts';
+import { projectOfTest, release, VERSION } from './installs.ts';
 
 const WAIT_MS = 600_000;
 const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
 const SEED = seedOf(1, 'OTTLA_JAVA_SEED');
 const samples = join(repository, 'bindings/java/samples');
+
+const ONE_PASSED = 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0';
+
+/** A pom with only the dependencies that the guide names. The versions are those of the sample, which .ci/install has downloaded. */
+function guidePom(): string {
+  const sample = readFileSync(join(samples, 'junit/pom.xml'), 'utf8');
+  const pinned = (artifact: string) =>
+    new RegExp(`<artifactId>${artifact}</artifactId>\\s*<version>.*`).exec(sample)?.[0];
+  const plugins = ['compiler', 'resources', 'surefire'].map(
+    (name) => `<plugin>${pinned(`maven-${name}-plugin`)}</plugin>`,
+  );
+  return `<project>
+    <modelVersion>4.0.0</modelVersion><groupId>example</groupId><artifactId>shop</artifactId><version>1</version>
+    <properties><maven.compiler.release>17</maven.compiler.release></properties>
+    <dependencies>
+      ${codeBlocks('guides/java.md', 'xml').join('')}
+      <dependency><groupId>org.junit.jupiter</groupId>${pinned('junit-jupiter')}</dependency>
+    </dependencies>
+    <build><plugins>${plugins.join('')}</plugins></build>
+  </project>`;
+}
 
 function isRunning(pid: string): boolean {
   try {
@@ -130,8 +154,11 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   }, WAIT_MS);
   afterAll(() => removeTempDir(folder));
 
-  test('gives a JUnit 5 test a broker, with Node from PATH', async () => {
-    expect(await mavenTest('junit', ['-Dtest=OrdersTest'])).toEqual(['OrdersTest']);
+  test("passes the guide's first example in a new project, with JUnit 5 and Node from PATH", async () => {
+    const project = projectOfTest();
+    writeExample('junit', project);
+    writeFileSync(join(project, 'pom.xml'), guidePom());
+    expect(await succeed('mvn', ['-B', 'test'], {}, project)).toContain(ONE_PASSED);
   });
 
   test('runs nothing from a folder that others can write to', async () => {
@@ -154,20 +181,28 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(classesWith('Ottla')).toEqual(classesWith('EmbeddedKafka'));
   });
 
-  test('has the examples of its page in the samples', () => {
+  test("has the guide's excerpts in the samples", () => {
     const lines = (text: string): string => text.replaceAll(/^ +|^\n/gm, '');
     const sources = readdirSync(samples, { recursive: true, encoding: 'utf8' })
       .filter((path) => /\.java$|pom\.xml$/.test(path))
       .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
       .join('');
-    const page = readFileSync(join(repository, 'docs/guides/java.md'), 'utf8');
-    const examples = page.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
-    expect(examples.length).toBeGreaterThan(4);
-    // An example may leave out the tests at the end of its class.
-    expect(examples.filter((example) => !sources.includes(lines(example).replace(/}\n$/, '')))).toEqual([]);
+    const excerpts = ['java', 'xml']
+      .flatMap((language) => codeBlocks('guides/java.md', language))
+      .filter((code) => fileNameOf(code) === undefined);
+    expect(excerpts.length).toBeGreaterThan(4);
+    expect(excerpts.filter((excerpt) => !sources.includes(lines(excerpt)))).toEqual([]);
   });
 
   if (!IS_FULL_RUN) return;
+
+  test("passes the guide's Spring example in an application without settings", async () => {
+    const project = projectOfTest();
+    writeExample('spring', project);
+    for (const path of ['pom.xml', 'src/main/java/example/Billing.java'])
+      cpSync(join(samples, 'spring', path), join(project, path));
+    expect(await succeed('mvn', ['-B', 'test'], {}, project)).toContain(ONE_PASSED);
+  });
 
   test('passes its tests and the scenarios with JUnit 5, in parallel forks, with Node from its artifact', async () => {
     const ran = await mavenTest('junit', [`-Dnode=${PLATFORM}`], { PATH: withoutNode });

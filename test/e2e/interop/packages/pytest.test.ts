@@ -1,8 +1,9 @@
 /** Goal: the release's wheel works in a new environment without Node: the examples of its page pass, and in the full run its own tests. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
+import { writeExample } from '../../../support/guide-examples.ts';
 import { createTempDir, isMissing, removeTempDir, repository } from '../../../support/processes.ts';
 import { release } from './installs.ts';
 import { installByName, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
@@ -20,13 +21,6 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     // In the repository, Python would find the sources beside the tests.
     cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
     cpSync(SCENARIOS, join(folder, 'tests/scenarios.json'));
-    const page = readFileSync(join(repository, 'docs/guides/python.md'), 'utf8');
-    const examples = [...page.matchAll(/^```\w+\n# (\S+)\n(.*?)^```/gms)];
-    expect(examples.length * 2).toBe(page.match(/^```/gm)?.length);
-    for (const [, name = '', text = ''] of examples) {
-      mkdirSync(dirname(join(folder, 'examples', name)), { recursive: true });
-      writeFileSync(join(folder, 'examples', name), text);
-    }
   }, LIMIT_MS);
 
   afterAll(() => removeTempDir(folder));
@@ -41,7 +35,8 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   }
 
   test('the examples pass with two workers', async () => {
-    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(8);
+    writeExample('pytest', join(folder, 'examples'));
+    expect(await pytest('examples', ['-n', '2'])).toBe(8);
   });
 
   if (!IS_FULL_RUN) return;
@@ -59,11 +54,14 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   });
 
   test('an application that reads its variables at import finds the broker, also in a worker', async () => {
-    expect(await pytest('examples/shop', ['-n', '1'])).toBe(1);
+    writeExample('pytest-early-start', join(folder, 'early'));
+    expect(await pytest('early', ['shop'])).toBe(1);
+    expect(await pytest('early/shop', ['-n', '1'])).toBe(1);
   });
 
   test('the script runs without pytest', async () => {
-    const finished = await inEnvironment('python', ['-W', 'error', 'script.py'], join(folder, 'examples'));
+    writeExample('python-script', join(folder, 'script'));
+    const finished = await inEnvironment('python', ['-W', 'error', 'script.py'], join(folder, 'script'));
     expect(finished).toEqual({ code: 0, stdout: "[b'tea', b'\\xff']\n", stderr: '' });
   });
 });

@@ -1,14 +1,15 @@
 /**
  * Goal: the published package works in other projects: with jest (babel and ts-jest), vitest, node:test, and TypeScript
  * in each module setting. A broker that the tests do not close does not keep any runner from ending. Each project of a runner
- * gets its own options. Outside the full run, jest and vitest each run one suite.
+ * gets its own options. Outside the full run, jest and vitest each run one suite and the guide's examples.
  */
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
-import { createTempDir, packageRegistryEnv, removeTempDir, run } from '../../../support/processes.ts';
-import { INSTALL_MS, NPM_OPTIONS, program, tarball } from './installs.ts';
+import { printedCommand, writeExample } from '../../../support/guide-examples.ts';
+import { createTempDir, packageRegistryEnv, removeTempDir, repository, run } from '../../../support/processes.ts';
+import { INSTALL_MS, NPM_OPTIONS, program, projectOfTest, runAsUser, succeed, tarball } from './installs.ts';
 
 vi.setConfig({ testTimeout: INSTALL_MS });
 
@@ -27,6 +28,7 @@ beforeAll(async () => {
   const install = ['install', ...NPM_OPTIONS, ...(IS_FULL_RUN ? [] : ['--workspaces=false']), await tarball()];
   const installed = await run('npm', install, { cwd: project, env: packageRegistryEnv(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
+  cpSync(join(repository, 'node_modules/kafkajs'), join(project, 'node_modules/kafkajs'), { recursive: true });
   // The folder `newest` has the newest vitest, and ottla must find that one.
   cpSync(join(project, 'node_modules/ottla'), join(project, 'newest/node_modules/ottla'), { recursive: true });
   write(
@@ -35,6 +37,27 @@ beforeAll(async () => {
   );
 }, 800_000);
 afterAll(() => removeTempDir(project));
+
+/** A new project with the installed packages, all files of the Node guide, and `files`. Returns the options to run commands there. */
+function guideProject(files: Record<string, string> = {}, base = '.') {
+  const cwd = projectOfTest();
+  symlinkSync(join(project, base, 'node_modules'), join(cwd, 'node_modules'));
+  writeExample('node:test', cwd);
+  writeExample('vitest', cwd);
+  writeExample('jest', cwd);
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  return { cwd, env: { NO_COLOR: '1' } };
+}
+
+test.each([
+  ['node --test', /pass 1\b/],
+  ['npx vitest run orders.spec.ts', /Tests +1 passed/],
+  ['npx jest orders.spec.js', /Tests: +1 passed/],
+])("the guide's example passes as printed with %s", async (command, summary) => {
+  const { stdout, stderr, code } = await runAsUser(printedCommand('node.md', command), guideProject());
+  expect(stdout + stderr).toMatch(summary);
+  expect(code).toBe(0);
+});
 
 const SEEDED = "{ schemaRegistry: true, topics: [{ name: 'seeded', records: ['one'] }] }";
 
@@ -133,6 +156,65 @@ function writeProjects(folder: string, imports: string): void {
 }
 
 if (IS_FULL_RUN) {
+  test.each([
+    ['vitest run', "import { broker } from 'ottla/vitest'; import { test } from 'vitest';"],
+    ['jest', "const { broker } = require('ottla/jest');"],
+  ])('under the defaults of %s, a wait that fails after earlier work explains itself', async (runner, imports) => {
+    const late = `${imports}
+    test('late', async () => {
+      await new Promise((resolve) => setTimeout(resolve, 3000));
+      await broker.waitForRecords('ordres', 1);
+    });`;
+    const { stdout, stderr } = await runAsUser(
+      `npx ${runner} late.spec`.split(' '),
+      guideProject({ 'late.spec.js': late }),
+    );
+    expect(stdout + stderr).toContain('There is a topic with a similar name: orders');
+  });
+
+  test.each([
+    ['its config', '{ testTimeout: 70, ...ottla() }', []],
+    ['its command line', 'ottla()', ['--testTimeout=70']],
+    ['a setup file of its preset', "ottla({}, { preset: './jest-preset.js' })", []],
+  ])('jest keeps the timeout from %s', async (_, config, args) => {
+    const options = guideProject({
+      'jest.config.js': `const { ottla } = require('ottla/jest'); module.exports = ${config};`,
+      'jest-preset.js': "module.exports = { setupFiles: ['./timeout.js'] };",
+      'timeout.js': 'jest.setTimeout(70);',
+      'endless.spec.js': "test('endless', () => new Promise(() => {}));",
+    });
+    expect((await runAsUser(['npx', 'jest', 'endless', ...args], options)).stderr).toContain('timeout of 70 ms');
+  });
+
+  test.each([
+    ['3', '.'],
+    ['5', 'newest'],
+  ])(
+    "vitest %s passes the guide's example, and keeps the timeout of a project or of its command line",
+    async (version, base) => {
+      const options = guideProject(
+        {
+          'projects.mjs': `import { ottla } from 'ottla/vitest';
+        export default { plugins: [ottla()], test: { projects: [
+          { extends: true, test: { name: 'default' } }, { extends: true, test: { name: 'own', testTimeout: 5000 } }] } };`,
+          'timeout.spec.js':
+            "import { test } from 'vitest'; test('prints', ({ task }) => console.log('timeout=' + task.timeout));",
+        },
+        base,
+      );
+      const vitest = [
+        version === '3' ? process.execPath : await program('newestNode'),
+        'node_modules/vitest/vitest.mjs',
+        'run',
+      ];
+      const timeouts = async (option: string) =>
+        (await succeed([...vitest, 'timeout.spec', option], options)).match(/(?<=timeout=)\d+/g)?.sort();
+      expect(await succeed([...vitest, 'orders.spec.ts'], options)).toMatch(/Tests +1 passed/);
+      expect(await timeouts('--config=projects.mjs')).toEqual(['30000', '5000']);
+      expect(await timeouts('--testTimeout=7000')).toEqual(['7000']);
+    },
+  );
+
   test('jest works with CommonJS, with modules through babel and with TypeScript through ts-jest', async () => {
     const imports = "import { startBroker } from 'ottla';\nimport { broker } from 'ottla/jest';";
     write('jest/babel.test.js', suite(imports, 'jest'));

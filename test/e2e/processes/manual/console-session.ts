@@ -6,7 +6,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
-import { codeBlocks } from '../../../support/doc-pages.ts';
+import { codeBlocks, fileNameOf } from '../../../support/doc-pages.ts';
 import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
 import { untilMetadataPropagated } from '../../../support/settled.ts';
 
@@ -66,7 +66,7 @@ async function writeProject(page: string, directory: string, ports: Ports): Prom
   symlinkSync(repository, join(directory, 'node_modules/ottla'));
   symlinkSync(join(repository, 'node_modules/kafkajs'), join(directory, 'node_modules/kafkajs'));
   for (const text of ['js', 'yaml', 'properties'].flatMap((language) => codeBlocks(page, language))) {
-    const name = /^(?:#|\/\/) (\S+)\n/.exec(text)?.[1];
+    const name = fileNameOf(text);
     if (name === undefined) continue;
     for (const port of new Set(text.match(PAGE_PORT))) ports.set(port, String(await freePort()));
     writeFileSync(join(directory, name), withPorts(text, ports));

@@ -1,28 +1,22 @@
 /** Goal: each guide starts with an example that CI runs, and its `console` blocks print what the page shows. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { blocksIn, fileNameOf, readPage } from '../../../support/doc-pages.ts';
 import { HAS_PTY, repository } from '../../../support/processes.ts';
 import { playPage, stepsOf } from './console-session.ts';
 
-const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
-
-/** The guides whose examples need another language, with the tests that run them. */
-const TESTED_ELSEWHERE = new Map([
-  ['guides/java.md', 'test/e2e/interop/packages/java.test.ts'],
-  ['guides/python.md', 'test/e2e/interop/packages/pytest.test.ts'],
-]);
+/** The guides whose examples need another language; see support/guide-examples.ts. */
+const TESTED_ELSEWHERE = new Set(['guides/java.md', 'guides/python.md']);
 const GUIDES = readdirSync(join(repository, 'docs/guides')).map((name) => `guides/${name}`);
 
 test.each(GUIDES)('%s has a tested example before its first section', (guide) => {
-  const [introduction] = read(`docs/${guide}`).split(/^## /m);
-  const otherTest = TESTED_ELSEWHERE.get(guide);
-  if (otherTest === undefined) {
+  const [introduction = ''] = readPage(guide).split(/^## /m);
+  if (TESTED_ELSEWHERE.has(guide)) {
+    expect(blocksIn(introduction).flatMap(({ code }) => fileNameOf(code) ?? [])).not.toEqual([]);
+  } else {
     expect(introduction).toContain('```console\n$ ');
     expect(stepsOf(guide).flatMap(({ shown }) => shown)).not.toEqual([]);
-  } else {
-    expect(introduction).toMatch(/^```(?:java|python)$/m);
-    expect(read(otherTest)).toContain(`'docs/${guide}'`);
   }
 });
 
