@@ -35,8 +35,8 @@ const WARM_UP = { sizeBytes: 15e6, requestBytes: 3000 };
  * before. On a virtual machine, the first use of a memory page costs several times as much as the write itself, and has
  * nothing to do with the broker.
  */
-export function warmPageCache(folder: string, sizeBytes: number): void {
-  const file = join(folder, 'page-cache-warmer');
+export function warmPageCache(directory: string, sizeBytes: number): void {
+  const file = join(directory, 'page-cache-warmer');
   const block = Buffer.alloc(1 << 20, 1);
   const descriptor = openSync(file, 'w');
   for (let at = 0; at < sizeBytes * 3; at += block.length) writeSync(descriptor, block);
@@ -111,11 +111,11 @@ function bytesInFiles(directory: string): number {
 export async function storeAndServe(contestant: Contestant, topic: string, input: Buffer, recordBytes: number) {
   // This creates the topic.
   await kcat(contestant, topic, ['-P'], 'first');
-  warmPageCache(contestant.server.folder, input.length);
+  warmPageCache(contestant.server.directory, input.length);
   const all = consuming(input.length / recordBytes + 1);
-  const bytesBefore = bytesInFiles(contestant.server.folder);
+  const bytesBefore = bytesInFiles(contestant.server.directory);
   const store = await perGigabyte(contestant, input.length, () => kcat(contestant, topic, ['-P'], input));
-  const written = bytesInFiles(contestant.server.folder) - bytesBefore;
+  const written = bytesInFiles(contestant.server.directory) - bytesBefore;
   if (written < input.length)
     throw new Error(`${contestant.name} has written only ${written} of ${input.length} bytes to files`);
   return { store, serve: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, all)) };

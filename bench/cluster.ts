@@ -26,8 +26,8 @@ interface Measured {
  * reassignment is complete.
  */
 async function moveAll(bootstrap: string, topic: string, partitions: number): Promise<number> {
-  const folder = createTempDir();
-  const file = join(folder, 'plan.json');
+  const directory = createTempDir();
+  const file = join(directory, 'plan.json');
   const plan = Array.from({ length: partitions }, (_, partition) => ({
     topic,
     partition,
@@ -43,7 +43,7 @@ async function moveAll(bootstrap: string, topic: string, partitions: number): Pr
     async () => !/still in progress/.test((await ottla('kafka-reassign-partitions', [...args, '--verify'])).stdout),
     120_000,
   );
-  removeTempDir(folder);
+  removeTempDir(directory);
   return performance.now() - started;
 }
 

@@ -87,7 +87,7 @@ interface Cost {
   readonly peakMiB: number;
 }
 
-/** A broker, with the input files in its folder. */
+/** A broker, with the input files in its directory. */
 class Bench {
   readonly #broker: Broker;
   readonly #files = new Set<InputName>();
@@ -106,7 +106,7 @@ class Bench {
   }
 
   #file(input: InputName): string {
-    const path = join(this.#broker.folder, `${input}.txt`);
+    const path = join(this.#broker.directory, `${input}.txt`);
     if (this.#files.has(input)) return path;
     for (let from = 0; from < LINES; from += 10_000)
       appendFileSync(path, Array.from({ length: 10_000 }, (_, i) => lineOf(input, from + i)).join(''));
@@ -120,7 +120,7 @@ class Bench {
     topic: string,
     count: number,
   ): Promise<Cost & { stdout: string }> {
-    const report = join(this.#broker.folder, 'time.txt');
+    const report = join(this.#broker.directory, 'time.txt');
     writeFileSync(report, '');
     const timed = command.split(' | ').map((program) => `${TIME} -a -o '${report}' -f '%U %S %M' ${program}`);
     const stdout = await this.#bash(`${before} ${timed.join(' | ')} ${after}`, topic, count);

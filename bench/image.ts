@@ -6,8 +6,8 @@ import { RUNNING } from '../test/e2e/image/starts.ts';
 import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { median, type Row, residentMiB } from './support.ts';
 
-async function archiveMB(folder: string, filter: 'cat' | 'gzip'): Promise<number> {
-  return Number(await outputOf('sh', '-c', `tar -cC "$0" . | ${filter} | wc -c`, folder)) / 1e6;
+async function archiveMB(directory: string, filter: 'cat' | 'gzip'): Promise<number> {
+  return Number(await outputOf('sh', '-c', `tar -cC "$0" . | ${filter} | wc -c`, directory)) / 1e6;
 }
 
 /** The sum for a process and all below it. Pages that they share count for each. */
@@ -18,11 +18,11 @@ function treeMiB(pid: number): number {
 
 export async function imageFigures(runs: number): Promise<Row[]> {
   if (cannotRunImage()) throw new Error('the image needs root, buildah and the other programs of .ci/install');
-  const folder = createTempDir();
+  const directory = createTempDir();
   try {
-    const image = await buildImage(folder);
+    const image = await buildImage(directory);
     const [times, memory]: [number[], number[]] = [[], []];
-    const engine = await Engine.start(image, folder);
+    const engine = await Engine.start(image, directory);
     try {
       for (let i = 0; i < Math.max(runs, 5); i++) {
         const container = await engine.create();
@@ -49,6 +49,6 @@ export async function imageFigures(runs: number): Promise<Row[]> {
       { name: 'resident memory of all its processes when ready', unit: 'MiB', ottla: median(memory) },
     ];
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }

@@ -22,7 +22,7 @@ import { FilePool } from '../src/server/log/segments/file-pool.ts';
 
 const GB = 1e9;
 const BATCH_BYTES = 16 * 1024;
-const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-'));
+const baseDirectory = mkdtempSync(join(tmpdir(), 'ottla-bench-'));
 const lines: string[] = [];
 
 setFlagsFromString('--expose-gc');
@@ -59,7 +59,7 @@ function report(what: string, cpuSeconds: number, wallSeconds: number, unit: str
 }
 
 function openLog(name: string, env: LogEnvironment): PartitionLog {
-  const directory = join(folder, `${name}-0`);
+  const directory = join(baseDirectory, `${name}-0`);
   const config = { ...DEFAULT_LOG_CONFIG };
   return PartitionLog.open({ directory, topic: name, partition: 0, config, hadCleanShutdown: true, environment: env });
 }
@@ -142,7 +142,7 @@ function idlePartitions(count: number): void {
   const logs: PartitionLog[] = [];
   const open = (hadCleanShutdown: boolean) => {
     for (let partition = 0; partition < count; partition++) {
-      const directory = join(folder, `idle-${partition}`);
+      const directory = join(baseDirectory, `idle-${partition}`);
       const options = { directory, topic: 'idle', partition, topicId: '_EkOrYngTSyEGigPJ1IRkg', hadCleanShutdown };
       logs.push(PartitionLog.open({ ...options, config: DEFAULT_LOG_CONFIG, environment: env }));
     }
@@ -169,6 +169,6 @@ try {
   appendAndRead(100, GB / 2);
   appendAndRead(1024, GB / 2);
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(baseDirectory, { recursive: true, force: true });
 }
 process.stdout.write(`${lines.join('\n')}\n`);

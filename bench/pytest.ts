@@ -68,15 +68,19 @@ function rowOf(name: string, runs: readonly Times[], time: keyof Times): Row {
 }
 
 export async function pytestTimes(runs: number): Promise<Row[]> {
-  const folder = createTempDir();
+  const directory = createTempDir();
   try {
-    const inEnvironment = await installWheel(folder);
-    writeFileSync(join(folder, 'test_times.py'), TESTS);
-    writeFileSync(join(folder, 'conftest.py'), CONFTEST);
-    writeFileSync(join(folder, 'seed.yaml'), SEED);
+    const inEnvironment = await installWheel(directory);
+    writeFileSync(join(directory, 'test_times.py'), TESTS);
+    writeFileSync(join(directory, 'conftest.py'), CONFTEST);
+    writeFileSync(join(directory, 'seed.yaml'), SEED);
     const measure = async (...args: string[]): Promise<Times> => {
       const startMs = Date.now();
-      const { code, stdout } = await inEnvironment('python', ['-m', 'pytest', '-q', '-p', 'no:xdist', ...args], folder);
+      const { code, stdout } = await inEnvironment(
+        'python',
+        ['-m', 'pytest', '-q', '-p', 'no:xdist', ...args],
+        directory,
+      );
       if (code !== 0) throw new Error(`pytest has failed: ${stdout}`);
       const phases: Phase[] = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
       const teardowns = phases.filter((_, i) => i % PHASES === PHASES - 1);
@@ -107,6 +111,6 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
       rowOf('the same with a seed', seeded, 'returnMs'),
     ];
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }

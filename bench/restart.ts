@@ -64,9 +64,9 @@ async function restart(
   try {
     await withAdmin(broker.bootstrap, (admin) => fill(admin, names));
     const told = performance.now();
-    await broker.stop({ keepFolder: true });
+    await broker.stop({ keepDirectory: true });
     const stopped = performance.now();
-    broker = await startBroker(system, { folder: broker.folder, overrides, clone });
+    broker = await startBroker(system, { directory: broker.directory, overrides, clone });
     await withAdmin(broker.bootstrap, (admin) => untilServed(admin, names, 1));
     return { stopMs: stopped - told, startMs: performance.now() - stopped };
   } finally {

@@ -14,8 +14,8 @@ const CONNECTION_COUNTS = [1000, MOST_CONNECTIONS];
 const WAVE = 50;
 
 export async function manyPartitions(): Promise<Row[]> {
-  const folder = createTempDir();
-  let broker = await startBroker('ottla', { folder });
+  const directory = createTempDir();
+  let broker = await startBroker('ottla', { directory });
   const before = broker.residentMiB();
   const connection = await connectTo(broker.bootstrap);
   const started = performance.now();
@@ -27,14 +27,14 @@ export async function manyPartitions(): Promise<Row[]> {
   const createMs = performance.now() - started;
   connection.close();
   const grown = broker.residentMiB() - before;
-  await broker.stop({ keepFolder: true });
-  broker = await startBroker('ottla', { folder });
+  await broker.stop({ keepDirectory: true });
+  broker = await startBroker('ottla', { directory });
   const cleanMs = broker.startMs;
-  await broker.stop({ signal: 'SIGKILL', keepFolder: true });
-  broker = await startBroker('ottla', { folder });
+  await broker.stop({ signal: 'SIGKILL', keepDirectory: true });
+  broker = await startBroker('ottla', { directory });
   const uncleanMs = broker.startMs;
   await broker.stop();
-  removeTempDir(folder);
+  removeTempDir(directory);
   return [
     { name: `create ${PARTITIONS} partitions`, unit: 'ms', ottla: createMs },
     { name: `memory of ${PARTITIONS} partitions`, unit: 'MiB', ottla: grown },

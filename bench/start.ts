@@ -35,8 +35,8 @@ interface Starts {
 async function startTwice(system: AnySystem): Promise<Starts> {
   const first = await startBroker(system);
   const kcatMs = first.startMs + (await wallMs('kcat', ['-L', '-b', first.bootstrap]));
-  await first.stop({ keepFolder: true });
-  const second = await startBroker(system, { folder: first.folder });
+  await first.stop({ keepDirectory: true });
+  const second = await startBroker(system, { directory: first.directory });
   await second.stop();
   return { newMs: first.startMs, kcatMs, againMs: second.startMs };
 }

@@ -34,14 +34,14 @@ export interface Broker {
   readonly pid: number;
   /** The wall time from spawning the process to its first Metadata response, in ms. */
   readonly startMs: number;
-  readonly folder: string;
+  readonly directory: string;
   /** The processor time that the process has used so far, in seconds. */
   cpuSeconds(): number;
   /** The part of that time outside the kernel. */
   userSeconds(): number;
   /** The resident memory in MiB. */
   residentMiB(): number;
-  stop(options?: { signal?: NodeJS.Signals; keepFolder?: boolean }): Promise<void>;
+  stop(options?: { signal?: NodeJS.Signals; keepDirectory?: boolean }): Promise<void>;
 }
 
 export const hasApacheKafka = isInstalled(apacheKafka) && !process.argv.includes('--no-java');
@@ -91,11 +91,11 @@ function pollIntervalMs(elapsedMs: number): number {
   return Math.min(20, Math.ceil(elapsedMs / 50));
 }
 
-/** Starts a broker on a folder (by default a new one), and waits until its Metadata response contains a broker. */
+/** Starts a broker on a directory (by default a new one), and waits until its Metadata response contains a broker. */
 export async function startBroker(
   system: AnySystem,
   options: {
-    folder?: string;
+    directory?: string;
     overrides?: string[];
     moreListeners?: string[];
     options?: readonly string[];
@@ -103,7 +103,7 @@ export async function startBroker(
     clone?: string;
   } = {},
 ): Promise<Broker> {
-  const folder = options.folder ?? createTempDir();
+  const directory = options.directory ?? createTempDir();
   const port = await freePort();
   const bootstrap = `localhost:${port}`;
   const { moreListeners } = options;
@@ -114,13 +114,13 @@ export async function startBroker(
     ...(moreListeners === undefined ? [] : [`listeners=${listeners}`, `advertised.listeners=${listeners}`]),
     ...(options.overrides ?? []),
   ];
-  const dataDir = ['--data-dir', join(folder, 'data')];
+  const dataDir = ['--data-dir', join(directory, 'data')];
   const args = {
     ottla: [
       ...[join(options.clone ?? repository, 'bin/ottla'), 'serve', ...address, ...(options.options ?? [])],
       ...[...dataDir, ...overrides.flatMap((override) => ['--override', override])],
     ],
-    kafka: ['broker', folder, String(port), 'group.initial.rebalance.delay.ms=0', ...overrides],
+    kafka: ['broker', directory, String(port), 'group.initial.rebalance.delay.ms=0', ...overrides],
     kfake: ['--port', String(port), ...dataDir],
   };
   const program = system === 'kfake' ? await buildKfake() : { ottla: process.execPath, kafka: apacheKafka }[system];
@@ -139,13 +139,13 @@ export async function startBroker(
     bootstrap,
     pid,
     startMs,
-    folder,
+    directory,
     cpuSeconds: () => cpuSeconds(pid),
     userSeconds: () => processTimes(pid).user,
     residentMiB: () => residentMiB(pid),
-    stop: async ({ signal = 'SIGTERM', keepFolder = false } = {}) => {
+    stop: async ({ signal = 'SIGTERM', keepDirectory = false } = {}) => {
       await child.stop(signal, 900_000);
-      if (!keepFolder) removeTempDir(folder);
+      if (!keepDirectory) removeTempDir(directory);
     },
   };
 }

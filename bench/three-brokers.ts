@@ -62,11 +62,11 @@ async function startOttla(properties: readonly string[]): Promise<ThreeBrokers> 
 }
 
 /**
- * Starts three combined nodes of Apache Kafka. Their folders are formatted as one dynamic quorum before the time
+ * Starts three combined nodes of Apache Kafka. Their directories are formatted as one dynamic quorum before the time
  * measurement begins.
  */
 async function startApacheKafka(properties: readonly string[]): Promise<ThreeBrokers> {
-  const folder = createTempDir();
+  const baseDirectory = createTempDir();
   const clusterId = randomUuid(systemRandom);
   const ids = [1, 2, 3];
   const ports = new Map<number, number>();
@@ -82,7 +82,7 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
     ...properties,
   ];
   for (const id of ids) {
-    const directory = join(folder, `n${id}`);
+    const directory = join(baseDirectory, `n${id}`);
     mkdirSync(directory);
     const listeners = `PLAINTEXT://localhost:${port(id)},CONTROLLER://localhost:${port(id) + 1}`;
     const all = [
@@ -107,7 +107,7 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
   }
   const started = performance.now();
   const processes = ids.map((id) => {
-    const args = ['broker', join(folder, `n${id}`), String(port(id)), ...propertiesOf(id)];
+    const args = ['broker', join(baseDirectory, `n${id}`), String(port(id)), ...propertiesOf(id)];
     return new BackgroundProcess(apacheKafka, args, { env: { HEAP: '-Xmx1g -Xms256m' } });
   });
   const nodes = ids.map((id, i) => ({ address: `localhost:${port(id)}`, pid: processes[i]?.child.pid ?? 0 }));
@@ -121,7 +121,7 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
     nodes,
     stop: async () => {
       await Promise.all(processes.map((process) => process.stop('SIGKILL')));
-      removeTempDir(folder);
+      removeTempDir(baseDirectory);
     },
   };
 }

@@ -6,9 +6,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gathered, joinSections, legalFiles, licensesOfProgram } from './build/licenses.mjs';
-import { dependencyFolders, filesIn, PORTABLE_PACKAGES, readPackages } from './build/packages.mjs';
+import { dependencyDirectories, filesIn, PORTABLE_PACKAGES, readPackages } from './build/packages.mjs';
 import { manifest, root } from './build/project.mjs';
-import { main, Refusal, run, withTemporaryFolder } from './build/steps.mjs';
+import { main, Refusal, run, withTemporaryDirectory } from './build/steps.mjs';
 import { checkPom } from './build/versions.mjs';
 import { zip } from './build/zip.mjs';
 
@@ -27,18 +27,18 @@ const project = join(root, 'bindings/java');
 const target = join(project, 'target');
 
 /**
- * @param {string} folder
+ * @param {string} directory
  * @param {Iterable<[string, Buffer | string]>} files
  */
-function writeFiles(folder, files) {
+function writeFiles(directory, files) {
   for (const [path, content] of files) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content);
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), content);
   }
 }
 
 /**
- * Writes LICENSE, NOTICE and LICENSES.txt into the folder that becomes the content of a jar.
+ * Writes LICENSE, NOTICE and LICENSES.txt into the directory that becomes the content of a jar.
  * @param {string} resources
  * @param {string} licenses
  */
@@ -49,7 +49,7 @@ const writeLegalFiles = (resources, licenses) =>
  * Packs files as the resources NAME.zip, NAME.id and NAME.sizes, which Unpacked.java reads.
  * @param {string} name
  * @param {Files} files
- * @param {string} resources the folder that becomes the content of a jar
+ * @param {string} resources the directory that becomes the content of a jar
  */
 function pack(name, files, resources) {
   const hash = createHash('sha256');
@@ -84,7 +84,7 @@ function buildJar(goals) {
     ['start.cjs', readFileSync(join(project, 'start.cjs'))],
     ...filesIn(join(root, 'dist'), 'dist/', (path) => !path.endsWith('.d.ts')),
     ['dist/LICENSES.txt', Buffer.from(licenses)],
-    ...[...readPackages(dependencyFolders(PORTABLE_PACKAGES)).values()].flatMap((ofPackage) => [...ofPackage]),
+    ...[...readPackages(dependencyDirectories(PORTABLE_PACKAGES)).values()].flatMap((ofPackage) => [...ofPackage]),
   ]);
   for (const old of ['classes', 'packed']) rmSync(join(target, old), { recursive: true, force: true });
   pack('ottla', files, join(target, 'packed'));
@@ -95,7 +95,7 @@ function buildJar(goals) {
 
 /** @param {string} classPath a file with the paths of the libraries */
 function buildJavadocJar(classPath) {
-  withTemporaryFolder((pages) => {
+  withTemporaryDirectory((pages) => {
     const sources = ['-encoding', 'UTF-8', '-sourcepath', 'src/main/java', '-subpackages', 'dev.ottla'];
     const libraries = ['-classpath', readFileSync(classPath, 'utf8')];
     // The search of the index would bring jQuery.
@@ -107,7 +107,7 @@ function buildJavadocJar(classPath) {
 }
 
 /**
- * Returns the folder of an npm package with Node.
+ * Returns the directory of an npm package with Node.
  * @param {string} name
  * @param {string} version
  */
@@ -136,7 +136,7 @@ function buildNodeJar(platform, install) {
     [program, readFileSync(join(downloadNode(name, version), 'bin', program))],
   ]);
   const artifact = `ottla-node-${platform}`;
-  const jar = withTemporaryFolder((resources) => {
+  const jar = withTemporaryDirectory((resources) => {
     pack(`node-${platform}`, files, resources);
     writeLegalFiles(resources, `Node.js ${version}\n\n${license}`);
     return writeJar(`${artifact}-${manifest.version}`, resources);

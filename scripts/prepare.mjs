@@ -8,17 +8,17 @@ import { fileURLToPath } from 'node:url';
 const root = realpathSync(join(dirname(fileURLToPath(import.meta.url)), '..'));
 const { env } = process;
 const isGlobal = env.npm_config_global === 'true' || env.npm_config_location === 'global';
-/** True when npm was started in this folder, not in a project that installs it. */
+/** True when npm was started in this directory, not in a project that installs it. */
 const isStartedHere = `${realpathSync(env.INIT_CWD ?? root)}${sep}`.startsWith(`${root}${sep}`);
 
 /**
  * Before npm 12, the inner `npm install` inherits --global. So it installs no packages, and puts a link to the temporary clone in
- * the place of the folder into which the outer one is about to unpack. That link would be dead at the end.
+ * the place of the directory into which the outer one is about to unpack. That link would be dead at the end.
  *
- * It also deletes that folder first. `bundleDependencies` in package.json is needed for this reason: npm unpacks a package with
- * bundled dependencies before all others, so the other dependencies are not in the folder yet.
+ * It also deletes that directory first. `bundleDependencies` in package.json is needed for this reason: npm unpacks a package with
+ * bundled dependencies before all others, so the other dependencies are not in the directory yet.
  */
-function restoreGlobalFolder() {
+function restoreGlobalDirectory() {
   for (const modules of ['lib/node_modules', 'node_modules']) {
     const path = join(env.npm_config_global_prefix ?? root, modules, 'ottla');
     if (!existsSync(path) || !lstatSync(path).isSymbolicLink() || realpathSync(path) !== root) continue;
@@ -27,7 +27,7 @@ function restoreGlobalFolder() {
   }
 }
 
-/** Installs the packages of the build into this folder, whatever the outer npm was told. */
+/** Installs the packages of the build into this directory, whatever the outer npm was told. */
 function installBuildPackages() {
   const options =
     '--global=false --location=project --prefix=. --include=dev --include=optional --ignore-scripts --no-audit';
@@ -56,7 +56,7 @@ if (event === 'postpack') {
   renameScript('prepare-clone', 'prepare');
 } else if (isStartedHere && env._PACOTE_NO_PREPARE_ !== undefined) {
   // The second run builds.
-  if (isGlobal) restoreGlobalFolder();
+  if (isGlobal) restoreGlobalDirectory();
 } else if (isStartedHere && ['pack', 'publish'].includes(env.npm_command ?? '') && event === 'prepare') {
   // `prepack` has built the package.
 } else if (isStartedHere && !isGlobal && event === 'prepare') {
@@ -66,7 +66,7 @@ if (event === 'postpack') {
   if (!canBuild) installBuildPackages();
   // Only a project imports the library, and needs its types.
   build(isGlobal || env.npm_command === 'exec' ? [] : ['--types']);
-  // Without the folder for the tarball, npm fails before `postpack`.
+  // Without the directory for the tarball, npm fails before `postpack`.
   const destination = resolve(env.INIT_CWD ?? root, env.npm_config_pack_destination ?? '.');
   if (event === 'prepack' && existsSync(destination)) renameScript('prepare', 'prepare-clone');
 }

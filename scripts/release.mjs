@@ -1,4 +1,4 @@
-// `npm run release -- [FOLDER] [--no-java]` builds all that a release publishes, and publishes nothing. docs/internals/releasing.md describes it.
+// `npm run release -- [DIRECTORY] [--no-java]` builds all that a release publishes, and publishes nothing. docs/internals/releasing.md describes it.
 // It builds in a copy of the sources, so the clone does not change, and no leftover of an earlier build gets into an artifact.
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
@@ -6,14 +6,14 @@ import { parseArgs } from 'node:util';
 import { checkGathered } from './build/licenses.mjs';
 import { filesIn } from './build/packages.mjs';
 import { manifest, root } from './build/project.mjs';
-import { main, Refusal, run, withTemporaryFolder } from './build/steps.mjs';
+import { main, Refusal, run, withTemporaryDirectory } from './build/steps.mjs';
 import { checkVersions } from './build/versions.mjs';
 import { WHEELS } from './build/wheels.mjs';
 import { mavenBundle, sign } from './release/bundle.mjs';
-import { earlierFiles, writeRelease } from './release/folder.mjs';
+import { earlierFiles, writeRelease } from './release/directory.mjs';
 import { manifestWith, ownerOf, pomWith } from './release/owner.mjs';
 
-const USAGE = 'the arguments are FOLDER and --no-java';
+const USAGE = 'the arguments are DIRECTORY and --no-java';
 /** The README of the tarball is the page of the package in the registry. */
 const BY_NAME = '`npx ottla serve` starts a broker, and `npm install -g ottla` installs all commands. Or run these';
 const POM = 'bindings/java/pom.xml';
@@ -81,23 +81,23 @@ function takeKey() {
 
 await main('release', USAGE, () => {
   const { values, positionals } = parseArgs({ options: { 'no-java': { type: 'boolean' } }, allowPositionals: true });
-  if (positionals.length > 1) throw new Refusal(`there is more than one folder; ${USAGE}`);
-  // npm runs a script in the clone's root, but a relative path means the folder in which the user is.
+  if (positionals.length > 1) throw new Refusal(`there is more than one directory; ${USAGE}`);
+  // npm runs a script in the clone's root, but a relative path means the directory in which the user is.
   const start = (process.env.npm_lifecycle_event === 'release' && process.env.INIT_CWD) || '.';
-  const folder = positionals[0] ? resolve(start, positionals[0]) : join(root, 'release');
+  const directory = positionals[0] ? resolve(start, positionals[0]) : join(root, 'release');
   const [owner, key, hasJava] = [ownerOf(process.env), takeKey(), !values['no-java']];
   // All that can be refused is tried before the work.
   checkVersions();
   checkGathered();
-  earlierFiles(folder);
+  earlierFiles(directory);
   if (hasJava) run('mvn', ['--version'], root);
   if (hasJava && key) sign([Buffer.alloc(0)], key);
   if (process.stderr.isTTY) console.error(`release: building ${name}, which takes a minute or two`);
-  const files = withTemporaryFolder((copy) => {
+  const files = withTemporaryDirectory((copy) => {
     copySources(copy, owner);
     return new Map([...buildTarballAndWheels(copy), ...(hasJava ? buildJars(copy, key) : [])]);
   });
-  for (const file of writeRelease(folder, files)) console.log(join(folder, file));
+  for (const file of writeRelease(directory, files)) console.log(join(directory, file));
   const unset = [
     !owner && 'RELEASE_REPOSITORY',
     !owner?.name && 'RELEASE_DEVELOPER',

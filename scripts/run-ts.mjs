@@ -11,9 +11,9 @@ if (file === undefined) {
   process.stderr.write('usage: node scripts/run-ts.mjs FILE.ts [ARGUMENTS]\n');
   process.exit(2);
 }
-const folder = join(root, 'node_modules', '.cache', 'ottla');
-mkdirSync(folder, { recursive: true });
-const outfile = join(folder, `${file.replaceAll(/[^a-z0-9]/gi, '-')}-${process.pid}.mjs`);
+const directory = join(root, 'node_modules', '.cache', 'ottla');
+mkdirSync(directory, { recursive: true });
+const outfile = join(directory, `${file.replaceAll(/[^a-z0-9]/gi, '-')}-${process.pid}.mjs`);
 await build({
   absWorkingDir: root,
   entryPoints: [file],

@@ -125,7 +125,7 @@ export async function transactions(runs: number): Promise<Row[]> {
     return withConnections(broker, PRODUCERS, async (connections) => {
       const writeAll = async (pace?: typeof PACED): Promise<number[]> =>
         (await Promise.all(connections.map((connection, i) => writeTransactions(connection, topic, i, pace)))).flat();
-      warmPageCache(broker.folder, TRANSACTIONS * RECORDS_PER_TRANSACTION * VALUE.length);
+      warmPageCache(broker.directory, TRANSACTIONS * RECORDS_PER_TRANSACTION * VALUE.length);
       let commitsMs: number[] = [];
       const write = await timed(broker, async () => {
         commitsMs = await writeAll();

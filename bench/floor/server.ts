@@ -3,7 +3,7 @@
  * index and no limits. It answers just enough of the protocol that the same clients send it the same bytes, in the same pieces
  * and at the same pace, as they send to a broker. It reads into one buffer for each connection, and so creates no garbage.
  *
- *     node scripts/run-ts.mjs bench/floor/server.ts FOLDER [KEY-STORE.pem]
+ *     node scripts/run-ts.mjs bench/floor/server.ts DIRECTORY [KEY-STORE.pem]
  */
 import { openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { type AddressInfo, createServer as createPlainServer, type Socket } from 'node:net';
@@ -24,7 +24,7 @@ import { type ByteReader, directSocket } from '../../src/server/broker/listeners
 /** Clients send and fetch about 1 MB at a time. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 const FIRST_READ_BYTES = 64 * 1024;
-const [folder = '.', keyStoreFile] = process.argv.slice(2);
+const [directory = '.', keyStoreFile] = process.argv.slice(2);
 let port = 0;
 
 /** The batches of a topic, one after another in a file. */
@@ -36,7 +36,7 @@ class TopicFile {
   readonly #indexByOffset = new Map<number, number>();
 
   constructor(name: string) {
-    this.#descriptor = openSync(join(folder, name), 'w+');
+    this.#descriptor = openSync(join(directory, name), 'w+');
   }
 
   append(bytes: Buffer): number {

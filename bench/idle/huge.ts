@@ -88,17 +88,17 @@ async function writeFirstRecords(admin: KafkaConnection): Promise<void> {
 async function deleteAll(admin: KafkaConnection): Promise<void> {
   const request = { topicNames: TOPICS, timeoutMs: 120_000 };
   (await admin.send(deleteTopicsRequest, deleteTopicsResponse, 5, request)).responses.forEach(succeeded);
-  // The folders are renamed after the response.
+  // The directories are renamed after the response.
   await sleep(SETTLE_MS);
 }
 
 export async function hugeBroker(): Promise<Row[]> {
   let broker = await startBroker('ottla');
-  const { folder } = broker;
+  const { directory } = broker;
   const restart = async (what: string, signal: NodeJS.Signals): Promise<Row> => {
     const started = performance.now();
-    await broker.stop({ signal, keepFolder: true });
-    broker = await startBroker('ottla', { folder });
+    await broker.stop({ signal, keepDirectory: true });
+    broker = await startBroker('ottla', { directory });
     return rowOf(what, 'ms', performance.now() - started);
   };
   try {

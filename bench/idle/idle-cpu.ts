@@ -21,7 +21,7 @@ function threadTimes(pids: readonly number[]): Map<string, number> {
       try {
         times.set(thread, Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10));
       } catch {
-        // The thread has ended since the folder was listed.
+        // The thread has ended since the directory was listed.
       }
     }
   }

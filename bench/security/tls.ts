@@ -14,11 +14,11 @@ import { hasApacheKafka, median, type Row, type System, startBroker, systems } f
 const RECORD_BYTES = 1024;
 const ROUND_BYTES = 300e6;
 
-function writeStores(folder: string) {
+function writeStores(directory: string) {
   const common = { nowMs: Date.now(), random: systemRandom };
   const authority = createCa({ ...common, subject: 'CN=Bench CA' });
   const { key, certificate } = issueCertificate(authority, { ...common, subject: 'CN=broker', hosts: ['localhost'] });
-  const files = { caFile: join(folder, 'ca.pem'), keyStoreFile: join(folder, 'broker.pem') };
+  const files = { caFile: join(directory, 'ca.pem'), keyStoreFile: join(directory, 'broker.pem') };
   writeFileSync(files.caFile, authority.certificate);
   writeFileSync(files.keyStoreFile, key + certificate, { mode: 0o600 });
   return files;
@@ -66,7 +66,7 @@ async function takeFromJava({ server, properties }: Started, topic: string, size
     'batch.size=1000000',
     ...properties,
   ];
-  warmPageCache(server.folder, sizeBytes);
+  warmPageCache(server.directory, sizeBytes);
   const before = exactCpuSeconds(server.pid);
   const { code, stderr } = await run(apacheKafka, ['kafka-producer-perf-test', ...args], { timeoutMs: 300_000 });
   if (code !== 0) throw new Error(`Java's producer ended with ${code}: ${stderr}`);
@@ -90,8 +90,8 @@ async function javaRow(runs: number, brokers: readonly Started[]): Promise<Row> 
 
 export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
   if (!isInstalled('kcat')) throw new Error('kcat is not installed');
-  const folder = createTempDir();
-  const stores = writeStores(folder);
+  const directory = createTempDir();
+  const stores = writeStores(directory);
   const brokers: Started[] = [];
   const server = await startFloor(stores.keyStoreFile);
   const floor: Contestant = { name: 'floor', server, target: kcatTarget(server.bootstrap, stores.caFile) };
@@ -105,6 +105,6 @@ export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
     return hasApacheKafka ? [...rows, await javaRow(runs, brokers)] : rows;
   } finally {
     for (const started of [...brokers, floor]) await started.server.stop({ signal: 'SIGKILL' });
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }

@@ -45,12 +45,12 @@ async function brokerWith({ valueBytes, ...shape }: Shape, megabytes: number): P
       return [TEXT.subarray(at, at + valueBytes), startMs + Math.floor(batch / shape.partitions) * 1000 + i];
     },
   });
-  await first.stop({ keepFolder: true });
-  return startBroker('ottla', { folder: first.folder });
+  await first.stop({ keepDirectory: true });
+  return startBroker('ottla', { directory: first.directory });
 }
 
-async function wait({ bootstrap, folder }: Broker, name: string, ...more: string[]): Promise<Figure[]> {
-  const reporter = join(folder, 'peak.cjs');
+async function wait({ bootstrap, directory }: Broker, name: string, ...more: string[]): Promise<Figure[]> {
+  const reporter = join(directory, 'peak.cjs');
   // The peak that Linux reports to `resourceUsage` starts at the size of the parent.
   writeFileSync(
     reporter,

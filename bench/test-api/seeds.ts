@@ -30,14 +30,14 @@ function peakMiB(pid: number): number {
   return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
 }
 
-function writeFiles(folder: string, count: number): void {
-  writeFileSync(join(folder, 'kafka.yaml'), 'topics: [{ name: orders, partitions: 3, recordsFile: orders.jsonl }]');
-  writeFileSync(join(folder, 'orders.jsonl'), '');
+function writeFiles(directory: string, count: number): void {
+  writeFileSync(join(directory, 'kafka.yaml'), 'topics: [{ name: orders, partitions: 3, recordsFile: orders.jsonl }]');
+  writeFileSync(join(directory, 'orders.jsonl'), '');
   const line = (id: number): string =>
     `${JSON.stringify({ key: `customer-${id % 1000}`, value: { id, item: 'green tea', cups: id % 7, price: 1.25 } })}\n`;
   for (let first = 0; first < count; first += LINES_A_WRITE)
     appendFileSync(
-      join(folder, 'orders.jsonl'),
+      join(directory, 'orders.jsonl'),
       Array.from({ length: LINES_A_WRITE }, (_, i) => line(first + i)).join(''),
     );
 }
@@ -83,10 +83,10 @@ async function costsOfJobs(cwd: string): Promise<Map<string, Cost>> {
   return costs;
 }
 
-async function largeSeeds(folder: string, count: number, runs: number): Promise<Row[]> {
-  writeFiles(folder, count);
+async function largeSeeds(directory: string, count: number, runs: number): Promise<Row[]> {
+  writeFiles(directory, count);
   const rounds: Map<string, Cost>[] = [];
-  for (let round = 0; round < runs; round++) rounds.push(await costsOfJobs(folder));
+  for (let round = 0; round < runs; round++) rounds.push(await costsOfJobs(directory));
   const figure = (job: string, part: keyof Cost): number =>
     median(rounds.flatMap((costs) => costs.get(job)?.[part] ?? []));
   const jobs = [...(rounds[0]?.keys() ?? [])];
@@ -132,12 +132,12 @@ async function lateSeeds(runs: number): Promise<Row[]> {
 }
 
 export async function costOfSeeds(runs: number): Promise<Row[]> {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const rows: Row[] = [];
   try {
-    for (const count of RECORD_COUNTS) rows.push(...(await largeSeeds(folder, count, runs)));
+    for (const count of RECORD_COUNTS) rows.push(...(await largeSeeds(directory, count, runs)));
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
   return [...rows, ...(await lateSeeds(runs))];
 }

@@ -1,7 +1,7 @@
 // The licenses of all that ottla ships. scripts/licenses/README.md explains their sources and their format.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { dependencyFolders, lockedPackages, NATIVE_PACKAGES, PORTABLE_PACKAGES } from './packages.mjs';
+import { dependencyDirectories, lockedPackages, NATIVE_PACKAGES, PORTABLE_PACKAGES } from './packages.mjs';
 import { manifest, root } from './project.mjs';
 import { Refusal } from './steps.mjs';
 
@@ -46,19 +46,19 @@ export function gathered(name) {
 }
 
 /**
- * @param {string} folder
+ * @param {string} directory
  * @returns {Section[]}
  */
-function sectionsOf(folder) {
-  const { name, version, license } = JSON.parse(read(folder, 'package.json'));
-  const files = readdirSync(join(root, folder)).filter((file) => /^(?:licen[sc]e|copying|notice)/i.test(file));
+function sectionsOf(directory) {
+  const { name, version, license } = JSON.parse(read(directory, 'package.json'));
+  const files = readdirSync(join(root, directory)).filter((file) => /^(?:licen[sc]e|copying|notice)/i.test(file));
   const inside = (INSIDE[name]?.texts ?? []).flatMap(gathered);
   for (const inlined of INSIDE[name]?.packages ?? []) {
-    const nested = `${folder}/node_modules/${inlined}`;
+    const nested = `${directory}/node_modules/${inlined}`;
     inside.push(...sectionsOf(existsSync(join(root, nested)) ? nested : `node_modules/${inlined}`));
   }
   if (files.length > 0) {
-    const text = files.sort().map((file) => read(folder, file));
+    const text = files.sort().map((file) => read(directory, file));
     return [{ names: [`${name} ${version}`], license, text: text.join('\n') }, ...inside];
   }
   if (inside.length > 0) return inside;
@@ -71,11 +71,11 @@ function sectionsOf(folder) {
  */
 export function writeLicenses(inputs) {
   const bundled = inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(path)?.[0] ?? []);
-  const textOf = (/** @type {string[]} */ folders, /** @type {Section[]} */ more = []) =>
-    joinSections([...[...new Set(folders)].sort().flatMap(sectionsOf), ...more]);
+  const textOf = (/** @type {string[]} */ directories, /** @type {Section[]} */ more = []) =>
+    joinSections([...[...new Set(directories)].sort().flatMap(sectionsOf), ...more]);
   // A clone can be built without the packages that only its runs need.
   const installed = (/** @type {string[]} */ names) =>
-    dependencyFolders(names).filter((folder) => existsSync(join(root, folder)));
+    dependencyDirectories(names).filter((directory) => existsSync(join(root, directory)));
   const parts = [
     "These are the licenses of other people's work in ottla. LICENSE has ottla's own license, the Apache License 2.0.\n",
     heading("Parts of ottla's own files"),

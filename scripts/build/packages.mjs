@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { manifest, root } from './project.mjs';
-import { Refusal, run, withTemporaryFolder } from './steps.mjs';
+import { Refusal, run, withTemporaryDirectory } from './steps.mjs';
 
 /** @typedef {Map<string, Buffer>} Files the contents by their paths, which have slashes */
 /** @typedef {{ os: string, cpu: string, libc?: string }} Platform in the words of npm */
@@ -18,62 +18,62 @@ const NOT_NEEDED =
 export const lockedPackages = () => JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages;
 
 /**
- * Returns the folders of packages and of all that they need. Their builds for a platform are among them only when one is named.
+ * Returns the directories of packages and of all that they need. Their builds for a platform are among them only when one is named.
  * @param {string[]} names
  * @param {Platform} [platform]
  */
-export function dependencyFolders(names, platform) {
+export function dependencyDirectories(names, platform) {
   const locked = lockedPackages();
-  const folders = new Set(names.map((name) => `node_modules/${name}`));
-  const fits = (/** @type {string} */ folder) => {
-    const { os, cpu, libc } = locked[folder] ?? {};
+  const directories = new Set(names.map((name) => `node_modules/${name}`));
+  const fits = (/** @type {string} */ directory) => {
+    const { os, cpu, libc } = locked[directory] ?? {};
     return os?.includes(platform?.os) && cpu?.includes(platform?.cpu) && (libc?.includes(platform?.libc) ?? true);
   };
-  for (const folder of folders) {
-    const find = (/** @type {string} */ name, parent = folder) => {
+  for (const directory of directories) {
+    const find = (/** @type {string} */ name, parent = directory) => {
       const path = posix.join(parent, 'node_modules', name);
       return path in locked || parent === '.' ? path : find(name, posix.dirname(parent));
     };
-    const { dependencies = {}, optionalDependencies = {} } = locked[folder] ?? {};
-    for (const name of Object.keys(dependencies)) folders.add(find(name));
-    for (const name of Object.keys(optionalDependencies)) if (fits(find(name))) folders.add(find(name));
+    const { dependencies = {}, optionalDependencies = {} } = locked[directory] ?? {};
+    for (const name of Object.keys(dependencies)) directories.add(find(name));
+    for (const name of Object.keys(optionalDependencies)) if (fits(find(name))) directories.add(find(name));
   }
-  return [...folders].sort();
+  return [...directories].sort();
 }
 
 /**
- * Returns the files below a folder.
- * @param {string} folder
+ * Returns the files below a directory.
+ * @param {string} directory
  * @param {string} prefix the start of the paths in the result
  * @param {(path: string) => boolean} isWanted
  * @returns {Files}
  */
-export function filesIn(folder, prefix = '', isWanted = () => true) {
-  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll('\\', '/'));
+export function filesIn(directory, prefix = '', isWanted = () => true) {
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll('\\', '/'));
   return new Map(
     paths
-      .filter((path) => isWanted(prefix + path) && statSync(join(folder, path)).isFile())
+      .filter((path) => isWanted(prefix + path) && statSync(join(directory, path)).isFile())
       .sort()
-      .map((path) => [prefix + path, readFileSync(join(folder, path))]),
+      .map((path) => [prefix + path, readFileSync(join(directory, path))]),
   );
 }
 
 /**
  * Returns the files of each package. npm fetches the builds that are not installed, and checks them against the lock file.
- * @param {string[]} folders
+ * @param {string[]} directories
  * @returns {Map<string, Files>}
  */
-export function readPackages(folders) {
+export function readPackages(directories) {
   const locked = lockedPackages();
-  const isInstalled = (/** @type {string} */ folder) => {
-    const path = join(root, folder, 'package.json');
-    return existsSync(path) && JSON.parse(readFileSync(path, 'utf8')).version === locked[folder]?.version;
+  const isInstalled = (/** @type {string} */ directory) => {
+    const path = join(root, directory, 'package.json');
+    return existsSync(path) && JSON.parse(readFileSync(path, 'utf8')).version === locked[directory]?.version;
   };
-  const absent = [...new Set(folders)].filter((folder) => !isInstalled(folder));
-  for (const folder of absent)
-    if (locked[folder]?.os === undefined)
-      throw new Refusal(`${folder} is missing, or is not the version of package-lock.json; run "npm ci"`);
-  return withTemporaryFolder((download) => {
+  const absent = [...new Set(directories)].filter((directory) => !isInstalled(directory));
+  for (const directory of absent)
+    if (locked[directory]?.os === undefined)
+      throw new Refusal(`${directory} is missing, or is not the version of package-lock.json; run "npm ci"`);
+  return withTemporaryDirectory((download) => {
     if (absent.length > 0) {
       const dependencies = Object.fromEntries(absent.map((f) => [f.replace('node_modules/', ''), locked[f].version]));
       // Without `os` and `cpu`, npm installs a package on any machine.
@@ -84,8 +84,12 @@ export function readPackages(folders) {
       const quietly = ['--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline', '--loglevel=error'];
       run('npm', ['ci', '--prefix', download, ...quietly], download);
     }
-    const read = (/** @type {string} */ folder) =>
-      filesIn(join(absent.includes(folder) ? download : root, folder), `${folder}/`, (path) => !NOT_NEEDED.test(path));
-    return new Map([...new Set(folders)].map((folder) => [folder, read(folder)]));
+    const read = (/** @type {string} */ directory) =>
+      filesIn(
+        join(absent.includes(directory) ? download : root, directory),
+        `${directory}/`,
+        (path) => !NOT_NEEDED.test(path),
+      );
+    return new Map([...new Set(directories)].map((directory) => [directory, read(directory)]));
   });
 }

@@ -47,13 +47,13 @@ export function run(command, args, cwd, input) {
 
 /**
  * @template Result
- * @param {(folder: string) => Result} use
+ * @param {(directory: string) => Result} use
  */
-export function withTemporaryFolder(use) {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-')));
+export function withTemporaryDirectory(use) {
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-')));
   try {
-    return use(folder);
+    return use(directory);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }

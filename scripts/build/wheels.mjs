@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expressionOf, legalFiles, licensesOfProgram } from './licenses.mjs';
-import { dependencyFolders, filesIn, NATIVE_PACKAGES, PORTABLE_PACKAGES, readPackages } from './packages.mjs';
+import { dependencyDirectories, filesIn, NATIVE_PACKAGES, PORTABLE_PACKAGES, readPackages } from './packages.mjs';
 import { manifest, root } from './project.mjs';
 import { zip } from './zip.mjs';
 
@@ -27,7 +27,7 @@ export const WHEELS = new Map([
 ]);
 
 const name = `ottla-${manifest.version}`;
-/** The library for Node with its types. The licenses are in the folder for them. */
+/** The library for Node with its types. The licenses are in the directory for them. */
 const NOT_NEEDED = /^dist\/(?:library-bundle\.js|[^/]+(?<!-bundle)\.m?js|.*\.ts|LICENSES\.txt)$/;
 const read = (/** @type {string} */ path) => readFileSync(join(root, path));
 
@@ -64,8 +64,8 @@ function metadata(licenses) {
 }
 
 /** @param {Kind} kind */
-const foldersOf = ({ platform }) =>
-  dependencyFolders([...PORTABLE_PACKAGES, ...(platform ? NATIVE_PACKAGES : [])], platform);
+const directoriesOf = ({ platform }) =>
+  dependencyDirectories([...PORTABLE_PACKAGES, ...(platform ? NATIVE_PACKAGES : [])], platform);
 
 /**
  * fs-native-extensions has its builds for all platforms in one package, and none for musl.
@@ -111,10 +111,14 @@ export function buildWheels(kinds) {
     ...filesIn(join(root, 'config'), 'config/', () => true),
     ...filesIn(join(root, 'dist'), 'dist/', (path) => !NOT_NEEDED.test(path)),
   ];
-  const packages = readPackages(kinds.flatMap(foldersOf));
+  const packages = readPackages(kinds.flatMap(directoriesOf));
   return new Map(
     kinds.map((kind) => {
-      const program = [...own, ...foldersOf(kind).flatMap((folder) => [...packages.get(folder)]), ...lockFiles(kind)];
+      const program = [
+        ...own,
+        ...directoriesOf(kind).flatMap((directory) => [...packages.get(directory)]),
+        ...lockFiles(kind),
+      ];
       const content = [...python, ...program.map(([path, bytes]) => [`ottla/program/${path}`, bytes])];
       return [`${name}-py3-none-${kind.tag}.whl`, wheel(kind, content)];
     }),

@@ -10,15 +10,17 @@ const here = join(root, 'scripts/licenses');
 /** These crates have no license file, and so a section of their own in texts/rust.txt. */
 const WITHOUT_FILE = ['crc32c', 'napi', 'napi-derive', 'napi-sys'];
 /** C libraries in crates. */
-const FOLDERS = { 'libmimalloc-sys2': ['c_src/mimalloc', 'c_src/mimalloc3'] };
+const DIRECTORIES = { 'libmimalloc-sys2': ['c_src/mimalloc', 'c_src/mimalloc3'] };
 
 function metadata() {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-crates-'));
+  const directory = mkdtempSync(join(tmpdir(), 'ottla-crates-'));
   try {
-    cpSync(join(here, 'Cargo.toml'), join(folder, 'Cargo.toml'));
-    return JSON.parse(execFileSync('cargo', ['metadata', '--format-version=1'], { cwd: folder, maxBuffer: 2 ** 28 }));
+    cpSync(join(here, 'Cargo.toml'), join(directory, 'Cargo.toml'));
+    return JSON.parse(
+      execFileSync('cargo', ['metadata', '--format-version=1'], { cwd: directory, maxBuffer: 2 ** 28 }),
+    );
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
@@ -37,13 +39,13 @@ const sections = [...linked].sort().flatMap((id) => {
   const { name, version, license: offered, manifest_path } = crateOf(id);
   if (WITHOUT_FILE.includes(name)) return [];
   const license = offered.split(/ OR |\//).includes('MIT') ? 'MIT' : offered;
-  return ['', ...(FOLDERS[name] ?? [])].map((inner) => {
-    const folder = join(dirname(manifest_path), inner);
-    const files = readdirSync(folder);
+  return ['', ...(DIRECTORIES[name] ?? [])].map((inner) => {
+    const directory = join(dirname(manifest_path), inner);
+    const files = readdirSync(directory);
     const file = [/^licen[sc]e-mit/i, /^(?:licen[sc]e|copying)/i].flatMap((is) => files.filter((f) => is.test(f)))[0];
     if (file === undefined || !/^[\w.-]+$/.test(license)) throw new Error(`look at the license of ${name}, ${offered}`);
     const names = [`${name} ${version}${inner && ` (${inner})`}`];
-    return { names, license, text: readFileSync(join(folder, file), 'utf8') };
+    return { names, license, text: readFileSync(join(directory, file), 'utf8') };
   });
 });
 writeFileSync(join(here, 'texts/crates.txt'), joinSections(sections));

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { manifest } from '../build/project.mjs';
-import { Refusal, run, withTemporaryFolder } from '../build/steps.mjs';
+import { Refusal, run, withTemporaryDirectory } from '../build/steps.mjs';
 import { zip } from '../build/zip.mjs';
 
 /** @typedef {{ armored: string, passphrase: string }} Key */
@@ -14,7 +14,7 @@ import { zip } from '../build/zip.mjs';
  * @param {Key} key
  */
 export function sign(contents, { armored, passphrase }) {
-  return withTemporaryFolder((home) => {
+  return withTemporaryDirectory((home) => {
     const gpg = (/** @type {string[]} */ args, /** @type {string} */ input) =>
       run('gpg', ['--homedir', home, '--batch', '--quiet', ...args], home, input);
     const signing = ['--pinentry-mode=loopback', '--passphrase-fd=0', '--armor', '--output=-', '--detach-sign'];

@@ -118,7 +118,7 @@ def test_listeners_win_over_the_port() -> None:
         ottla.start_cluster(config=config)
 
 
-def test_a_port_is_obeyed_and_a_folder_is_not(tmp_path: Path) -> None:
+def test_a_port_is_obeyed_and_a_directory_is_not(tmp_path: Path) -> None:
     [port] = free_ports(1)
     with pytest.warns(UserWarning, match=r"log\.dirs has no effect"):
         broker = ottla.start_broker(port=port, config={"log.dirs": str(tmp_path)})

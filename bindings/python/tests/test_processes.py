@@ -1,4 +1,4 @@
-"""Goal: the command behaves as ottla's own, and a killed pytest leaves no process and no folder."""
+"""Goal: the command behaves as ottla's own, and a killed pytest leaves no process and no directory."""
 
 import os
 import shutil
@@ -60,14 +60,14 @@ def test_kill_leaves_nothing(pytester: pytest.Pytester, tmp_path: Path) -> None:
     command = [sys.executable, "-m", "pytest", "-s", "-o", "ottla_brokers=2"]
     env = {**os.environ, "TMPDIR": str(tmp_path)}
 
-    def folders() -> list[str]:
-        # Two kinds of folders belong to the user, not to a run: the list of running brokers, and Node's compiled code.
+    def directories() -> list[str]:
+        # Two kinds of directories belong to the user, not to a run: the list of running brokers, and Node's compiled code.
         return [path.name for path in tmp_path.iterdir() if not path.name.startswith(("ottla-running", "node-compile"))]
 
     with subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
         assert run.stdout is not None
         pids = next(line for line in run.stdout if "PIDS" in line).split("PIDS")[1].split()
-        assert (len(folders()), [has_ended(pid) for pid in pids]) == (2, [False] * 4)
+        assert (len(directories()), [has_ended(pid) for pid in pids]) == (2, [False] * 4)
         run.kill()
         until(lambda: all(has_ended(pid) for pid in pids))
-        until(lambda: folders() == [])
+        until(lambda: directories() == [])

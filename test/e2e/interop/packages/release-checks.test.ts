@@ -58,9 +58,9 @@ test("a tag of another version, as the workflow's or the commit's", async () => 
 });
 
 test.each([
-  [['--sign'], {}, /Unknown option '--sign'.*; the arguments are FOLDER and --no-java\n$/],
-  [['a', 'b'], {}, /more than one folder/],
-  [['package.json'], {}, /package\.json is a file; name a new or an empty folder\n$/],
+  [['--sign'], {}, /Unknown option '--sign'.*; the arguments are DIRECTORY and --no-java\n$/],
+  [['a', 'b'], {}, /more than one directory/],
+  [['package.json'], {}, /package\.json is a file; name a new or an empty directory\n$/],
   [['.'], {}, /which no release has made/],
   [[], { RELEASE_REPOSITORY: 'team/ottla' }, /RELEASE_REPOSITORY must be an https URL/],
   [[], { RELEASE_DEVELOPER: 'a\nName: b' }, /RELEASE_DEVELOPER must be one line, received "a\\nName: b"\n$/],
@@ -83,7 +83,7 @@ test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign, without showing it
 describe('the folder', () => {
   /** Writes a release with one file, and returns the error's message or nothing. */
   async function write(folder: string, version: string): Promise<string> {
-    const script = `import { writeRelease } from '${pathToFileURL(join(repository, 'scripts/release/folder.mjs'))}';
+    const script = `import { writeRelease } from '${pathToFileURL(join(repository, 'scripts/release/directory.mjs'))}';
       try { writeRelease(process.argv[1], new Map([['ottla-${version}-py3-none-any.whl', Buffer.from('wheel')]])); }
       catch (error) { console.log(error.message); }`;
     return succeed([process.execPath, '--input-type=module', '-e', script, folder], {});

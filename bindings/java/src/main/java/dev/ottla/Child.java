@@ -29,7 +29,7 @@ final class Child {
             Unpacked packed = named.isEmpty() ? Unpacked.find("node-" + platform()) : null;
             if (packed == null) return start(named.isEmpty() ? "node" : named, ottla, arguments, variables, null);
             packed.repair();
-            String node = packed.folder().resolve(Unpacked.IS_WINDOWS ? "node.exe" : "node").toString();
+            String node = packed.directory().resolve(Unpacked.IS_WINDOWS ? "node.exe" : "node").toString();
             try {
                 return start(node, ottla, arguments, variables, null);
             } catch (OttlaException failure) {
@@ -42,12 +42,12 @@ final class Child {
     }
 
     private static Child start(String node, Unpacked ottla, List<String> arguments, Map<String, String> variables, String unusable) throws IOException {
-        Child child = new Child(node, ottla.folder(), arguments, variables, unusable);
+        Child child = new Child(node, ottla.directory(), arguments, variables, unusable);
         // The check of the files takes no time while Node starts.
         try {
             if (ottla.repair()) {
                 child.close();
-                child = new Child(node, ottla.folder(), arguments, variables, unusable);
+                child = new Child(node, ottla.directory(), arguments, variables, unusable);
             }
         } catch (IOException e) {
             child.close();

@@ -19,7 +19,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /** Unpacks ottla and Node from their jars into the user's cache, once for each content. */
-record Unpacked(String name, Path folder) {
+record Unpacked(String name, Path directory) {
     static final boolean IS_WINDOWS = System.getProperty("os.name").startsWith("Windows");
 
     /** Returns the files of the resource NAME.zip, or null when no jar has it. */
@@ -29,7 +29,7 @@ record Unpacked(String name, Path folder) {
             if (id == null) return null;
             found = new Unpacked(name, cache().resolve(name + "-" + new String(id.readAllBytes(), StandardCharsets.UTF_8)));
         }
-        if (!Files.exists(found.folder)) found.repair();
+        if (!Files.exists(found.directory)) found.repair();
         return found;
     }
 
@@ -38,19 +38,19 @@ record Unpacked(String name, Path folder) {
         if (damagedFiles().isEmpty()) return false;
         // A file lock keeps only other processes out. A constant string is the same object for all class loaders.
         synchronized ("dev.ottla.Unpacked") {
-            try (FileChannel lock = FileChannel.open(folder.resolveSibling("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            try (FileChannel lock = FileChannel.open(directory.resolveSibling("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 lock.lock();
                 List<String> damaged = damagedFiles();
                 if (damaged.isEmpty()) return true;
-                Path fresh = unpack(name, folder.resolveSibling("unfinished"));
-                if (!Files.exists(folder)) {
-                    Files.move(fresh, folder);
+                Path fresh = unpack(name, directory.resolveSibling("unfinished"));
+                if (!Files.exists(directory)) {
+                    Files.move(fresh, directory);
                     return true;
                 }
-                // Other brokers may run from this folder, so the good files stay in their place.
+                // Other brokers may run from this directory, so the good files stay in their place.
                 for (String file : damaged) {
-                    Files.createDirectories(folder.resolve(file).getParent());
-                    Files.move(fresh.resolve(file), folder.resolve(file), StandardCopyOption.ATOMIC_MOVE);
+                    Files.createDirectories(directory.resolve(file).getParent());
+                    Files.move(fresh.resolve(file), directory.resolve(file), StandardCopyOption.ATOMIC_MOVE);
                 }
                 remove(fresh);
             }
@@ -61,11 +61,11 @@ record Unpacked(String name, Path folder) {
     /** NAME.sizes has a line with the size and the path of each file. Node's artifact of an earlier release lacks it. */
     private List<String> damagedFiles() throws IOException {
         try (InputStream sizes = resource(name + ".sizes")) {
-            if (sizes == null) return Files.exists(folder) ? List.of() : List.of(".");
+            if (sizes == null) return Files.exists(directory) ? List.of() : List.of(".");
             List<String> damaged = new ArrayList<>();
             for (String line : new String(sizes.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
                 String[] parts = line.split(" ", 2);
-                File file = folder.resolve(parts[1]).toFile();
+                File file = directory.resolve(parts[1]).toFile();
                 if (!file.isFile() || file.length() != Long.parseLong(parts[0])) damaged.add(parts[1]);
             }
             return damaged;
@@ -80,24 +80,24 @@ record Unpacked(String name, Path folder) {
         return found;
     }
 
-    private static void remove(Path folder) throws IOException {
-        try (Stream<Path> content = Files.walk(folder)) {
+    private static void remove(Path directory) throws IOException {
+        try (Stream<Path> content = Files.walk(directory)) {
             for (Path path : content.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
         }
     }
 
-    private static Path unpack(String name, Path folder) throws IOException {
-        remove(Files.createDirectories(folder));
+    private static Path unpack(String name, Path directory) throws IOException {
+        remove(Files.createDirectories(directory));
         try (ZipInputStream zip = new ZipInputStream(resource(name + ".zip"))) {
             for (ZipEntry entry; (entry = zip.getNextEntry()) != null; ) {
                 if (entry.isDirectory()) continue;
-                Path file = folder.resolve(entry.getName());
+                Path file = directory.resolve(entry.getName());
                 Files.createDirectories(file.getParent());
                 Files.copy(zip, file);
                 if (entry.getName().equals("node")) file.toFile().setExecutable(true);
             }
         }
-        return folder;
+        return directory;
     }
 
     private static Path cache() throws IOException {
@@ -105,23 +105,23 @@ record Unpacked(String name, Path folder) {
         if (IS_WINDOWS && !named.isAbsolute()) named = Path.of(System.getenv().getOrDefault("LOCALAPPDATA", ""));
         Path parent = named.isAbsolute() ? named : Path.of(System.getProperty("user.home"), ".cache");
         try {
-            if (parent.isAbsolute()) return privateFolder(Files.createDirectories(parent).resolve("ottla-java"));
+            if (parent.isAbsolute()) return privateDirectory(Files.createDirectories(parent).resolve("ottla-java"));
         } catch (IOException unusable) {
             // Users in containers often have no home that they can write to.
         }
         String user = System.getProperty("user.name").replaceAll("\\W", "_");
-        return privateFolder(Path.of(System.getProperty("java.io.tmpdir"), "ottla-java-" + user).toAbsolutePath());
+        return privateDirectory(Path.of(System.getProperty("java.io.tmpdir"), "ottla-java-" + user).toAbsolutePath());
     }
 
     /** Creates the directory if it is missing. Its files are run, so it must belong to this user, and nobody else may write to it. */
-    private static Path privateFolder(Path folder) throws IOException {
-        if (IS_WINDOWS) return Files.createDirectories(folder);
-        Files.createDirectories(folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    private static Path privateDirectory(Path directory) throws IOException {
+        if (IS_WINDOWS) return Files.createDirectories(directory);
+        Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         // Java has no call for the id of this user, but a new file shows it.
-        Path probe = Files.createFile(folder.resolve("probe-" + ProcessHandle.current().pid() + "-" + System.nanoTime()));
-        boolean isOwn = Files.getOwner(probe).equals(Files.getOwner(folder, LinkOption.NOFOLLOW_LINKS));
+        Path probe = Files.createFile(directory.resolve("probe-" + ProcessHandle.current().pid() + "-" + System.nanoTime()));
+        boolean isOwn = Files.getOwner(probe).equals(Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS));
         Files.delete(probe);
-        if (isOwn && PosixFilePermissions.toString(Files.getPosixFilePermissions(folder)).lastIndexOf('w') == 1) return folder;
-        throw new IOException("other users can write to " + folder + "; remove it, or set XDG_CACHE_HOME");
+        if (isOwn && PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)).lastIndexOf('w') == 1) return directory;
+        throw new IOException("other users can write to " + directory + "; remove it, or set XDG_CACHE_HOME");
     }
 }

@@ -179,16 +179,16 @@ class CallsTest {
 
     @Test
     @ResourceLock(Resources.SYSTEM_ERR)
-    void warnsOfOptionsWithoutEffect(@TempDir Path folder) throws IOException {
-        Path seed = Files.writeString(folder.resolve("seed.yaml"), "topics: [{ name: seeded }]");
-        var builder = Ottla.builder().config("log.dirs", folder.resolve("data").toString()).seed(folder.resolve("unused.yaml")).seed(seed);
+    void warnsOfOptionsWithoutEffect(@TempDir Path directory) throws IOException {
+        Path seed = Files.writeString(directory.resolve("seed.yaml"), "topics: [{ name: seeded }]");
+        var builder = Ottla.builder().config("log.dirs", directory.resolve("data").toString()).seed(directory.resolve("unused.yaml")).seed(seed);
         var warnings = new ByteArrayOutputStream();
         PrintStream stderr = System.err;
         System.setErr(new PrintStream(warnings, true));
         try (OttlaBroker started = builder.start()) {
             assertEquals(List.of("seeded"), started.topics());
-            Files.writeString(folder.resolve("a.json"), "[{\"value\": 1, \"timestamp\": 1767225600}]");
-            assertEquals(1, started.seed(Files.writeString(folder.resolve("a.yaml"), "topics: [{ name: a, recordsFile: a.json }]")).records());
+            Files.writeString(directory.resolve("a.json"), "[{\"value\": 1, \"timestamp\": 1767225600}]");
+            assertEquals(1, started.seed(Files.writeString(directory.resolve("a.yaml"), "topics: [{ name: a, recordsFile: a.json }]")).records());
         } finally {
             System.setErr(stderr);
         }
