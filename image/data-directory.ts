@@ -83,12 +83,12 @@ export class Volumes {
 /** A mount at /tmp often only brings scripts. A named volume there gets the image's empty data directories. */
 function isForData(tmp: string, directory: string): boolean {
   if (holdsData(directory)) return true;
-  if (existsSync(directory)) return refusalOf(directory) === undefined;
+  if (existsSync(directory)) return accessErrorOf(directory) === undefined;
   // ottla keeps its compiled code there.
-  return refusalOf(tmp) === undefined && readdirSync(tmp).every((name) => name.startsWith('ottla'));
+  return accessErrorOf(tmp) === undefined && readdirSync(tmp).every((name) => name.startsWith('ottla'));
 }
 
-function refusalOf(path: string): string | undefined {
+function accessErrorOf(path: string): string | undefined {
   try {
     accessSync(path, constants.R_OK | constants.W_OK);
     return undefined;
@@ -98,21 +98,23 @@ function refusalOf(path: string): string | undefined {
   }
 }
 
-/** Throws an Error with the remedy when the user cannot write in a directory, or cannot create it. */
+/** Throws an Error with a hint when the user cannot write in a directory, or cannot create it. */
 export function checkWritable(what: string, directory: string): void {
   let existing = resolve(directory);
   while (!existsSync(existing)) existing = dirname(existing);
   // Another user may have left its lock and its partitions in a directory that is open to all.
-  const inner = refusalOf(existing) === undefined && holdsData(directory) ? readdirSync(directory) : [];
+  const inner = accessErrorOf(existing) === undefined && holdsData(directory) ? readdirSync(directory) : [];
   const paths = [existing, ...inner.filter((name) => /^\.lock$|-\d+$/.test(name)).map((name) => join(directory, name))];
-  const refusal = paths.map(refusalOf).find((code) => code !== undefined);
-  if (refusal === undefined) return;
+  const errorCode = paths.map(accessErrorOf).find((code) => code !== undefined);
+  if (errorCode === undefined) return;
   const [user, group] = [process.getuid?.(), process.getgid?.()];
-  const remedy =
-    refusal === 'EROFS'
+  const hint =
+    errorCode === 'EROFS'
       ? `it is read-only. Mount a writable volume there, as with --volume ${directory}`
       : `make that user the owner of the mounted directory (chown -R ${user}:${group} DIR on the host), or run the container as its owner (--user)`;
   const alternative =
-    refusal === 'EROFS' || directory.startsWith('/etc/') ? '' : `, or keep the data in a named volume at ${CONFLUENT}`;
-  throw new Error(`${what} ${directory} is not writable for the user id ${user}: ${remedy}${alternative}`);
+    errorCode === 'EROFS' || directory.startsWith('/etc/')
+      ? ''
+      : `, or keep the data in a named volume at ${CONFLUENT}`;
+  throw new Error(`${what} ${directory} is not writable for the user id ${user}: ${hint}${alternative}`);
 }

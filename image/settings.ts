@@ -85,14 +85,14 @@ function checkIsOnlyBroker(container: Container, properties: Properties): void {
   const factor = ['offsets.topic', 'default']
     .map((prefix) => `${prefix}.replication.factor`)
     .find((name) => Number(properties.get(name)) > 1);
-  const remedy = 'Several brokers form a cluster only with KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS';
+  const hint = 'Several brokers form a cluster only with KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS';
   if (!/^(?:\d0+)?2$/.test(id ?? '') && factor === undefined) {
-    container.warn(`ZooKeeper is not used, so this broker is a single-node cluster. ${remedy}`);
+    container.warn(`ZooKeeper is not used, so this broker is a single-node cluster. ${hint}`);
     return;
   }
   const [sign, name] = factor === undefined ? [`the id ${id}`, 'KAFKA_BROKER_ID'] : [`a ${factor} above 1`, 'that'];
   throw container.files.startupError(
-    `it names a ZooKeeper, which is not used, and has ${sign}, so it seems to be one of several. ${remedy}. ` +
+    `it names a ZooKeeper, which is not used, and has ${sign}, so it seems to be one of several. ${hint}. ` +
       `If it is the only one, set ${name} to 1`,
   );
 }

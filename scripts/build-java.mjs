@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { gathered, joinSections, legalFiles, licensesOfProgram } from './build/licenses.mjs';
 import { dependencyDirectories, filesIn, PORTABLE_PACKAGES, readPackages } from './build/packages.mjs';
 import { manifest, root } from './build/project.mjs';
-import { main, Refusal, run, withTemporaryDirectory } from './build/steps.mjs';
+import { main, run, ScriptError, withTemporaryDirectory } from './build/steps.mjs';
 import { checkPom } from './build/versions.mjs';
 import { zip } from './build/zip.mjs';
 
@@ -155,7 +155,7 @@ await main('build:java', 'the options are --install, --javadoc and --node PLATFO
   const { install = false, javadoc, node: platforms = [] } = parseArgs({ options }).values;
   for (const platform of platforms)
     if (!NODE_PACKAGES.has(platform))
-      throw new Refusal(
+      throw new ScriptError(
         `--node must be one of ${[...NODE_PACKAGES.keys()].join(', ')}, received ${JSON.stringify(platform)}`,
       );
   const classPath = join(target, 'class-path.txt');

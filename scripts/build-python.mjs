@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from './build/project.mjs';
-import { main, Refusal } from './build/steps.mjs';
+import { main, ScriptError } from './build/steps.mjs';
 import { buildWheels, WHEELS } from './build/wheels.mjs';
 
 await main('build:python', 'the arguments are DIRECTORY and --platform NAME', () => {
@@ -12,7 +12,9 @@ await main('build:python', 'the arguments are DIRECTORY and --platform NAME', ()
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const kinds = values.platform.map((name) => {
     if (WHEELS.has(name)) return WHEELS.get(name);
-    throw new Refusal(`--platform must be one of ${[...WHEELS.keys()].join(', ')}, received ${JSON.stringify(name)}`);
+    throw new ScriptError(
+      `--platform must be one of ${[...WHEELS.keys()].join(', ')}, received ${JSON.stringify(name)}`,
+    );
   });
   const directory = resolve(positionals[0] ?? join(root, 'bindings/python/dist'));
   mkdirSync(directory, { recursive: true });

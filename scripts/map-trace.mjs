@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { buildBundles } from './build/bundles.mjs';
 import { manifest, root } from './build/project.mjs';
-import { main, Refusal } from './build/steps.mjs';
+import { main, ScriptError } from './build/steps.mjs';
 
 const USAGE = "reads a stack trace from stdin; --package DIRECTORY first compares this build with the user's package";
 const OTHER_BUILD = `this checkout (${manifest.version}) is not the user's build; check out their version, and run npm ci`;
@@ -69,11 +69,11 @@ await main('map-trace', USAGE, async () => {
   const files = new Map(built.files.map((file) => [toPosix(relative(root, file.path)), file.text]));
   for (const [name, code] of installed === undefined ? [] : files) {
     if (!name.endsWith('.map') && readFileSync(join(installed, name), 'utf8') !== code)
-      throw new Refusal(`${name} differs, so ${OTHER_BUILD}`);
+      throw new ScriptError(`${name} differs, so ${OTHER_BUILD}`);
   }
   const { mapped, frames, misfits } = mapTrace(files, trace);
-  if (frames === 0) throw new Refusal("the input has no stack frame in ottla's bundles");
+  if (frames === 0) throw new ScriptError("the input has no stack frame in ottla's bundles");
   process.stdout.write(mapped);
   if (misfits > 0 && installed === undefined)
-    throw new Refusal(`${misfits} of ${frames} frames do not fit the code, so probably ${OTHER_BUILD}`);
+    throw new ScriptError(`${misfits} of ${frames} frames do not fit the code, so probably ${OTHER_BUILD}`);
 });

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { checkGathered } from './build/licenses.mjs';
 import { filesIn } from './build/packages.mjs';
 import { manifest, root } from './build/project.mjs';
-import { main, Refusal, run, withTemporaryDirectory } from './build/steps.mjs';
+import { main, run, ScriptError, withTemporaryDirectory } from './build/steps.mjs';
 import { checkVersions } from './build/versions.mjs';
 import { WHEELS } from './build/wheels.mjs';
 import { mavenBundle, sign } from './release/bundle.mjs';
@@ -81,12 +81,12 @@ function takeKey() {
 
 await main('release', USAGE, () => {
   const { values, positionals } = parseArgs({ options: { 'no-java': { type: 'boolean' } }, allowPositionals: true });
-  if (positionals.length > 1) throw new Refusal(`there is more than one directory; ${USAGE}`);
+  if (positionals.length > 1) throw new ScriptError(`there is more than one directory; ${USAGE}`);
   // npm runs a script in the clone's root, but a relative path means the directory in which the user is.
   const start = (process.env.npm_lifecycle_event === 'release' && process.env.INIT_CWD) || '.';
   const directory = positionals[0] ? resolve(start, positionals[0]) : join(root, 'release');
   const [owner, key, hasJava] = [ownerOf(process.env), takeKey(), !values['no-java']];
-  // All that can be refused is tried before the work.
+  // All checks come before the build.
   checkVersions();
   checkGathered();
   earlierFiles(directory);

@@ -28,7 +28,7 @@ async function startWithAcls(system: System): Promise<Broker> {
   const connection = await connectTo(broker.bootstrap);
   const { results } = await connection.send(createAclsRequest, createAclsResponse, 3, { creations });
   connection.close();
-  if (results.some(({ errorCode }) => errorCode !== 0)) throw new Error(`${system} refuses the ACLs`);
+  if (results.some(({ errorCode }) => errorCode !== 0)) throw new Error(`${system} rejects the ACLs`);
   return broker;
 }
 

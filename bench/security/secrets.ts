@@ -1,4 +1,4 @@
-/** Measures whether the time of a refused PLAIN login tells how much of it was right. All mechanisms compare in the same way. */
+/** Measures whether the time of a rejected PLAIN login tells how much of it was right. All mechanisms compare in the same way. */
 import { plainMechanism } from '../../src/common/security/sasl/plain.ts';
 import { median, type Row } from '../support.ts';
 
@@ -25,7 +25,7 @@ export async function comparisonOfSecrets(runs: number): Promise<Row[]> {
     }
   }
   return guesses.map(({ what }, i) => ({
-    name: `refusing a password ${what}`,
+    name: `rejecting a password ${what}`,
     unit: 'ns',
     ottla: median(timesNs[i] ?? []),
   }));

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dependencyDirectories, lockedPackages, NATIVE_PACKAGES, PORTABLE_PACKAGES } from './packages.mjs';
 import { manifest, root } from './project.mjs';
-import { Refusal } from './steps.mjs';
+import { ScriptError } from './steps.mjs';
 
 /** @typedef {{ names: string[], license: string, text: string }} Section */
 
@@ -62,7 +62,7 @@ function sectionsOf(directory) {
     return [{ names: [`${name} ${version}`], license, text: text.join('\n') }, ...inside];
   }
   if (inside.length > 0) return inside;
-  throw new Refusal(`${name} has no license file; scripts/licenses/README.md says how to add its text`);
+  throw new ScriptError(`${name} has no license file; scripts/licenses/README.md says how to add its text`);
 }
 
 /**
@@ -94,7 +94,7 @@ export function checkGathered(packages = lockedPackages()) {
     const locked = packages[`node_modules/${name}`]?.version;
     if (locked === version) continue;
     const problem = `the license texts are for ${name} ${version}, but package-lock.json has ${locked ?? 'no such package'}`;
-    throw new Refusal(`${problem}; scripts/licenses/README.md says how to renew them`);
+    throw new ScriptError(`${problem}; scripts/licenses/README.md says how to renew them`);
   }
 }
 

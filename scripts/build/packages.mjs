@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { manifest, root } from './project.mjs';
-import { Refusal, run, withTemporaryDirectory } from './steps.mjs';
+import { run, ScriptError, withTemporaryDirectory } from './steps.mjs';
 
 /** @typedef {Map<string, Buffer>} Files the contents by their paths, which have slashes */
 /** @typedef {{ os: string, cpu: string, libc?: string }} Platform in the words of npm */
@@ -72,7 +72,7 @@ export function readPackages(directories) {
   const absent = [...new Set(directories)].filter((directory) => !isInstalled(directory));
   for (const directory of absent)
     if (locked[directory]?.os === undefined)
-      throw new Refusal(`${directory} is missing, or is not the version of package-lock.json; run "npm ci"`);
+      throw new ScriptError(`${directory} is missing, or is not the version of package-lock.json; run "npm ci"`);
   return withTemporaryDirectory((download) => {
     if (absent.length > 0) {
       const dependencies = Object.fromEntries(absent.map((f) => [f.replace('node_modules/', ''), locked[f].version]));

@@ -9,11 +9,11 @@ const { default: spawn } = await import('cross-spawn');
 
 const JAVA = 'the build needs a JDK 17 or newer, Maven and npm in PATH';
 
-/** A reason to stop that the user can mend, and that needs no stack trace. */
-export class Refusal extends Error {}
+/** A reason to stop that the user can fix, and that needs no stack trace. */
+export class ScriptError extends Error {}
 
 /**
- * Runs a script's work, and prints a refusal or a wrong argument as one line.
+ * Runs a script's work, and prints a ScriptError or a wrong argument as one line.
  * @param {string} name
  * @param {string} usage
  * @param {() => void | Promise<void>} work
@@ -24,7 +24,7 @@ export async function main(name, usage, work) {
     else await work();
   } catch (error) {
     const isUsage = String(error.code).startsWith('ERR_PARSE_ARGS');
-    if (!isUsage && !(error instanceof Refusal) && error.syscall === undefined) throw error;
+    if (!isUsage && !(error instanceof ScriptError) && error.syscall === undefined) throw error;
     console.error(`${name}: ${error.message}${isUsage ? `; ${usage}` : ''}`);
     process.exitCode = 1;
   }
@@ -40,8 +40,9 @@ export async function main(name, usage, work) {
 export function run(command, args, cwd, input) {
   const { error, status, stdout, stderr } = spawn.sync(command, args, { cwd, input, maxBuffer: 2 ** 28 });
   if (error?.code === 'ENOENT')
-    throw new Refusal(`${command} cannot be run; ${command.startsWith('gpg') ? 'signing needs GnuPG' : JAVA}`);
-  if (status !== 0) throw new Refusal(`${command} ${args.join(' ')} has failed:\n${stdout ?? ''}${stderr ?? error}`);
+    throw new ScriptError(`${command} cannot be run; ${command.startsWith('gpg') ? 'signing needs GnuPG' : JAVA}`);
+  if (status !== 0)
+    throw new ScriptError(`${command} ${args.join(' ')} has failed:\n${stdout ?? ''}${stderr ?? error}`);
   return String(stdout);
 }
 

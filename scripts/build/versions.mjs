@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockedPackages } from './packages.mjs';
 import { manifest, root } from './project.mjs';
-import { Refusal, run } from './steps.mjs';
+import { run, ScriptError } from './steps.mjs';
 
 const { version } = manifest;
 
@@ -12,7 +12,7 @@ const { version } = manifest;
  * @param {string | undefined} found
  */
 function check(place, found) {
-  if (found !== version) throw new Refusal(`${place} has the version ${found}, but package.json has ${version}`);
+  if (found !== version) throw new ScriptError(`${place} has the version ${found}, but package.json has ${version}`);
 }
 
 export function checkPom() {
@@ -35,9 +35,9 @@ function tags() {
 export function checkVersions() {
   // npm, PyPI and Maven spell a version with more parts in different ways.
   if (!/^\d+\.\d+\.\d+$/.test(version))
-    throw new Refusal(`the version in package.json must be three numbers, such as 1.2.3, but is ${version}`);
+    throw new ScriptError(`the version in package.json must be three numbers, such as 1.2.3, but is ${version}`);
   check('package-lock.json', lockedPackages()['']?.version);
   checkPom();
   for (const tag of tags())
-    if (tag !== `v${version}`) throw new Refusal(`the tag is ${tag}, but package.json needs the tag v${version}`);
+    if (tag !== `v${version}`) throw new ScriptError(`the tag is ${tag}, but package.json needs the tag v${version}`);
 }

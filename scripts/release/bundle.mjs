@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { manifest } from '../build/project.mjs';
-import { Refusal, run, withTemporaryDirectory } from '../build/steps.mjs';
+import { run, ScriptError, withTemporaryDirectory } from '../build/steps.mjs';
 import { zip } from '../build/zip.mjs';
 
 /** @typedef {{ armored: string, passphrase: string }} Key */
@@ -25,7 +25,7 @@ export function sign(contents, { armored, passphrase }) {
         return gpg([...signing, 'content'], `${passphrase}\n`);
       });
     } catch (error) {
-      throw new Refusal(`RELEASE_GPG_KEY and RELEASE_GPG_PASSPHRASE cannot sign: ${error.message}`);
+      throw new ScriptError(`RELEASE_GPG_KEY and RELEASE_GPG_PASSPHRASE cannot sign: ${error.message}`);
     } finally {
       run('gpgconf', ['--homedir', home, '--kill', 'gpg-agent'], home);
     }

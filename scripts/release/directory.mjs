@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Refusal } from '../build/steps.mjs';
+import { ScriptError } from '../build/steps.mjs';
 
 const SUMS = 'SHA256SUMS';
 /** The Finder of macOS leaves this in each directory that it has shown. */
@@ -17,7 +17,8 @@ const lineOf = (/** @type {string} */ name, /** @type {Buffer} */ content) =>
  */
 export function earlierFiles(directory) {
   if (!existsSync(directory)) return [];
-  if (!statSync(directory).isDirectory()) throw new Refusal(`${directory} is a file; name a new or an empty directory`);
+  if (!statSync(directory).isDirectory())
+    throw new ScriptError(`${directory} is a file; name a new or an empty directory`);
   const names = readdirSync(directory).filter((name) => name !== FINDER);
   const isFile = (/** @type {string} */ name) => names.includes(name) && lstatSync(join(directory, name)).isFile();
   const sums = isFile(SUMS) ? readFileSync(join(directory, SUMS), 'utf8') : '';
@@ -27,7 +28,7 @@ export function earlierFiles(directory) {
     isOwnList && isFile(name) && (name === SUMS || sums.includes(lineOf(name, readFileSync(join(directory, name)))));
   const foreign = names.find((name) => !isOwn(name));
   if (foreign === undefined) return names;
-  throw new Refusal(
+  throw new ScriptError(
     `${directory} has ${JSON.stringify(foreign)}, which no release has made; name a new or an empty directory`,
   );
 }

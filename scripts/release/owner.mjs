@@ -1,5 +1,5 @@
 // The facts that only the owner of the project has. They come from variables, and go into the artifacts but never into the clone.
-import { Refusal } from '../build/steps.mjs';
+import { ScriptError } from '../build/steps.mjs';
 
 /** @typedef {{ url: string, name?: string, email?: string }} Owner */
 
@@ -12,7 +12,7 @@ export function ownerOf(env) {
   const setting = (/** @type {string} */ variable, /** @type {RegExp} */ form, /** @type {string} */ wanted) => {
     const value = env[variable]?.trim() || undefined;
     if (value === undefined || form.test(value)) return value;
-    throw new Refusal(`${variable} must be ${wanted}, received ${JSON.stringify(value)}`);
+    throw new ScriptError(`${variable} must be ${wanted}, received ${JSON.stringify(value)}`);
   };
   const ofWorkflow =
     env.GITHUB_SERVER_URL && env.GITHUB_REPOSITORY && `${env.GITHUB_SERVER_URL}/${env.GITHUB_REPOSITORY}`;

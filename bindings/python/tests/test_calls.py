@@ -50,7 +50,7 @@ def test_bytes_and_numbers_stay_exact(kafka_broker: Broker) -> None:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_wrong_records_are_refused(kafka_broker: Broker, records: list[Record], words: str) -> None:
+def test_wrong_records_are_rejected(kafka_broker: Broker, records: list[Record], words: str) -> None:
     with pytest.raises(KafkaError, match=words):
         kafka_broker.produce("orders", records)
     assert kafka_broker.topics() == []

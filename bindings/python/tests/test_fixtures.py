@@ -166,19 +166,19 @@ def readers(kafka_broker):
 def test_alone(readers):
     assert False
 
-def test_with_trouble(kafka_broker, readers):
+def test_with_problems(kafka_broker, readers):
     kafka_broker.seed({"topics": [{"name": "t", "records": ["a"]}], "groups": [{"id": "billing", "offsets": {"t": 0}}]})
     assert False
 """
 
 
-def test_trouble_comes_before_a_few_notes_on_healthy_groups(pytester: pytest.Pytester) -> None:
+def test_problems_come_before_a_few_notes_on_healthy_groups(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(HEALTHY_GROUPS)
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(failed=2)
     notes = [*["note: Group g? is caught up."] * 3, "note: doctor() has the notes on 1 more of the groups."]
-    trouble = ["warning: Group billing has no active members. Lag: 1*", "  in t-0"]
-    for first in (["The doctor finds nothing wrong with the broker."], trouble):
+    problems = ["warning: Group billing has no active members. Lag: 1*", "  in t-0"]
+    for first in (["The doctor finds nothing wrong with the broker."], problems):
         lines = result.outlines[next(i for i, line in enumerate(result.outlines) if line.startswith(first[0][:20])) :]
         pytest.LineMatcher(lines).fnmatch_lines([*first, *notes], consecutive=True)
 

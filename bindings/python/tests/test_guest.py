@@ -81,7 +81,7 @@ class TestMarked:
         @pytest.fixture
         def kafka_broker(self):
             return "of the project"
-        def test_is_refused(self, kafka_broker):
+        def test_is_rejected(self, kafka_broker):
             pass
         def test_reaches_ottla(self, kafka_broker, kafka_broker_session):
             assert (kafka_broker, kafka_broker_session.topics()) == ("of the project", ["orders", "prices"])
@@ -119,7 +119,7 @@ def test_the_fixtures_work_beside_those_of_the_project(pytester: pytest.Pytester
     pytester.makefile(".yaml", seed="topics: [prices]")
     result = pytester.runpytest_subprocess(*strict_options)
     result.assert_outcomes(passed=6, failed=1, errors=1)
-    result.stdout.fnmatch_lines(["*setup of *test_is_refused*", "The marker ottla * another fixture kafka_broker. *"])
+    result.stdout.fnmatch_lines(["*setup of *test_is_rejected*", "The marker ottla * another fixture kafka_broker. *"])
     result.stdout.fnmatch_lines(["*_ test_fails _*", "*- ottla doctor -*"])
 
 

@@ -97,7 +97,7 @@ def test_each_form_of_a_topic(kafka_broker: ottla.Broker, topic: ottla.Topic) ->
 
 
 @pytest.mark.parametrize(("topic", "words"), [("a:x", '"x"'), ({"nmae": "a"}, "a dict of name, "), (3, "received 3")])
-def test_a_wrong_topic_is_refused(kafka_broker: ottla.Broker, topic: str, words: str) -> None:
+def test_a_wrong_topic_is_rejected(kafka_broker: ottla.Broker, topic: str, words: str) -> None:
     with pytest.raises(KafkaError, match=words):
         kafka_broker.create_topic(topic)
 
@@ -139,6 +139,6 @@ def test_the_address_for_containers_is_that_of_their_listener(kafka_broker: ottl
     assert "OTTLA_CONTAINER_BOOTSTRAP_SERVERS" not in kafka_broker.variables
 
 
-def test_a_misspelled_switch_is_refused() -> None:
+def test_a_misspelled_switch_is_rejected() -> None:
     with pytest.raises(TypeError, match=r"start_broker\(\) got an unexpected keyword argument 'tsl'"):
         ottla.start_broker(tsl=True)  # type: ignore[call-arg]

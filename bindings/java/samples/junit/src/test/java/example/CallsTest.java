@@ -170,7 +170,7 @@ class CallsTest {
     }
 
     @Test
-    void refusesOptionsWithoutEffect() {
+    void rejectsOptionsWithoutEffect() {
         assertFails("BROKER_NOT_AVAILABLE", "--output cannot", () -> Ottla.builder().arguments("--output", "text").start());
         assertFails("BROKER_NOT_AVAILABLE", "--no-page would", () -> Ottla.builder().arguments("--no-page").start());
         Ottla.Builder listening = Ottla.builder().config("listeners", "PLAINTEXT://127.0.0.1:0");

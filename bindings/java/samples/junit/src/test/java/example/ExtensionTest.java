@@ -127,7 +127,7 @@ class ExtensionTest {
     }
 
     @Test
-    void troubleComesBeforeAFewNotesOnHealthyGroups() {
+    void problemsComeBeforeAFewNotesOnHealthyGroups() {
         Throwable failure = run(FailingAmongGroups.class).getFailures().get(0).getException();
         assertEquals("no bill", failure.getMessage());
         String healthy = "note: Group g\\d is caught up\\.";
@@ -207,7 +207,7 @@ class ExtensionTest {
     }
 
     @Test
-    void refusesAnOptionOfSpring() {
+    void rejectsAnOptionOfSpring() {
         assertEquals("untouched of @Ottla has an effect only in a Spring test", run(WithoutSpring.class).getFailures().get(0).getException().getMessage());
     }
 }

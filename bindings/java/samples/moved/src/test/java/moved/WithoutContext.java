@@ -66,7 +66,7 @@ abstract class WithoutContext {
     }
 
     @Test
-    void refusesATopicThatExists() {
+    void rejectsATopicThatExists() {
         Throwable failure = assertThrows(KafkaException.class, () -> broker.addTopics("first"));
         assertInstanceOf(TopicExistsException.class, assertInstanceOf(ExecutionException.class, failure.getCause()).getCause());
         failure = assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("first", 1, (short) 1)));
@@ -137,7 +137,7 @@ abstract class WithoutContext {
 
         /** These names stay in the list of Spring's broker, so this test comes after the one that subscribes to all. */
         @Test
-        void refusesImpossibleTopics() {
+        void rejectsImpossibleTopics() {
             assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("copied", 1, (short) 2)));
             assertInstanceOf(InvalidTopicException.class, broker.addTopicsWithResults(new NewTopic("no name", 1, (short) 1)).get("no name").getCause());
         }

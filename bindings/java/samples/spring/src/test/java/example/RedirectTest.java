@@ -227,19 +227,19 @@ class RedirectTest {
     class Open extends Base {
         record Service(Object client) {}
 
-        void assertRefused(String words, Executable work) {
+        void assertRejected(String words, Executable work) {
             String message = assertThrows(IllegalStateException.class, work).getMessage();
             assertTrue(message.startsWith("@Ottla cannot redirect the bean ") && message.contains(words) && !message.contains("hidden"), message);
         }
 
         @Test
-        void refusesBuiltClients() {
+        void rejectsBuiltClients() {
             String address = " that was built for " + real.bootstrapServers();
             var producer = new KafkaProducer<>(plain(), new StringSerializer(), new StringSerializer());
-            assertRefused("\"late\" to the broker of the test: it has a KafkaProducer" + address, () -> bean(new Service(producer)));
+            assertRejected("\"late\" to the broker of the test: it has a KafkaProducer" + address, () -> bean(new Service(producer)));
             assertThrows(IllegalStateException.class, () -> producer.send(new ProducerRecord<>("mirror", "tea")));
-            assertRefused("KafkaConsumer" + address, () -> bean(new KafkaConsumer<>(plain(), new StringDeserializer(), new StringDeserializer())));
-            assertRefused("KafkaAdminClient" + address, () -> bean(List.of(Admin.create(plain()))));
+            assertRejected("KafkaConsumer" + address, () -> bean(new KafkaConsumer<>(plain(), new StringDeserializer(), new StringDeserializer())));
+            assertRejected("KafkaAdminClient" + address, () -> bean(List.of(Admin.create(plain()))));
         }
 
         @Test
@@ -251,25 +251,25 @@ class RedirectTest {
         }
 
         @Test
-        void refusesBuiltSerializers() {
+        void rejectsBuiltSerializers() {
             String words = "client of the schema registry that was built for " + real.schemaRegistryUrl();
             Supplier<Serializer<String>> serializer = () -> new RegisteringSerializer(real.schemaRegistryUrl());
-            assertRefused(words, () -> bean(serializer.get()));
-            assertRefused(words, () -> bean(new DefaultKafkaProducerFactory<>(plain(), StringSerializer::new, serializer)));
+            assertRejected(words, () -> bean(serializer.get()));
+            assertRejected(words, () -> bean(new DefaultKafkaProducerFactory<>(plain(), StringSerializer::new, serializer)));
         }
 
         @Test
-        void refusesWhatItCannotChangeOrSee() {
-            assertRefused("bootstrap.servers=" + real.bootstrapServers(), () -> bean(new Service(Map.copyOf(hosted()))));
+        void rejectsWhatItCannotChangeOrSee() {
+            assertRejected("bootstrap.servers=" + real.bootstrapServers(), () -> bean(new Service(Map.copyOf(hosted()))));
             ProducerFactory<String, String> lambda = () -> new KafkaProducer<>(plain(), new StringSerializer(), new StringSerializer());
-            assertRefused("ProducerFactory that does not tell its settings", () -> bean(lambda));
+            assertRejected("ProducerFactory that does not tell its settings", () -> bean(lambda));
         }
 
         @Test
-        void refusesOverridesThatComeLater(@Autowired ProducerFactory<String, String> ofBoot) {
-            assertRefused("built for " + real.bootstrapServers(), () -> new KafkaTemplate<>(ofBoot, plain()).send("mirror", "tea"));
+        void rejectsOverridesThatComeLater(@Autowired ProducerFactory<String, String> ofBoot) {
+            assertRejected("built for " + real.bootstrapServers(), () -> new KafkaTemplate<>(ofBoot, plain()).send("mirror", "tea"));
             Map<String, Object> registry = Map.of("schema.registry.url", real.schemaRegistryUrl());
-            assertRefused("built for " + real.schemaRegistryUrl(), () -> new KafkaTemplate<>(ofBoot, registry).send("out", "tea"));
+            assertRejected("built for " + real.schemaRegistryUrl(), () -> new KafkaTemplate<>(ofBoot, registry).send("out", "tea"));
         }
 
         @Test
@@ -304,11 +304,11 @@ class RedirectTest {
 
     @Ottla
     @ContextConfiguration(classes = WithMirror.class)
-    static class Refused {}
+    static class Rejected {}
 
     @Test
     void aContextWithABuiltClientDoesNotStart() {
-        Throwable failure = assertThrows(IllegalStateException.class, new TestContextManager(Refused.class).getTestContext()::getApplicationContext);
+        Throwable failure = assertThrows(IllegalStateException.class, new TestContextManager(Rejected.class).getTestContext()::getApplicationContext);
         while (failure.getCause() != null) failure = failure.getCause();
         assertTrue(failure.getMessage().startsWith("@Ottla cannot redirect the bean \"mirror\""), failure.getMessage());
     }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Leads the settings and factories in a bean to the broker of the test, and refuses clients that were built for another server. */
+/** Leads the settings and factories in a bean to the broker of the test, and rejects clients that were built for another server. */
 final class Clients {
     private static final String CORE = "org.springframework.kafka.core.";
     private static final List<String> BUILT_CLIENTS = Stream.of("producer.KafkaProducer", "consumer.KafkaConsumer",
@@ -128,14 +128,14 @@ final class Clients {
                     throw rejection("has a " + client.getClass().getSimpleName() + " that was built for " + String.join(",", addresses));
                 return true;
             });
-        } catch (IllegalStateException refusal) {
+        } catch (IllegalStateException failure) {
             // Nobody else would close it, and its thread would go on to that server.
             try {
                 call(client, "close", Duration.ZERO);
             } catch (RuntimeException e) {
-                refusal.addSuppressed(e);
+                failure.addSuppressed(e);
             }
-            throw refusal;
+            throw failure;
         }
         return false;
     }

@@ -240,7 +240,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
     }
 
-    /** Trouble first, then the notes. */
+    /** Problems first, then the notes. */
     private static List<String> linesOf(List<Finding> findings) {
         List<Finding> shown = new ArrayList<>(), notes = new ArrayList<>(), ofGroups = new ArrayList<>();
         for (Finding finding : findings)
