@@ -61,7 +61,7 @@ def test_kill_leaves_nothing(pytester: pytest.Pytester, tmp_path: Path) -> None:
     env = {**os.environ, "TMPDIR": str(tmp_path)}
 
     def directories() -> list[str]:
-        # Two kinds of directories belong to the user, not to a run: the list of running brokers, and Node's compiled code.
+        # Two directories belong to the user, not to a run: the list of running brokers, and Node's compiled code.
         return [path.name for path in tmp_path.iterdir() if not path.name.startswith(("ottla-running", "node-compile"))]
 
     with subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
