@@ -14,7 +14,7 @@ const OTHER_BUILD = `this checkout (${manifest.version}) is not the user's build
 const LOCATION =
   /(\bat (?:[^(/\\\n]+ \(|async )?)(?:(?!:\d+:\d).)*?\b(dist[\\/]+(?:packages[\\/]+)?[\w.-]+):(\d+):(\d+)/g;
 /** V8 points at the start of an expression or a name, where a mapping starts, or else at one of these operators. */
-const OPERATOR = /^(?:[([`]|\?\.|[-+*/%|&?]*=|in\b|instanceof\b)/;
+const OPERATOR = /^(?:[([`]|\??\.|[-+*/%|&?]*=|(?:await|yield|in|instanceof)\b)/;
 
 const toPosix = (/** @type {string} */ path) => path.replaceAll(/\\+/g, '/');
 
@@ -32,8 +32,9 @@ function locatorOf(files, name) {
   return (/** @type {number} */ line, /** @type {number} */ column) => {
     const entry = map.findEntry(line, column);
     const rest = lines[line]?.slice(column);
+    // The bundler's own helpers have no source.
     if (!rest || entry.originalSource === undefined)
-      return { position: `${name}:${line + 1}:${column + 1}`, fits: false };
+      return { position: `${name}:${line + 1}:${column + 1}`, fits: Boolean(rest) };
     const source = posix.join(posix.dirname(name), entry.originalSource);
     return {
       position: `${source}:${entry.originalLine + 1}:${entry.originalColumn + 1}`,
