@@ -173,6 +173,15 @@ describe('a broker does not start', () => {
     );
   });
 
+  test('with the directories of two clusters, it names the second one for deletion', async () => {
+    const parent = newFolder();
+    for (const clusterId of ['mine', 'yours'])
+      await (await start({ dataDir: join(parent, clusterId), clusterId })).close();
+    rmSync(join(parent, 'yours/__cluster_metadata-0'), { recursive: true });
+    const config = { 'log.dirs': `${join(parent, 'mine')},${join(parent, 'yours')}` };
+    await expect(start({ config })).rejects.toThrow(`or delete ${join(parent, 'yours')}, which deletes all data there`);
+  });
+
   test.each([
     ['garbage', 'hello', /version must be 1, received none/],
     ['no cluster id', 'version=1\nnode.id=1\ndirectory.id=nKK84nrPS5uyX13XK4QTZg\n', /it has no cluster.id/],

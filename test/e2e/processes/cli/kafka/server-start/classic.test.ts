@@ -184,8 +184,8 @@ test(
     await run('kafka-server-stop.sh');
     rmSync(join(cwd, 'zookeeper', 'ottla'), { recursive: true });
     await startController();
-    expect((await attempt('kafka-server-start.sh server-0.properties')).stderr).toContain(
-      'dataDir was deleted or changed',
+    expect((await attempt('kafka-server-start.sh server-0.properties')).stderr).toMatch(
+      /dataDir was deleted or changed.* delete .*logs-0 and any other log.dirs, which deletes all data/s,
     );
     rmSync(join(cwd, 'logs-0', 'meta.properties'));
     const { stderr } = await attempt('kafka-server-start.sh -daemon server-0.properties');
