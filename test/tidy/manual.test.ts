@@ -63,7 +63,7 @@ const TOP_FOLDERS = ['src', 'test', 'docs', 'bench', 'scripts', 'bin', '.ci', '.
 const FILES = projectFiles();
 const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
 /** Entry points of the package, folders of the user's data, media types, and the files that a reader of a guide writes. */
-const OTHER_NAME = /^(?:(?:ottla|text)\/[\w-]+|orders\.test\.ts|recipes\.test\.mjs|billing\.mjs)$/;
+const OTHER_NAME = /^(?:(?:ottla|text)\/[\w-]+|orders\.(?:test|spec)\.ts|recipes\.test\.mjs|billing\.mjs)$/;
 
 /** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its folders. */
 function pathsIn(text: string): string[] {
