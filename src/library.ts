@@ -3,5 +3,5 @@ export * as api from './index.ts';
 export * as jest from './testing/setups/jest.ts';
 export { jestRunnerPath } from './testing/setups/jest-runner.ts';
 export * as suite from './testing/setups/suite.ts';
-export { raiseJestTimeout, recordJestTimeout } from './testing/setups/timeouts.ts';
+export { jestTimeoutMs, recordJestTimeout } from './testing/setups/timeouts.ts';
 export * as vitest from './testing/setups/vitest.ts';

@@ -1,5 +1,6 @@
 module.exports = () => {
-  const { raiseJestTimeout, suite } = require('./library.js')('library-test-file');
-  raiseJestTimeout(require('@jest/globals').jest);
+  const { jestTimeoutMs, suite } = require('./library.js')('library-test-file');
+  const timeoutMs = jestTimeoutMs();
+  if (timeoutMs !== undefined) require('@jest/globals').jest.setTimeout(timeoutMs);
   return suite.prepareFile(globalThis.OTTLA_SUITE_PROJECT ?? '');
 };

@@ -25,8 +25,9 @@ export function recordJestTimeout({ testTimeout }: RunnerTimeouts = {}): void {
   process.env[JEST_TIMEOUT_ENV] = testTimeout === undefined ? 'default' : 'configured';
 }
 
-/** Runs before each test file. Only a preset's setup files are earlier. */
-export function raiseJestTimeout(jest: { setTimeout(timeoutMs: number): unknown }): void {
-  if (process.env[JEST_TIMEOUT_ENV] === 'default' && !(JEST_TIMEOUT_GLOBAL in globalThis))
-    jest.setTimeout(TEST_TIMEOUT_MS);
+/** The timeout for the next test file; undefined when the user has set one. A preset's setup files run before ottla's. */
+export function jestTimeoutMs(): number | undefined {
+  return process.env[JEST_TIMEOUT_ENV] === 'default' && !(JEST_TIMEOUT_GLOBAL in globalThis)
+    ? TEST_TIMEOUT_MS
+    : undefined;
 }
