@@ -255,6 +255,12 @@ export const MUTATIONS: readonly Mutation[] = [
     to: 'cursor.valueLength >= 0',
   },
   {
+    name: 'compaction drops tombstones and markers that an absent replica needs',
+    file: 'src/server/log/cleaning/batch-filter.ts',
+    from: 'const isExpired = isReplicated && ',
+    to: 'const isExpired = ',
+  },
+  {
     name: 'compaction drops the last sequence number of a producer',
     file: 'src/server/log/cleaning/batch-filter.ts',
     from: 'const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch',

@@ -1,8 +1,8 @@
 /**
  * Runs one seed of the simulation.
  *
- * Transactional seeds avoid three cases in which Kafka promises nothing: a lost request of the old protocol joining the next
- * transaction, a replica that is away for delete.retention.ms, and a start time in the future. Share groups may repeat a delivery
+ * Transactional seeds avoid two cases in which Kafka promises nothing: a lost request of the old protocol joining the next
+ * transaction, and a start time in the future. Share groups may repeat a delivery
  * count after a leader change, because locks are not stored. Dead letters and share offset resets are not simulated.
  */
 import { MetadataOracle } from './checks/metadata-oracle.ts';

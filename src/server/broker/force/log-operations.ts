@@ -114,7 +114,19 @@ export function logOperations(
     }),
     compact(input) {
       for (const partition of replicasOf(input.topic)) checkCompaction(partition, logManager);
-      return caughtUpReplicas(input).flatMap(({ log, partition, isLeader }) => {
+      const replicas = caughtUpReplicas(input);
+      // Tombstones and markers stay for a replica outside the ISR, so there is nothing to wait for then.
+      const [unconfirmed] = replicas.filter(
+        ({ log, partition, registration }) =>
+          registration.isr.length === registration.replicas.length &&
+          !logManager.cleaner.otherReplicas.confirm(log, input.offsets[partition] ?? 0),
+      );
+      if (unconfirmed !== undefined)
+        throw new KafkaError(
+          'OFFSET_NOT_AVAILABLE',
+          `not all replicas of ${unconfirmed} have confirmed its records to broker ${nodeId}`,
+        );
+      return replicas.flatMap(({ log, partition, isLeader }) => {
         const recordsBefore = countRecords(log.cleanable());
         logManager.cleaner.cleanAsIfElapsed(log, input.afterMs);
         const removedRecords = recordsBefore - countRecords(log.cleanable());

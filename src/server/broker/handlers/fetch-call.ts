@@ -9,6 +9,7 @@ import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
+import { isCleanerClient, syncedHighWatermark } from '../partitions/replication/replicated-offsets.ts';
 import { byRank, type CachedPartition } from '../requests/fetch-partitions.ts';
 import type { FetchContext, FetchPartitionResult, FetchSender } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
@@ -55,6 +56,8 @@ export class FetchCall {
   readonly #replicaEpoch: number;
   readonly #isolation: FetchIsolation;
   readonly #requireLeader: boolean;
+  /** True when the cleaner of another broker asks for high watermarks. */
+  readonly #isCleaner: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #fetchHistories: FetchHistories | undefined;
   readonly #messageSets: MessageSetFetch | undefined;
@@ -83,6 +86,7 @@ export class FetchCall {
     const hasReplicaState = context.apiVersion >= FIRST_VERSION_WITH_REPLICA_STATE;
     this.#replicaId = hasReplicaState ? request.replicaState.replicaId : request.replicaId;
     this.#replicaEpoch = hasReplicaState ? request.replicaState.replicaEpoch : -1;
+    this.#isCleaner = isCleanerClient(context.clientId) && context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
     this.#isolation = this.#isFollower
       ? 'logEnd'
       : request.isolationLevel === READ_COMMITTED
@@ -185,7 +189,7 @@ export class FetchCall {
 
   #validatePartition({ topicName, partition }: CachedPartition): number {
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-    const mayRead = this.#isFollower || this.#context.access.authorize('READ', 'TOPIC', topicName);
+    const mayRead = this.#isFollower || this.#isCleaner || this.#context.access.authorize('READ', 'TOPIC', topicName);
     if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (!this.#services.replicaManager.exists(topicName, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return this.#context.injectedErrorOf?.(topicName, partition) ?? ErrorCode.NONE;
@@ -360,7 +364,7 @@ export class FetchCall {
     const { replicaManager, cluster, nodeId, clock } = this.#services;
     const { selector } = replicaManager.replication;
     const { leadership } = partition;
-    if (selector === undefined || leadership === undefined || this.#isFollower) return undefined;
+    if (selector === undefined || leadership === undefined || this.#isFollower || this.#isCleaner) return undefined;
     if (this.#context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH) return undefined;
     return preferredReadReplica(selector, leadership, partition.log.logEndOffset, {
       leaderId: nodeId,
@@ -372,7 +376,10 @@ export class FetchCall {
   }
 
   #toResult(requested: CachedPartition, partition: Partition, read: ConvertedRead): LogReadResult {
-    const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
+    const { lastStableOffset, logStartOffset, divergingEpoch } = read;
+    const highWatermark = this.#isCleaner
+      ? syncedHighWatermark(partition.log, requested.fetchOffset)
+      : read.highWatermark;
     const records = read.records;
     const sizeBytes = records?.sizeBytes ?? 0;
     const chunks = records?.chunks ?? [];

@@ -15,7 +15,7 @@ import {
   type ReadResult,
   type TimestampAndOffset,
 } from '../../log/partition-log-types.ts';
-import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
+import { NO_LEADER, type PartitionRegistration } from '../../metadata/partition-registration.ts';
 import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
 import { IdleFetches } from './idle-fetches.ts';
 import type { ProducerRange } from './producer-history.ts';
@@ -76,6 +76,8 @@ export class Partition {
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
   #leadership: Leadership | undefined;
+  /** The leader from which a new replica has fetched, or NO_LEADER when that is unknown. Undefined once it has been in sync. */
+  #initialSourceId: number | undefined;
 
   constructor(
     environment: PartitionEnvironment,
@@ -97,6 +99,7 @@ export class Partition {
     // An empty log may have had consumers before a restart, but has sent them no record. Only other replicas may have.
     if (isEmpty && registration.replicas.length === 1) this.deliveries.completeFromOffset = 0;
     this.#registration = registration;
+    if (isEmpty || registration.addingReplicas.includes(environment.nodeId)) this.#initialSourceId = NO_LEADER;
   }
 
   get registration(): PartitionRegistration {
@@ -155,6 +158,26 @@ export class Partition {
   #setRegistration(registration: PartitionRegistration): void {
     if (this.#registration.replicas.some((id) => !registration.replicas.includes(id))) this.deliveries.replicaRemoved();
     this.#registration = registration;
+    const { isr, elr, lastKnownElr } = registration;
+    if ([isr, elr, lastKnownElr].some((ids) => ids.includes(this.#environment.nodeId)))
+      this.#initialSourceId = undefined;
+  }
+
+  /**
+   * Empties a new, incomplete replica of a compacted log before its first fetch from another leader. That one may have removed
+   * tombstones and markers before this replica existed, while the former leader still had their records. Throws KAFKA_STORAGE_ERROR.
+   */
+  prepareFetch(): void {
+    const { leader } = this.#registration;
+    if (this.#initialSourceId === undefined || this.#initialSourceId === leader) return;
+    const { config, logStartOffset, logEndOffset } = this.log;
+    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) {
+      this.#environment.logger.info(
+        `${this}: the new replica is incomplete, fetching it from the start from broker ${leader}`,
+      );
+      this.log.truncateFullyAndStartAt(logStartOffset);
+    }
+    this.#initialSourceId = leader;
   }
 
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first

@@ -355,6 +355,7 @@ export class ReplicaManager {
     this.expectedFollowers.update(partition);
     this.replication.directoryMoves.reportDirectory(partition);
     this.replication.repair.maybeRepair(partition);
+    this.replication.replicatedOffsets.registrationChanged(partition);
     this.replication.lostReplicas.advanceRecovery(partition);
   }
 

@@ -13,6 +13,8 @@ export interface FilterRules {
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  /** Tombstones and markers from this offset on do not expire: another replica may have only the records before them. */
+  readonly replicatedOffset: number;
   /**
    * The end of the compacted part. A batch that ends here is kept even when it is empty, so followers can fetch past it.
    * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
@@ -36,13 +38,13 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   const canDiscard = rules.transactions.onBatch(bytes, at);
   const isControl = batch.isControl(bytes, at);
   const deleteHorizonMs = batch.deleteHorizonMs(bytes, at);
+  const isReplicated = batch.lastOffset(bytes, at) < rules.replicatedOffset;
+  const isExpired = isReplicated && deleteHorizonMs !== undefined && deleteHorizonMs <= rules.nowMs;
   // A marker is kept for delete.retention.ms after the last record of its transaction is gone, like a tombstone.
-  const discards = isControl
-    ? canDiscard && deleteHorizonMs !== undefined && deleteHorizonMs <= rules.nowMs
-    : canDiscard;
+  const discards = isControl ? canDiscard && isExpired : canDiscard;
   const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
   if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const selection = selectRecords(bytes, at, rules, isControl, deleteHorizonMs);
+  const selection = selectRecords(bytes, at, rules, isControl, isExpired);
   if (selection.offsetDeltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
   const needsHorizon = deleteHorizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
   if (selection.keepsAll && !needsHorizon) return copyOf(bytes, at);
@@ -77,9 +79,9 @@ function selectRecords(
   at: number,
   rules: FilterRules,
   isControl: boolean,
-  deleteHorizonMs: number | undefined,
+  isExpired: boolean,
 ): Selection {
-  const keepsTombstones = deleteHorizonMs === undefined || rules.nowMs < deleteHorizonMs || rules.hasCorruption;
+  const keepsTombstones = !isExpired || rules.hasCorruption;
   const offsetDeltas = new Set<number>();
   let keepsAll = true;
   let hasTombstones = false;

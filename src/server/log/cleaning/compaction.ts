@@ -144,6 +144,7 @@ export type CompactionPause = 'event-loop' | 'disk';
  * @param waitsForDisk a compacted segment must be on the disk before the old ones are removed: true yields until it is,
  *   false blocks the event loop
  * @param elapsedMs tombstones and markers expire as if this time had passed
+ * @param replicatedOffset only those before this offset expire
  */
 export function* compact(
   log: CleanableLog,
@@ -151,6 +152,7 @@ export function* compact(
   maxMapBytes: number,
   waitsForDisk = false,
   elapsedMs = 0,
+  replicatedOffset = Number.POSITIVE_INFINITY,
 ): Generator<CompactionPause, number | undefined, undefined> {
   // Startup deletes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
@@ -178,6 +180,7 @@ export function* compact(
     // New delete horizons are persisted, so they are based on the real time.
     deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
+    replicatedOffset,
     hasCorruption: log.inDoubtRanges.length > 0,
   };
   for (const group of groupSegments(segments, log)) {
@@ -225,7 +228,7 @@ function putKeys(buffer: Buffer, at: number, range: DirtyRange, offsets: OffsetM
   cursor.release();
 }
 
-function transactionsOf({ segments, inDoubtRanges }: CleanableLog): CleanedTransactions {
+export function transactionsOf({ segments, inDoubtRanges }: CleanableLog): CleanedTransactions {
   return new CleanedTransactions(abortedIn(segments), inDoubtRanges);
 }
 

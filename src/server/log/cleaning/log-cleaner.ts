@@ -15,6 +15,7 @@ import {
   dirtyRange,
   nextLagDeadlineMs,
 } from './compaction.ts';
+import { type ExpiredBatch, findLastExpiredBatch } from './expired-batches.ts';
 import { firstOffsetSince } from './record-limits.ts';
 
 /** The options of the cleaner, named like the broker's options without `log.cleaner.`. */
@@ -32,6 +33,14 @@ export interface LogCleanerOptions {
   readonly onCheckpoint: (log: PartitionLog, isInBackground: boolean) => void;
   /** Syncs the recovery point of a log to the disk: before it returns, or with `done` in the background. */
   readonly syncRecoveryPoint: (log: PartitionLog, done?: SyncCallback) => void;
+}
+
+/** What is known about the replicas of a log on other brokers. */
+export interface OtherReplicas {
+  /** They all have the records before this offset; Infinity when there is no other replica. */
+  replicatedOffset(log: PartitionLog): number;
+  /** True when the replicated offset has reached `offset`. Otherwise it asks the replicas once, for a later call. */
+  confirm(log: PartitionLog, offset: number): boolean;
 }
 
 const DEFAULT_BACKOFF_MS = 15_000;
@@ -54,8 +63,11 @@ interface Candidate {
  * Compacts logs with `cleanup.policy=compact` in the background, the dirtiest log first (Kafka's LogCleaner). It works in
  * slices of a few ms, so the broker can do other work in between. A log that fails is skipped until the next start, or
  * only for some time when the disk is the reason.
+ *
+ * Unlike in Kafka, an expired tombstone or marker stays until all replicas have it. One more pass then removes it, even from an idle log.
  */
 export class LogCleaner {
+  otherReplicas: OtherReplicas = { replicatedOffset: () => Number.POSITIVE_INFINITY, confirm: () => true };
   readonly #options: LogCleanerOptions;
   /** The first offset that is not compacted yet, by `topic-partition`. */
   readonly #checkpoints = new Map<string, number>();
@@ -66,6 +78,9 @@ export class LogCleaner {
   #uncheckedLogs: PartitionLog[] = [];
   /** The logs that need a compaction, with their dirty ratios. */
   readonly #dirty = new Map<PartitionLog, number>();
+  /** The logs to scan for expired tombstones and markers, with the end offset of each scan. */
+  readonly #pendingScans = new Map<PartitionLog, number>();
+  readonly #lastExpired = new Map<PartitionLog, ExpiredBatch>();
   #timer: Timer | undefined;
   #isStopped = true;
   #inProgress: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
@@ -87,6 +102,12 @@ export class LogCleaner {
     this.#due.add(log);
   }
 
+  /** Must be called when a log may have tombstones or markers that were kept for another replica. */
+  scanForExpired(log: PartitionLog, endOffset = log.logEndOffset): void {
+    if (endOffset > (this.#pendingScans.get(log) ?? 0) && log.config.cleanupPolicy.includes('compact'))
+      this.#pendingScans.set(log, endOffset);
+  }
+
   /** Makes a log dirty again from `offset` on; false when it is already. */
   rewindCheckpoint(topicPartition: string, offset: number): boolean {
     // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
@@ -100,6 +121,8 @@ export class LogCleaner {
     this.#checkpoints.delete(log.topicPartition);
     this.#skippedUntilMs.delete(log.topicPartition);
     this.#due.remove(log);
+    this.#pendingScans.delete(log);
+    this.#lastExpired.delete(log);
     this.#dirty.delete(log);
   }
 
@@ -171,6 +194,11 @@ export class LogCleaner {
 
   #cleanNext(): void {
     const { clock } = this.#options.environment;
+    const [scan] = this.#pendingScans;
+    if (scan !== undefined) {
+      this.#run(scan[0], this.#scan(...scan));
+      return;
+    }
     if (this.#uncheckedLogs.length === 0) this.#uncheckedLogs = this.#due.take(this.#nowMs).reverse();
     const endMs = clock.monotonicMs() + SLICE_MS;
     for (let log = this.#uncheckedLogs.pop(); log !== undefined; log = this.#uncheckedLogs.pop()) {
@@ -181,7 +209,19 @@ export class LogCleaner {
     }
     const candidate = this.#dirtiest();
     if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#cleanNext());
-    else this.#run(candidate, this.#compact(candidate, true));
+    else this.#run(candidate.log, this.#compact(candidate, true));
+  }
+
+  *#scan(log: PartitionLog, endOffset: number): Generator<CompactionPause, void, undefined> {
+    this.#pendingScans.delete(log);
+    if (log.isClosed) return;
+    const cleanable = log.cleanable();
+    const expired = yield* findLastExpiredBatch(cleanable, this.checkpointOf(log) ?? 0, endOffset);
+    if (!cleanable.isValid()) this.scanForExpired(log, endOffset);
+    if (expired === undefined) return;
+    this.#lastExpired.set(log, expired);
+    this.#due.add(log);
+    if (expired.baseOffset >= (log.segmentBaseOffsets.at(-1) ?? 0)) log.roll();
   }
 
   #dirtiest(): Candidate | undefined {
@@ -217,10 +257,12 @@ export class LogCleaner {
     try {
       const cleanable = log.cleanable();
       const range = dirtyRange(cleanable, this.#checkpoints.get(log.topicPartition), nowMs);
+      const expiredOffset = this.#removableOffset(log, range);
       const isDirty = range.dirtyRatio > log.config.minCleanableDirtyRatio || range.isOverdue;
-      if (isDirty && range.endOffset > range.firstDirtyOffset) {
+      const firstDirtyOffset = Math.min(range.firstDirtyOffset, expiredOffset ?? range.firstDirtyOffset);
+      if ((isDirty || expiredOffset !== undefined) && range.endOffset > firstDirtyOffset) {
         this.#dirty.set(log, range.dirtyRatio);
-        return range;
+        return { ...range, firstDirtyOffset };
       }
       this.#due.setDue(log, nextLagDeadlineMs(cleanable, range.firstDirtyOffset, nowMs));
     } catch (error) {
@@ -228,6 +270,19 @@ export class LogCleaner {
       this.#handleFailure(log.topicPartition, error);
       this.#due.add(log);
     }
+    return undefined;
+  }
+
+  /** The offset of a log's last expired batch, once a pass over `range` would remove it and all earlier ones. */
+  #removableOffset(log: PartitionLog, range: DirtyRange): number | undefined {
+    const last = this.#lastExpired.get(log);
+    const expired =
+      last !== undefined && last.nextOffset > log.logStartOffset && last.nextOffset <= range.endOffset
+        ? last
+        : undefined;
+    // The clean part is confirmed in advance, so that with healthy replicas a regular pass removes what has expired.
+    if (this.otherReplicas.confirm(log, expired?.nextOffset ?? range.firstDirtyOffset)) return expired?.baseOffset;
+    this.#due.add(log);
     return undefined;
   }
 
@@ -253,12 +308,28 @@ export class LogCleaner {
     if (!before.isValid() || this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
     if (range.endOffset > cleanable.firstUncleanableOffset) return;
     const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
-    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, elapsedMs);
+    const replicatedOffset = this.otherReplicas.replicatedOffset(log);
+    // A replica that is added during the pass may fetch records whose tombstones the pass would remove.
+    const isValid = () => cleanable.isValid() && this.otherReplicas.replicatedOffset(log) >= replicatedOffset;
+    const cleanedUpTo = yield* compact(
+      { ...cleanable, isValid },
+      range,
+      maxMapBytes,
+      waitsForDisk,
+      elapsedMs,
+      replicatedOffset,
+    );
     // Nothing was compacted, and an immediate second attempt would have the same result.
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;
     this.#checkpoints.set(log.topicPartition, cleanedUpTo);
     this.#options.onCheckpoint(log, waitsForDisk);
+    const expiredEnd = this.#lastExpired.get(log)?.nextOffset ?? 0;
+    // A batch can be gone after a truncation, so the requested range counts.
+    if (expiredEnd <= Math.min(range.endOffset, replicatedOffset)) this.#lastExpired.delete(log);
+    // Only progress leads to another scan, because corruption can keep an expired tombstone through any number of passes.
+    const hasProgressed = cleanedUpTo > (checkpoint ?? 0) && expiredEnd <= range.endOffset;
+    if (hasProgressed && Number.isFinite(replicatedOffset)) this.scanForExpired(log, cleanedUpTo);
   }
 
   // Recovery treats a gap above the recovery point as lost records, so that point must advance before a compaction. The
@@ -282,9 +353,9 @@ export class LogCleaner {
     this.#skippedUntilMs.set(topicPartition, this.#options.environment.clock.monotonicMs() + forMs);
   }
 
-  #run(candidate: Candidate, steps: Generator<CompactionPause, void, undefined>): void {
+  #run(log: PartitionLog, steps: Generator<CompactionPause, void, undefined>): void {
     const { clock } = this.#options.environment;
-    this.#inProgress = { log: candidate.log, steps };
+    this.#inProgress = { log, steps };
     const end = clock.monotonicMs() + SLICE_MS;
     const pauseMs = Math.round(
       (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
@@ -294,11 +365,11 @@ export class LogCleaner {
         const step = steps.next();
         if (step.done === true) break;
         if (step.value === 'event-loop' && pauseMs === 0 && clock.monotonicMs() < end) continue;
-        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(candidate, steps));
+        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(log, steps));
         return;
       }
     } catch (error) {
-      this.#handleFailure(candidate.log.topicPartition, error);
+      this.#handleFailure(log.topicPartition, error);
     }
     this.#inProgress = undefined;
     this.#schedule(0, () => this.#cleanNext());

@@ -169,6 +169,20 @@ export class CommittedPartition {
     return undefined;
   }
 
+  /** Describes a record of a complete replica that lacks the tombstone of its key; undefined when there is none. */
+  undeletedKey(log: PartitionLog): string | undefined {
+    if (!this.isCompacted) return undefined;
+    const held: HeldRecords = new Map();
+    const problem = this.difference(log, log.logStartOffset, this.endOffset, held);
+    for (const offset of problem === undefined ? held.keys() : []) {
+      const record = this.#records.get(offset);
+      if (record?.kind !== 'committed' || record.isTombstone) continue;
+      const newest = this.#newest.get(record.key) ?? offset;
+      if (!held.has(newest)) return `has ${record.text} at ${offset}, but not ${this.textAt(newest)} at ${newest}`;
+    }
+    return problem;
+  }
+
   /**
    * Compares a log with the committed records between `from` and `to`. Returns the first difference in words, or
    * undefined. A log that was not compacted must have exactly the committed batches. A compacted log must have the newest

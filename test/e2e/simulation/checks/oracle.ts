@@ -463,7 +463,8 @@ export class PartitionOracle implements ClusterObserver {
     this.transactions.checkSettled();
     for (const { server, host } of this.#cluster.nodes) {
       for (const partition of server?.internals.replicaManager.partitions() ?? []) {
-        const problem = this.committed(partition.topicId, partition.partition).wrongOutcome(partition.log);
+        const committed = this.committed(partition.topicId, partition.partition);
+        const problem = committed.wrongOutcome(partition.log) ?? committed.undeletedKey(partition.log);
         if (problem !== undefined) throw new Error(`${partition} on ${host} ${problem}`);
       }
     }

@@ -42,7 +42,7 @@ const PROPERTIES = {
   'auto.create.topics.enable': 'true',
   // Retention would soon delete the schemas, if their topic were an ordinary one.
   'log.retention.ms': '1000',
-  // Kafka promises nothing to a replica or a reader that needs longer than this. So tombstones go only after the faults.
+  // Kafka promises nothing to a reader that needs longer than this. So tombstones go only after the faults.
   'log.cleaner.delete.retention.ms': String(24 * 3_600_000),
   'log.index.size.max.bytes': '36',
 };

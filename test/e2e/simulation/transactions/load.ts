@@ -25,9 +25,6 @@ export function transactionProperties(nodeCount: number): Record<string, string>
     // Transactional ids expire when a clock jumps by an hour.
     'transactional.id.expiration.ms': '1800000',
     'transaction.remove.expired.transaction.cleanup.interval.ms': '700',
-    // A replica that is away for longer than this time may never see a marker, in Kafka too. So only single brokers remove
-    // markers.
-    ...(nodeCount > 1 ? { 'log.cleaner.delete.retention.ms': '86400000' } : {}),
   };
 }
 

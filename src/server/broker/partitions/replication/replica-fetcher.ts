@@ -173,6 +173,7 @@ export class ReplicaFetcher {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const partition of this.#dirty) {
       const state = this.#states.get(partition);
+      if (state?.isSuspended === false && state.notBeforeMs <= nowMs) this.#prepare(partition, state);
       if (state === undefined || state.isSuspended) {
         this.#session.forget(partition);
         this.#dirty.delete(partition);
@@ -192,6 +193,14 @@ export class ReplicaFetcher {
       if (state.isInSync) this.#dirty.delete(partition);
     }
     return nextMs;
+  }
+
+  #prepare(partition: Partition, state: PartitionFetchState): void {
+    try {
+      partition.prepareFetch();
+    } catch (error) {
+      this.#appendFailed(partition, state, error);
+    }
   }
 
   // Delays all partitions, because the connection broke or the leader is unresponsive.

@@ -14,6 +14,7 @@ import { DirectoryMoves } from './directory-moves.ts';
 import { LostReplicas } from './lost-replicas.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { type ReplicaSelector, replicaSelector } from './replica-selector.ts';
+import { ReplicatedOffsets } from './replicated-offsets.ts';
 import { ReplicationQuota, throttledPartitions } from './replication-quota.ts';
 
 export interface ReplicationOptions
@@ -40,6 +41,7 @@ export class Replication {
   readonly directories: DirectoryAssignments;
   readonly directoryMoves: DirectoryMoves;
   readonly repair: CorruptionRepair;
+  readonly replicatedOffsets: ReplicatedOffsets;
   readonly lostReplicas: LostReplicas;
   readonly dataLoss: DataLossTracker;
   /** The data directory for the files that belong to no partition. */
@@ -92,6 +94,15 @@ export class Replication {
       requestTimeoutMs: config.number('replica.socket.timeout.ms'),
       openChannel: (clientId, brokerId) => network.brokerChannel(clientId, () => addressOf(brokerId)),
     });
+    this.replicatedOffsets = new ReplicatedOffsets({
+      nodeId,
+      clock,
+      image,
+      cleaner: logManager.cleaner,
+      requestTimeoutMs: config.number('replica.socket.timeout.ms'),
+      openChannel: (clientId, brokerId) => network.brokerChannel(clientId, () => addressOf(brokerId)),
+    });
+    logManager.cleaner.otherReplicas = this.replicatedOffsets;
     this.fetchers = new ReplicaFetchers({
       nodeId,
       clock,
@@ -156,6 +167,7 @@ export class Replication {
     this.directories.close();
     this.directoryMoves.close();
     this.repair.close();
+    this.replicatedOffsets.close();
     this.lostReplicas.close();
     this.dataLoss.close();
   }

@@ -35,7 +35,7 @@ import { batchOf } from '../../../../support/batches.ts';
 import { ControllerHarness, registration, uuid } from '../../../metadata/harness.ts';
 
 /** Node id of the controller in the network. */
-const CONTROLLER = 100;
+export const CONTROLLER = 100;
 const HEARTBEAT_MS = 300;
 const FETCH_VERSION = 18;
 
@@ -87,6 +87,8 @@ export class SimulatedBroker {
     const logger = cluster.loggerOf(id);
     this.logManager = LogManager.open({
       directories: [`/simulated-${id}`],
+      cleanerBackoffMs: config.number('log.cleaner.backoff.ms'),
+      verifyTransactions: () => false,
       configOf: () => ({ ...DEFAULT_LOG_CONFIG, ...cluster.logConfig }),
       environment: {
         fileSystem,
@@ -108,7 +110,7 @@ export class SimulatedBroker {
         config,
         logManager: this.logManager,
         interBrokerListenerName: 'PLAINTEXT',
-        network: { brokerChannel: (_clientId, destination) => this.#link(destination) as never },
+        network: { brokerChannel: (clientId, destination) => this.#link(clientId, destination) as never },
         channel: {
           alterPartition: (request, reply) => cluster.askController(this, 'alterPartition', [request, 3], reply),
           assignReplicasToDirs: (request, reply) =>
@@ -148,7 +150,7 @@ export class SimulatedBroker {
     return valuesOf(this.partition(index), end);
   }
 
-  #link(destination: () => NodeListenerAddress | undefined) {
+  #link(clientId: string, destination: () => NodeListenerAddress | undefined) {
     return {
       send: <Q extends Fields, P extends Fields>(
         request: MessageSchema<Q>,
@@ -176,7 +178,7 @@ export class SimulatedBroker {
           return;
         }
         this.#cluster.network.send(this.id, target.id, () => {
-          target.serve(request, sent, (answer) => {
+          target.serve(request, sent, clientId, (answer) => {
             // The microtasks of a killed broker still run.
             if (!target.isAlive) return;
             const received = roundTrip(response, version, answer as InputFields<P>);
@@ -195,20 +197,21 @@ export class SimulatedBroker {
   }
 
   /** Serves a request of another broker. */
-  serve(schema: MessageSchema, request: unknown, reply: (response: unknown) => void): void {
+  serve(schema: MessageSchema, request: unknown, clientId: string, reply: (response: unknown) => void): void {
     if (schema.apiKey === listOffsetsRequest.apiKey) {
       reply(this.#listOffsets(request as DecodedFields<typeof listOffsetsRequest.fields>));
       return;
     }
     const fetch = request as DecodedFields<typeof fetchRequest.fields>;
     this.received.push(fetch);
-    this.fetch(fetch, reply);
+    this.fetch(fetch, reply, clientId);
   }
 
   /** Serves a fetch as the handler does. */
   fetch(
     request: DecodedFields<typeof fetchRequest.fields>,
     reply: (response: InputFields<typeof fetchResponse.fields>) => void,
+    clientId = 'test',
   ): void {
     const answered = (result: InputFields<typeof fetchResponse.fields> | KafkaError): void => {
       if (result instanceof KafkaError) throw result;
@@ -221,7 +224,7 @@ export class SimulatedBroker {
       noResponse: () => {},
       disconnect: () => {},
     });
-    new FetchCall(this.services, request, contextOf(FETCH_VERSION, this.clock.monotonicMs()), answer).run();
+    new FetchCall(this.services, request, contextOf(FETCH_VERSION, this.clock.monotonicMs(), clientId), answer).run();
   }
 
   #listOffsets({ topics }: DecodedFields<typeof listOffsetsRequest.fields>) {
@@ -266,12 +269,12 @@ function batchValues(chunk: Buffer): string[] {
   return [...chunk.toString('latin1').matchAll(/<<(\w+)>>/g)].map((match) => match[1] ?? '');
 }
 
-function contextOf(apiVersion: number, receivedAtMs: number): RequestContext {
+function contextOf(apiVersion: number, receivedAtMs: number, clientId: string): RequestContext {
   const listener = { name: 'PLAINTEXT', type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' } as const;
   return {
-    header: { apiKey: 1, apiVersion, correlationId: 0, clientId: 'test' },
+    header: { apiKey: 1, apiVersion, correlationId: 0, clientId },
     apiVersion,
-    clientId: 'test',
+    clientId,
     clientHost: '/127.0.0.1',
     connection: {
       id: '',

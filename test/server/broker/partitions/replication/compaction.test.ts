@@ -1,0 +1,183 @@
+/** Goal: the cleaners keep tombstones and transaction markers until every replica has them, and remove them afterwards. */
+import { expect, onTestFinished, test } from 'vitest';
+import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
+import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
+import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
+import { batchesOf } from '../../../../e2e/simulation/checks/committed-partition.ts';
+import { keyAt } from '../../../../e2e/simulation/clients/simulated-record.ts';
+import { markerOutcome } from '../../../../e2e/simulation/transactions/read-committed.ts';
+import { CONTROLLER, ReplicaCluster } from './replica-cluster.ts';
+
+/** Several rounds of the cleaner, and more than `delete.retention.ms`. */
+const CLEANING_MS = 800;
+const HELD = ['tombstone', 'aborted marker', 'committed marker', 'replaced', 'filler'];
+const CLEAN = ['replaced', 'filler'];
+
+class CompactedCluster extends ReplicaCluster {
+  /** Begins with a key and two open transactions on all replicas. */
+  static async of(replicas: number[], properties = {}): Promise<CompactedCluster> {
+    const cluster = new CompactedCluster({ properties: { 'log.cleaner.backoff.ms': '100', ...properties } });
+    onTestFinished(() => cluster.close());
+    cluster.logConfig = { cleanupPolicy: ['compact'], deleteRetentionMs: 100, minCleanableDirtyRatio: 0 };
+    await cluster.withTopic([replicas]);
+    await cluster.write('deleted', 'v');
+    await cluster.write('aborted', 'v', { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    await cluster.write('replaced', 'v', { producerId: 2, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    await cluster.run(CLEANING_MS);
+    return cluster;
+  }
+
+  async #append(batch: Buffer): Promise<void> {
+    (await this.untilLed()).partition().append([batch], 1, { origin: 'coordinator' });
+  }
+
+  write(key: string, value: string | null, options: BatchOptions = {}): Promise<void> {
+    const builder = new BatchBuilder();
+    builder.append(this.clock.nowMs(), Buffer.from(key), value === null ? null : Buffer.from(value));
+    return this.#append(builder.finish(options));
+  }
+
+  /** Makes the first three records obsolete, and gives these brokers enough passes to remove all their traces. */
+  async deleteAndCompactOn(...ids: number[]): Promise<void> {
+    await this.write('deleted', null);
+    for (const producerId of [1, 2]) {
+      const marker = { producerId, producerEpoch: 1, coordinatorEpoch: 0, isCommit: producerId === 2 };
+      await this.#append(buildEndTransactionMarker(this.clock.nowMs(), marker));
+    }
+    await this.write('replaced', 'w');
+    for (let pass = 0; pass < 3; pass++) await this.compactOn(...ids);
+  }
+
+  async compactOn(...ids: number[]): Promise<void> {
+    await this.write('filler', 'v');
+    const logs = ids.map((id) => this.get(id).partition().log);
+    const { logEndOffset } = (await this.untilLed()).partition().log;
+    await this.until('it is committed', () => logs.every((log) => log.highWatermark === logEndOffset));
+    for (const log of logs) log.roll();
+    await this.run(CLEANING_MS);
+  }
+
+  reassign(replicas: number[]): void {
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas }] }];
+    this.controller.response('alterPartitionReassignments', {
+      timeoutMs: 10_000,
+      allowReplicationFactorChange: true,
+      topics,
+    });
+  }
+
+  async untilCopied(id: number): Promise<void> {
+    await this.until('it has records', () => (this.get(id).replicaManager.get('t', 0)?.log.logEndOffset ?? 0) >= 3);
+  }
+
+  recordsOn(id: number): string[] {
+    const { log } = this.get(id).partition();
+    const records: string[] = [];
+    for (const [, bytes] of batchesOf(log, 0, log.logEndOffset)) {
+      const outcome = markerOutcome(bytes);
+      if (outcome !== undefined) records.push(`${outcome} marker`);
+      else forEachRecord(bytes, (cursor) => records.push(cursor.valueLength < 0 ? 'tombstone' : keyAt(cursor)));
+    }
+    return records;
+  }
+
+  async expectNoRewrites(): Promise<void> {
+    const swapCounts = () => this.alive.map(({ id }) => this.disk(id).swapCounts.get(`/simulated-${id}/t-0`) ?? 0);
+    const before = swapCounts();
+    expect(Math.max(...before)).toBeGreaterThan(0);
+    await this.run(3 * CLEANING_MS);
+    expect(swapCounts()).toEqual(before);
+  }
+
+  /** No record is written meanwhile. */
+  async expectCleanOn(...ids: number[]): Promise<void> {
+    await this.untilInSync(ids.length);
+    await this.run(3 * CLEANING_MS);
+    for (const id of ids) expect(this.recordsOn(id), `broker ${id}`).toEqual(CLEAN);
+    await this.expectNoRewrites();
+  }
+}
+
+const ONE_BATCH_PER_FETCH = { 'replica.fetch.max.bytes': '1' };
+
+test.each([[[1]], [[1, 2, 3]]])('with the replicas %j present, tombstones and markers expire', async (ids) => {
+  const cluster = await CompactedCluster.of(ids);
+  await cluster.deleteAndCompactOn(...ids);
+  for (const id of ids) expect(cluster.recordsOn(id)).toEqual(CLEAN);
+});
+
+test('they stay for an absent follower, across restarts and a leader change, and go when it is back', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  cluster.kill(3);
+  await cluster.deleteAndCompactOn(1, 2);
+  for (const id of [1, 2]) {
+    await cluster.compactOn(1, 2);
+    cluster.kill(id);
+    await cluster.untilInSync(1);
+    cluster.start(id);
+    await cluster.untilInSync(2);
+    await cluster.run(CLEANING_MS);
+    expect(cluster.recordsOn(id)).toEqual(HELD);
+  }
+  await cluster.expectNoRewrites();
+  cluster.start(3);
+  await cluster.expectCleanOn(1, 2, 3);
+});
+
+test.each([[[1]], [[1, 2]]])('they go when a reassignment to %j removes the absent replica', async (ids) => {
+  const cluster = await CompactedCluster.of([...ids, 3]);
+  cluster.kill(3);
+  await cluster.deleteAndCompactOn(...ids);
+  expect(cluster.recordsOn(1)).toEqual(HELD);
+  cluster.reassign(ids);
+  await cluster.expectCleanOn(...ids);
+});
+
+test('they stay for a lagging replica that stale metadata has in the ISR', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  cluster.network.isolate(2, [CONTROLLER]);
+  cluster.separate(1, 3);
+  await cluster.deleteAndCompactOn(1, 2);
+  expect(cluster.get(2).partition().isr).toContain(3);
+  expect(cluster.recordsOn(2)).toEqual(HELD);
+  await cluster.expectNoRewrites();
+  cluster.heal();
+  await cluster.expectCleanOn(1, 2, 3);
+});
+
+test('they go only when the other replicas have synced them', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(1);
+  expect(cluster.recordsOn(1)).toEqual(CLEAN);
+  expect(cluster.get(2).partition().log.recoveryPoint).toBeGreaterThanOrEqual(6);
+});
+
+test('they stay for a new replica that stops halfway', async () => {
+  const cluster = await CompactedCluster.of([1], ONE_BATCH_PER_FETCH);
+  cluster.start(2);
+  for (let i = 0; i < 5; i++) await cluster.write('deleted', 'v');
+  await cluster.run(CLEANING_MS);
+  cluster.reassign([1, 2]);
+  await cluster.untilCopied(2);
+  cluster.separate(1, 2);
+  await cluster.deleteAndCompactOn(1);
+  expect(cluster.recordsOn(1)).toEqual(HELD);
+  cluster.heal();
+  await cluster.expectCleanOn(1, 2);
+});
+
+test.each([false, true])('a new replica does not mix the logs of two leaders (restart: %s)', async (restarts) => {
+  const cluster = await CompactedCluster.of([1, 2], ONE_BATCH_PER_FETCH);
+  cluster.start(3);
+  await cluster.deleteAndCompactOn(2);
+  cluster.reassign([1, 2, 3]);
+  await cluster.untilCopied(3);
+  expect(cluster.recordsOn(3)).toEqual(['deleted', 'aborted', 'replaced']);
+  cluster.kill(1);
+  if (restarts) {
+    cluster.kill(3);
+    cluster.start(3);
+  }
+  await cluster.until('it is in sync', () => cluster.registration().isr.includes(3));
+  await cluster.expectCleanOn(2, 3);
+});
