@@ -240,7 +240,7 @@ interface Diagnosis {
 }
 
 /** Returns `host:port`. Brokers advertise 127.0.0.1 where users type localhost, so both get the same name. */
-function addressKeyOf({ host, port }: ConnectionEvent): string {
+export function addressKeyOf({ host, port }: Pick<ConnectionEvent, 'host' | 'port'>): string {
   return `${connectsToLoopback(host) ? 'localhost' : host}:${port}`;
 }
 

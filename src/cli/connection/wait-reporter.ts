@@ -19,6 +19,8 @@ export class WaitReporter {
   print: (text: string) => void;
   /** The reason that was found last; undefined when no wait was long. */
   lastReason: string | undefined;
+  /** True for a wait that is expected to end by itself, and so is not reported yet. */
+  isTransient: (cause: BlockingCause | undefined, waitedMs: number) => boolean = () => false;
   readonly #io: CommandContext;
   /** The monotonic time at which each reason was last observed. */
   readonly #lastSeenMs = new Map<string, number>();
@@ -63,7 +65,8 @@ export class WaitReporter {
     const kind = isElection ? 'no leader' : reason?.kind;
     const isDisconnect = kind === 'no broker' || (kind === 'dead leader' && this.#io.terminal.stderr);
     const isReported = isDisconnect ? reportsDisconnects : kind !== undefined && kind === this.#reportedElsewhere;
-    if (stillWaiting !== undefined && text !== undefined) this.#report(text, isReported);
+    const isTransient = this.isTransient(reason, this.#io.clock.nowMs() - wait.sinceMs);
+    if (stillWaiting !== undefined && text !== undefined && !isTransient) this.#report(text, isReported);
     this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
   }
 

@@ -1,4 +1,4 @@
-/** Warns once about each partition that a consumer cannot fetch from, and reports when all are available again. */
+/** Without a terminal: warns once about each partition that a consumer cannot fetch from, and reports when all are available again. */
 
 import type { KafkaClient } from '../../client/index.ts';
 import { plural } from '../../common/base/text/counts.ts';

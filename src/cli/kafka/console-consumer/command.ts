@@ -1,10 +1,12 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { StandaloneConsumer } from '../../../client/consumer/standalone-consumer.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { BufferPool } from '../../../common/base/buffer-pool.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
+import { ConsumerNotices } from '../../connection/consumer-notices.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { constructionFailure, illegalArgument, type JavaException } from '../../java/errors.ts';
 import { javaRegex } from '../../java/regex.ts';
@@ -58,13 +60,23 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   const { properties, topic, include, partition, offset } = settings;
   const isInteractive = io.terminal.stderr;
   const reportsOpenTransactions = isInteractive && properties.get('isolation.level') === 'read_committed';
-  const fetcherOptions = {
-    environment: { ...clientEnvironment(io), pool: new BufferPool() },
+  const environment = clientEnvironment(io);
+  const notices = new ConsumerNotices(io, environment.logger);
+  const fetcherOptions: FetcherOptions = {
+    environment: {
+      ...(isInteractive ? notices.waits.environment : {}),
+      ...environment,
+      logger: notices.logger,
+      pool: new BufferPool(),
+    },
+    onServed: (brokerId, partitions) => notices.onServed(brokerId, partitions),
     dropsFencedBrokers: true,
   };
   const warn = (text: string): void => io.stderr.write(`${io.calledAs}: ${text}\n`);
-  const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[]): void => {
-    void watchAvailability(client, { partitions, warn }, io);
+  const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[], isAssigned = () => true): void => {
+    if (isInteractive)
+      void notices.watch(client, { partitions: () => (isAssigned() ? partitions() : undefined), warn });
+    else void watchAvailability(client, { partitions, warn }, io);
     if (reportsOpenTransactions) void watchOpenTransactions(client.auxiliary, partitions, io);
   };
   const withoutGroup = (
@@ -109,7 +121,11 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     needsConfirmation: true,
   });
   io.stderr.write(notice);
-  watch(source.client, () => source.owned);
+  watch(
+    source.client,
+    () => source.owned,
+    () => source.isAssigned,
+  );
   return {
     poll: (...args) => source.poll(...args),
     confirm: () => source.confirm(),

@@ -7,7 +7,7 @@ import { BufferPool } from '../../../common/base/buffer-pool.ts';
 import { asError } from '../../../common/base/errors.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
-import { WaitReporter } from '../../connection/wait-reporter.ts';
+import { ConsumerNotices } from '../../connection/consumer-notices.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
@@ -115,13 +115,14 @@ async function reportEarlyEnd({ failure, unfinished }: ConsumeLoop, io: CommandC
 async function connectAndRead(context: ConsumeContext): Promise<void> {
   const { options, properties, schemas, io, loop, warn } = context;
   let watcher: TopicWatcher | undefined;
-  const logger = connectionLogger(io);
+  const notices = new ConsumerNotices(io, connectionLogger(io));
+  const { logger } = notices;
   const onClientWarning = (message: string, event?: LogEvent): void => {
     if (event === 'unknown-topics' || event === 'unknown-partition') watcher?.refreshNow();
     else logger.warn(message, event);
   };
   const environment = {
-    ...new WaitReporter(io, 'no leader').environment,
+    ...notices.waits.environment,
     logger: { ...logger, warn: onClientWarning },
   };
   const fetcherOptions: FetcherOptions = {
@@ -134,7 +135,7 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
       const isSourceRelevant =
         fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
       if (!io.terminal.stderr || !isSourceRelevant) return;
-      io.stderr.write(fetchSourceText(brokerId, partitions));
+      io.stderr.write(fetchSourceText(brokerId, notices.onServed(brokerId, partitions)));
       // The line must come before the records.
       void io.stderr.drained();
     },
@@ -151,7 +152,10 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
     fetcher.markMetadataFresh();
     fetcher.client.metadata.isRefreshedExternally = true;
     const lookup = new RangeLookup(fetcher, watcher.partitions);
-    await read({ ...context, fetcher, fetcherOptions, otherClients: [], watcher, lookup, decoder, wrapSource });
+    await read(
+      { ...context, fetcher, fetcherOptions, otherClients: [], watcher, lookup, decoder, wrapSource },
+      notices,
+    );
   } finally {
     decoder?.close();
     fetcher.close();
@@ -159,14 +163,16 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
   }
 }
 
-async function read(session: ConsumeSession): Promise<void> {
+async function read(session: ConsumeSession, notices: ConsumerNotices): Promise<void> {
   const { options, io, loop, warn, watcher, lookup, otherClients } = session;
   const { client, config } = session.fetcher;
   const rackWarning = rackWarningText(client, watcher.partitions, config.rackId, session.rackOrigin);
   if (rackWarning !== undefined) warn(rackWarning);
   session.where?.warnIfExcluded(watcher.partitions);
-  const partitions = () => watcher.partitions;
-  void watchAvailability(client, { partitions, otherClients, replicaId: options.replica, warn }, io);
+  const replicaId = options.replica;
+  const partitions = () => (options.group === undefined ? watcher.partitions : session.assignment?.());
+  if (io.terminal.stderr) void notices.watch(client, { partitions, replicaId, warn });
+  else void watchAvailability(client, { partitions: () => watcher.partitions, otherClients, replicaId, warn }, io);
   if (isBounded(options)) loop.trackUnfinished(() => [...lookup.ranges.keys(), ...lookup.pending.keys()]);
   const initialRanges = await loop.unlessStopped(
     lookup.awaitInitialRanges(options.tail ? TAIL_GRACE_MS : UNAVAILABLE_AFTER_MS),

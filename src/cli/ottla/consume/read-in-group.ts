@@ -38,9 +38,13 @@ async function readAsMember(
   setWaiting: (isWaiting: boolean) => void,
 ): Promise<void> {
   const { options, loop, decoder, lookup, io, warn } = session;
+  let printedAssignment = '';
   const partitionsAssigned = (): void => {
-    setWaiting(false);
-    if (io.terminal.stderr) io.stderr.write(assignmentText(consumer.groupId, consumer.owned));
+    // With an incremental protocol, the assignment stays empty until another member has released partitions.
+    setWaiting(consumer.owned.length === 0);
+    const text = assignmentText(consumer.groupId, consumer.owned);
+    if (io.terminal.stderr && text !== printedAssignment) io.stderr.write(text);
+    printedAssignment = text;
   };
   const consumer = await GroupConsumer.create(properties, session.topicSelection.subscription, {
     ...session.fetcherOptions,
@@ -60,6 +64,7 @@ async function readAsMember(
   loop.abortCommit = () => void consumer.close(0);
   const ranges = options.exit === true ? new GroupRangeSource(consumer, lookup, session.watcher) : undefined;
   loop.trackUnfinished(() => ranges?.unfinished ?? []);
+  session.assignment = () => (consumer.isAssigned ? consumer.owned : undefined);
   session.otherClients.push(consumer.client);
   let isCleanEnd = false;
   try {

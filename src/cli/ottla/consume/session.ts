@@ -1,6 +1,7 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { DisplayRecordSource } from '../../records/record-source.ts';
 import type { SchemaSources } from '../../serde/schema-sources.ts';
@@ -29,6 +30,8 @@ export interface ConsumeSession extends ConsumeContext {
   readonly fetcherOptions: FetcherOptions;
   /** Additional clients that fetch, such as the group consumer's. */
   readonly otherClients: KafkaClient[];
+  /** Set by a group member. Returns its partitions, or undefined during a rebalance. */
+  assignment?: () => readonly TopicPartition[] | undefined;
   readonly watcher: TopicWatcher;
   readonly lookup: RangeLookup;
   readonly decoder: SchemaDecoder | undefined;

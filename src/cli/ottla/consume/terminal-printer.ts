@@ -6,6 +6,7 @@ import { safeLine, safeText } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { displayWidth } from '../../framework/display-width.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
 import type { DisplayRecord } from '../../records/record-source.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
@@ -13,6 +14,7 @@ import { prettyJson } from '../../terminal/pretty-json.ts';
 import { truncateToLines } from '../../terminal/table-width.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 import type { ConsumeCommandOptions } from './options.ts';
+import { packJson } from './packed-json.ts';
 import type { RecordPrinter } from './printers.ts';
 import { binaryText } from './safe-text.ts';
 
@@ -104,7 +106,7 @@ class TerminalPrinter implements RecordPrinter {
   }
 
   print(record: DisplayRecord, output: OutputBuffer): void {
-    const { chalk, nowMs, hasManyTopics, truncationHint } = this.#settings;
+    const { chalk, columns, nowMs, hasManyTopics, truncationHint } = this.#settings;
     const { timestampMs, topic, partition, offset, headers, key, value } = record;
     const time = timestampMs === undefined ? 'no time' : timeText(timestampMs, nowMs);
     const position = `${hasManyTopics ? `${topic} ` : ''}${partition}:${offset}`;
@@ -125,7 +127,9 @@ class TerminalPrinter implements RecordPrinter {
     const { text, isTruncated } = this.#valueText(value);
     if (isTruncated)
       truncations.push(`a value of ${sizeText(value?.length ?? 0)}${record.encoded?.value ? ' as JSON' : ''}`);
-    output.writeText(`${parts.join('  ')}${text.includes('\n') ? '\n' : '  '}${text}\n`);
+    const heading = parts.join('  ');
+    const needsOwnLine = text.includes('\n') || (/^[[{]/.test(text) && displayWidth(`${heading}  ${text}`) > columns);
+    output.writeText(`${heading}${needsOwnLine ? '\n' : '  '}${text}\n`);
     if (truncations.length > 0)
       output.writeText(`${chalk.yellow(`Cut: ${truncations.join(', ')}.`)} ${truncationHint?.(record)}\n`);
   }
@@ -164,7 +168,8 @@ class TerminalPrinter implements RecordPrinter {
     const width = Math.min(columns, MAX_COLUMNS);
     // Only the start is formatted. It is far longer than the part that is shown.
     const length = truncationHint === undefined ? text.length : 4 * MAX_VALUE_LINES * (width + 1);
-    const formatted = prettyJson(text, columns, (name) => chalk.blue(name), length) ?? safeText(text.slice(0, length));
+    const json = prettyJson(text, columns, (name) => chalk.blue(name), length);
+    const formatted = json !== undefined ? packJson(json, columns) : safeText(text.slice(0, length));
     return truncationHint === undefined ? untruncated(formatted) : truncate(formatted, MAX_VALUE_LINES, width);
   }
 }

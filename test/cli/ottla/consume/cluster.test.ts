@@ -124,3 +124,28 @@ test('a rack without a replica gets a warning', async () => {
   const stderr = expect.stringContaining('rack "rack-2" has no replica of t-0;');
   expect(await run('consume t -e --rack rack-2')).toEqual({ code: 0, lines: ALL, stderr });
 });
+
+test('a terminal gets one line when the broker of its partitions fails, and one when it is back', async () => {
+  const { run, start, second } = await startCluster('1,2');
+  await run('topics --create --topic __consumer_offsets --replica-assignment 1');
+  // The range assignor sorts the members by their client ids.
+  const lines = [
+    'consume t -g g -X client.id=a',
+    'consume t -g g -X client.id=b',
+    'consume t',
+    'console-consumer --topic t --from-beginning',
+  ];
+  const consumers = lines.map((line) => run(line, { isTerminal: true }));
+  for (const [i, { io, lines }] of consumers.entries()) {
+    const isReading = new RegExp(`^(?=.*assigned t-${i}\\n)(?=.*Reading t-${i})`, 's');
+    await until('it reads', () => (i < 2 ? isReading.test(io.stderr.text) : lines().length === 4));
+  }
+  const starts = consumers.map(({ io }) => io.stderr.text.length);
+  const notices = () => consumers.map(({ io }, i) => io.stderr.text.slice(starts[i]).replaceAll(/^[\w -]+: /gm, ''));
+  await second.close();
+  const down = 'broker 2 is down; waiting for t-1\n';
+  await expect.poll(notices).toEqual(['', down, down, down]);
+  await start(2);
+  const both = `${down}broker 2 is back\n`;
+  await expect.poll(notices).toEqual(['', both, both, both]);
+});

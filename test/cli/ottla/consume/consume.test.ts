@@ -253,7 +253,8 @@ describe('a group member that has disappeared', () => {
   test('is named at a terminal as the reason for waiting', async () => {
     // A static member stays in its group after it ends.
     const argv = ['orders', '--group', 'waiting', '--bootstrap-server', bench.broker.bootstrapServers];
-    expect((await runTool(tool, [...argv, '--exit', '--command-property', 'group.instance.id=i'])).code).toBe(0);
+    const settings = ['-X', 'group.instance.id=i', '-X', 'session.timeout.ms=300000'];
+    expect((await runTool(tool, [...argv, '--exit', ...settings])).code).toBe(0);
     const io = new InteractiveIo();
     const running = runTool(tool, argv, io);
     await until('it says so', () => io.stderr.text.includes('waiting: waiting for another member to answer; '));

@@ -1,7 +1,9 @@
 /** Goal: a terminal gets only the start of a large record, and the command that is offered with it shows the rest. */
+import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { command as tool } from '../../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
@@ -31,7 +33,7 @@ const CASES = [
 
 let bench: ToolFixture;
 sharedSetup(async () => {
-  bench = await ToolFixture.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }], true);
+  bench = await ToolFixture.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }, { name: 'small' }], true);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   for (const topic of ['large', 'usual', 'avro']) await producer.connectTopic(topic);
   for (const [, record] of CASES) producer.send('large', { key: null, value: null, ...record });
@@ -93,4 +95,20 @@ test('the command keeps the schema of a decoded record, but not the login of a r
   expect(text).toMatch(/ --full --schema-file \S.*text\.avsc\S?\n$/);
   expect(text).not.toContain('secret');
   expect(await shown('avro', '-e', '--full', ...schema)).toContain(`${END}"`);
+});
+
+test('a small JSON value fills its lines, and a large one has a line for each member', async () => {
+  const lines = [
+    '{ "id": "o-1042", "customer": { "name": "Anna", "city": "Oslo" },',
+    '  "items": [{ "sku": "tea", "qty": 2 }, { "sku": "cup", "qty": 1 }],',
+    '  "total": 198.5, "currency": "EUR", "paid": true,',
+    '  "at": "2027-01-02T09:00:00Z" }',
+  ];
+  await ottla('produce small', { address: bench.broker.bootstrapServers, stdin: `${lines.join('')}\n` });
+  expect(
+    stripVTControlCharacters(await shown('small', '-e'))
+      .split('\n')
+      .slice(1, -1),
+  ).toEqual(lines);
+  expect((await shown('usual', '-n', '1')).split('\n').length).toBeGreaterThan(90);
 });

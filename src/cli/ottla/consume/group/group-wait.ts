@@ -6,8 +6,8 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 
-/** The time that a group may take to assign partitions before the user gets an explanation. */
-const NOTICE_DELAY_MS = 1500;
+/** A healthy rebalance can take two of Kafka's default heartbeat intervals, or of its initial rebalance delays: 3 s each. */
+const NOTICE_DELAY_MS = 7000;
 
 /** The session timeout is shorter than that of Kafka's consumers, because a person often restarts this command. */
 const SESSION_TIMEOUT_MS = 10_000;
@@ -50,8 +50,8 @@ export function createAssignmentNotifier(
     const fired = timer;
     // Print nothing if the request fails. A lost broker is reported elsewhere.
     const description = (await describeConsumerGroups(client, [group]).catch(() => undefined))?.get(group);
-    if (timer !== fired || description === undefined || description instanceof Error || description.members.length < 2)
-      return;
+    if (timer !== fired || description === undefined || description instanceof Error) return;
+    if (description.members.length < 2 || description.state === 'Stable') return;
     io.stderr.write(
       `${safeLine(group)}: waiting for another member to answer; if it is gone, its place is usually free within ` +
         `${SESSION_TIMEOUT_MS / 1000} s (45 s after other Kafka clients)\n`,

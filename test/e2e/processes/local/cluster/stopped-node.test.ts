@@ -92,12 +92,12 @@ test('ottla consume says that its broker is gone and that a partition has no lea
   );
   const ended = ottla(`consume lonely --exit -b ${addresses[1]}`, { env });
   const script = ended.io;
-  await until('both say so', () => [reader.io, script].every(({ stderr }) => noLeader.test(stderr.text))).finally(() =>
-    script.interrupt('SIGINT'),
-  );
+  await until('the script says so', () => noLeader.test(script.stderr.text)).finally(() => script.interrupt('SIGINT'));
   await ended;
   expect(script.stdout.text).toBe('');
-  await until('the node is named', () => reader.io.stderr.text.includes(`\n${way}`));
+  await until('the node is named', () =>
+    reader.io.stderr.text.includes('broker 1 is down; waiting for lonely-0; to start it: ottla cluster start 1\n'),
+  );
 });
 
 test('status, cluster status and brokers print one node table, and status suggests what the doctor does', async () => {
@@ -176,7 +176,7 @@ test('the live view shows the present, with a page that answers; a start says th
     const whole = await untilShown('  ottla cluster kill 2');
     expect(whole).toContain(`web UI on http://${addresses[0]}`);
     expect(whole).not.toContain('ended');
-    await until('the reader goes on', () => reader.io.stderr.text.includes('all partitions are available again\n'));
+    await until('the reader goes on', () => reader.io.stderr.text.includes('broker 1 is back\n'));
   } finally {
     io.interrupt('SIGINT');
     await ended;
