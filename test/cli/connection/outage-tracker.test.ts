@@ -16,7 +16,7 @@ test.each<[string, Phase[], string[]]>([
   ['a controlled shutdown names the new leader', [[2, [], 1], [2, [1], 9]], FAILED_OVER],
   ['a second failure is reported again', [[2, [1], 9], [1, [], 1], [2, [1], 9]], [...FAILED_OVER, ...FAILED_OVER]],
   ['a slow failover ends with the new leader', [[1, [1], 9], [2, [1], 9]], [WAITING, 'recovered; reading t-0 from broker 2']],
-  ['a broker is back only when it leads again', [[1, [1, 2], 1], [undefined, [2], 9]], [WAITING, 'broker 1 is back']],
+  ['a broker is back only when it leads again', [[1, [1, 2], 9], [undefined, [2], 9]], [WAITING, 'broker 1 is back']],
   ['a live broker is not called down', [[undefined, [], 9]], ['waiting for a leader of t-0', 'broker 1 is back']],
 ])('%s', (_, phases, expected) => {
   const tracker = new OutageTracker();
