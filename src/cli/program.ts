@@ -39,14 +39,9 @@ function unknownArgumentError(
 ): CommandError {
   // The value of an option may be a password.
   const [name = ''] = arg.split('=');
-  const hint = meant ? `Did you mean ottla ${meant}?` : hintFor(ROOT.hints, name);
+  const hint = meant ? didYouMean(meant, args) : hintFor(ROOT.hints, name, args);
   if (name.startsWith('-'))
-    return unknownOption(
-      name,
-      'ottla',
-      ['--help', ...root.options.flatMap(({ long }) => long ?? [])],
-      meant ? didYouMean(meant, args) : hint,
-    );
+    return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
   const names = [...COMMANDS.keys()].flatMap((key) => [shortName(key), key]);
   return unknownCommand(name, 'ottla', [...names, 'help', 'version'], args, hint);
 }

@@ -1,6 +1,6 @@
 /** The startup output of a broker or cluster secured with `--user` or `--tls`. It never contains a password. */
 import { setVariableLine, shellWord } from '../common/base/system/shell-word.ts';
-import { hintText } from '../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../common/base/text/hint.ts';
 import type { ClientSecurityInfo } from '../common/security/setup/client-settings.ts';
 import { CLIENT_MECHANISM, clientFilesIn } from '../common/security/setup/client-settings.ts';
 import { protocolName } from '../common/security/setup/node-properties.ts';
@@ -34,7 +34,7 @@ export function exportLine({ directory }: ClientAccess): string {
 }
 
 /** Lines to paste for Kafka's tools, kcat and kafkajs. */
-export function otherClientsText({ users: [user], tls, caFile, directory, bootstrapServers }: ClientAccess): string {
+export function otherClientsText({ users: [user], tls, caFile, directory, bootstrapServers }: ClientAccess): Message {
   const { commandConfig, kcatConfig } = clientFilesIn(directory);
   const literal = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
   const ssl = caFile === undefined ? 'true' : `{ ca: fs.readFileSync(${literal(caFile)}) }`;
@@ -44,10 +44,13 @@ export function otherClientsText({ users: [user], tls, caFile, directory, bootst
     ...(tls ? [`ssl: ${ssl}`] : []),
     ...(sasl === undefined ? [] : [`sasl: { ${sasl} }`]),
   ];
-  return [
-    "With Kafka's tools, kcat and kafkajs:",
-    `  kafka-topics.sh --bootstrap-server ${bootstrapServers} --command-config ${shellWord(commandConfig)} --list`,
-    hintText`  [[kcat -F ${shellWord(kcatConfig)} -L]]`,
-    `  new Kafka({ ${options.join(',\n    ')} })\n`,
-  ].join('\n');
+  return joinMessages(
+    [
+      "With Kafka's tools, kcat and kafkajs:",
+      `  kafka-topics.sh --bootstrap-server ${bootstrapServers} --command-config ${shellWord(commandConfig)} --list`,
+      hintText`  [[kcat -F ${shellWord(kcatConfig)} -L]]`,
+      `  new Kafka({ ${options.join(',\n    ')} })\n`,
+    ],
+    '\n',
+  );
 }

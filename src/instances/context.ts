@@ -1,6 +1,7 @@
 import type { Clock } from '../common/base/clock.ts';
 import type { Random } from '../common/base/random.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import type { Message } from '../common/base/text/hint.ts';
 import type { ClusterEnvironment } from '../local/cluster/cluster.ts';
 import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
 import type { StopListener } from '../local/cluster/processes/termination.ts';
@@ -18,10 +19,10 @@ export interface LifecycleContext {
   readonly random: Random;
   readonly stopListener?: StopListener | undefined;
   /** Shows a notice to the user. */
-  report(message: string): void;
-  warn(message: string): void;
+  report(message: Message): void;
+  warn(message: Message): void;
   /** Shows the warnings of a start that is about to throw. */
-  reportWithError(messages: readonly string[]): void;
+  reportWithError(messages: readonly Message[]): void;
   /**
    * Resolves the options that need files or passwords. `directory` is the data directory, which may be seeded already.
    */

@@ -1,8 +1,8 @@
-import { safeLine } from '../common/base/text/escape.ts';
+import { type Message, safeMessage, withMessage } from '../common/base/text/hint.ts';
 
 interface Details {
   /** The next step, in complete sentences. */
-  readonly hint?: string | undefined;
+  readonly hint?: Message | undefined;
   /** `refused` when the call was rejected before it changed anything. */
   readonly outcome?: 'refused';
   readonly exitCode?: number;
@@ -13,14 +13,15 @@ export class InstanceError extends Error {
   readonly code: string;
   readonly details: Details;
 
-  constructor(code: string, message: string, details: Details = {}) {
-    super(message);
+  constructor(code: string, message: Message, details: Details = {}) {
+    super(message.toString());
+    withMessage(this, message);
     this.code = code;
     this.details = details;
   }
 }
 
 /** The error of a call that has changed nothing. */
-export function rejectionError(message: string, hint?: string, code = 'INSTANCE_ERROR'): InstanceError {
-  return new InstanceError(code, safeLine(message), { hint: hint && safeLine(hint), outcome: 'refused' });
+export function rejectionError(message: Message, hint?: Message, code = 'INSTANCE_ERROR'): InstanceError {
+  return new InstanceError(code, safeMessage(message), { hint: hint && safeMessage(hint), outcome: 'refused' });
 }

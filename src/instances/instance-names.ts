@@ -1,7 +1,7 @@
 /** The rules for the name of a new broker or cluster. Instances and profiles share one namespace. */
 import { join, resolve } from 'node:path';
 import { safeLine } from '../common/base/text/escape.ts';
-import { hintText } from '../common/base/text/hint.ts';
+import { hintText, type Message, safeMessage } from '../common/base/text/hint.ts';
 import { requireDefaultDirectory } from '../local/cluster/layout.ts';
 import type { LifecycleContext } from './context.ts';
 import { InstanceError, rejectionError } from './error.ts';
@@ -30,8 +30,8 @@ import { relocateInstance } from './registry.ts';
 const DEVICE_NAME = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
 /** The error for a name or a directory that belongs to another instance or profile. */
-function alreadyExistsError(message: string, hint = 'Choose another name.'): InstanceError {
-  return new InstanceError('ALREADY_EXISTS', safeLine(message), { hint: safeLine(hint) });
+function alreadyExistsError(message: string, hint: Message = 'Choose another name.'): InstanceError {
+  return new InstanceError('ALREADY_EXISTS', safeLine(message), { hint: safeMessage(hint) });
 }
 
 /** Throws InstanceError for a name that is invalid or taken. Names that differ only in case would share a directory on macOS and Windows. */

@@ -3,9 +3,10 @@
 import type { Finding } from '../admin/doctor/types.ts';
 import { type Clock, systemClock } from '../common/base/clock.ts';
 import { attempt } from '../common/base/errors.ts';
-import { settingsOfError, withOrigins } from '../common/base/setting-origins.ts';
+import { originsSuffix, settingsOfError } from '../common/base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../common/base/system/files/file-system.ts';
 import { makeBrokerDirectory } from '../common/base/system/files/temporary-directory.ts';
+import { hintedMessageOf, hintText, withMessage } from '../common/base/text/hint.ts';
 import { logDirsText, resolveLogDirsOption } from '../common/configs/log-dirs.ts';
 import { quickGroupDefaults } from '../common/configs/quick-groups.ts';
 import type { ClientSecurityInfo } from '../common/security/setup/client-settings.ts';
@@ -177,7 +178,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     attempt(() => secured?.rollBack());
     await close();
     if (error instanceof Error && environment.origins !== undefined)
-      error.message = withOrigins(error.message, settingsOfError(error), environment.origins);
+      withMessage(
+        error,
+        hintText`${hintedMessageOf(error)}${originsSuffix(settingsOfError(error), environment.origins)}`,
+      );
     throw error;
   }
 }

@@ -33,7 +33,7 @@ export async function writeInitialData(
 ): Promise<void> {
   if (hasPendingMarker(session.target.directory?.())) {
     const { resumeAtStartup } = await import('../services/test-api/seeds/resume.ts');
-    for (const warning of await resumeAtStartup(session, startedMs)) warnProcess(warning);
+    for (const warning of await resumeAtStartup(session, startedMs)) warnProcess(warning.toString());
   }
   await writeInitialRecords(suiteHelpers(session), topics);
   const definitions = topics.map(definitionOf);

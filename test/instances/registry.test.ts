@@ -158,7 +158,10 @@ test('the port of a stopped node is reserved while its cluster runs', () => {
     checkNotReserved([port], { directory: home.path('new'), clusterId: home.instance('lab').clusterId }, home.env);
   expect(take(7001)).not.toThrow();
   run(2);
-  const details = expect.objectContaining({ hint: expect.stringContaining('ottla cluster start 1') });
+  const command = { text: expect.stringContaining('ottla cluster start 1'), isCommand: true };
+  const details = expect.objectContaining({
+    hint: expect.objectContaining({ parts: expect.arrayContaining([command]) }),
+  });
   expect(take(7001)).toThrow(expect.objectContaining({ code: 'PORT_IN_USE', details }));
   expect(take(7003)).not.toThrow();
   expect(() => checkNotReserved([7001], { clusterId: undefined, directory }, home.env)).not.toThrow();

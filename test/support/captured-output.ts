@@ -1,4 +1,5 @@
 import type { ToolOutput } from '../../src/cli/framework/context.ts';
+import type { Message } from '../../src/common/base/text/hint.ts';
 
 /** Collects the output of a tool. */
 export class CapturedOutput implements ToolOutput {
@@ -6,8 +7,8 @@ export class CapturedOutput implements ToolOutput {
   needsDrain = false;
   closed = false;
 
-  write(data: string | Uint8Array): void {
-    this.chunks.push(Buffer.from(data));
+  write(data: Message | Uint8Array): void {
+    this.chunks.push(Buffer.from(data instanceof Uint8Array ? data : data.toString()));
   }
 
   drained(): Promise<void> {

@@ -5,6 +5,7 @@ import { NULL_OUTPUT } from '../../src/cli/framework/context.ts';
 import { type ExecScript, runExecScript } from '../../src/cli/ottla/compose/exec-script.ts';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { messageOf } from '../../src/common/base/errors.ts';
+import type { Message } from '../../src/common/base/text/hint.ts';
 import type { VolumeMount } from '../../src/local/compose/document/mounts.ts';
 import { effectsOfCommand } from '../../src/local/compose/planning/init-script.ts';
 import { type ExistingCluster, type PlanContext, planCompose } from '../../src/local/compose/planning/plan.ts';
@@ -61,8 +62,8 @@ export async function execScript(
   const result = { calls: [] as string[][], stdout: '', stderr: '', code: 1, error: '' };
   const output = (stream: 'stdout' | 'stderr') => ({
     ...NULL_OUTPUT,
-    write(data: string | Uint8Array) {
-      result[stream] += Buffer.from(data);
+    write(data: Message | Uint8Array) {
+      result[stream] += data instanceof Uint8Array ? Buffer.from(data) : data.toString();
     },
   });
   const warnings = { printed: new Set<string>(), hints: new Map() };

@@ -23,6 +23,10 @@ test('brackets stand only in the literals of hintText', () => {
   expect(matchesOf(/^(?!.*hintText`).*\[\[(?:ottla|kafka-|\$\{).*/gm)).toEqual([]);
 });
 
+test('a command ends its sentence or clause, and has no quotes or parentheses', () => {
+  expect(matchesOf(/hintText`.*\]\](?!`|\\n|\$\{|\. |, or).*/g)).toEqual([]);
+});
+
 test('warnings and hints on stdout use printMessage', () => {
   expect(matchesOf(/stdout\.write\(\s*(?!.*messageText).*(?:warn|deprecated|hintText).*/gi)).toEqual([]);
 });

@@ -1,9 +1,9 @@
 /** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
 
 import { groupBy } from '../../common/base/get-or-insert.ts';
-import { hintText } from '../../common/base/text/hint.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
+import { suggest } from '../inspect/suggestion.ts';
 import { sortBySeverity } from './diagnosis.ts';
 import { findingOf } from './rule.ts';
 import { BEYOND_LOG_END } from './rules/records.ts';
@@ -113,7 +113,11 @@ function byRootCause(findings: readonly Finding[]): Finding[] {
 }
 
 /** @param isGroupNamed true when the user has asked about one group, and so about its state */
-export function findingsForDisplay(findings: readonly Finding[], isGroupNamed = false): Finding[] {
+export function findingsForDisplay(
+  findings: readonly Finding[],
+  isGroupNamed = false,
+  listCommand = 'ottla doctor --json',
+): Finding[] {
   // `member-does-not-fetch` repeats a part of the group's status.
   const relevant = findings.filter((it) => it.rule !== 'member-does-not-fetch' && (isGroupNamed || !isStateNote(it)));
   const byRule = groupBy(sortBySeverity(byRootCause(relevant)), ({ rule, severity }) => `${rule} ${severity}`);
@@ -123,11 +127,11 @@ export function findingsForDisplay(findings: readonly Finding[], isGroupNamed = 
     const names = [
       ...new Set([next, ...rest].flatMap(({ about }) => about.group ?? about.topic ?? about.client ?? [])),
     ];
-    const sentence = hintText`${rest.length + 1} more findings of rule ${next.rule}; [[ottla doctor --json]] lists them.`;
+    const sentence = `${rest.length + 1} more findings of rule ${next.rule}.`;
     const evidence = names.length === 0 ? [] : [formatList(names, nameText)];
     return [
       ...similar.slice(0, MAX_PER_RULE - 1),
-      findingOf(next.rule, { severity: next.severity, sentence, evidence }),
+      findingOf(next.rule, { severity: next.severity, sentence, evidence, ...suggest('To list them', listCommand) }),
     ];
   });
 }

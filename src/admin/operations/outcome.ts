@@ -2,7 +2,7 @@
 
 import type { KafkaClient } from '../../client/index.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message, withMessage } from '../../common/base/text/hint.ts';
 import { formatList, nameText, subcommandLine } from '../inspect/format.ts';
 import type { InitialMetadata } from '../inspect/unresponsive-brokers.ts';
 
@@ -66,8 +66,9 @@ export class ChangeFailure extends KafkaError {
   readonly outcome: 'refused' | 'unknown';
   override readonly cause: KafkaError;
 
-  constructor(outcome: 'refused' | 'unknown', message: string, cause: KafkaError) {
-    super(cause.errorName, message);
+  constructor(outcome: 'refused' | 'unknown', message: Message, cause: KafkaError) {
+    super(cause.errorName, message.toString());
+    withMessage(this, message);
     this.outcome = outcome;
     this.cause = cause;
   }

@@ -2,7 +2,7 @@ import type { ConnectionEvent } from '../../client/environment.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
-import { hintsIn, hintText } from '../../common/base/text/hint.ts';
+import { Hint, hintText, joinMessages, type Message, uniqueMessages } from '../../common/base/text/hint.ts';
 import { ClientError, hasReason, PeerError } from '../../common/network/errors.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { authenticationErrorText } from '../framework/authentication-errors.ts';
@@ -107,8 +107,8 @@ export class BrokerStatusReporter {
     );
   }
 
-  #printLine(text: string): void {
-    this.#io.stderr.write(`${text}\n`);
+  #printLine(text: Message): void {
+    this.#io.stderr.write(hintText`${text}\n`);
   }
 
   #startTimer(): void {
@@ -151,7 +151,7 @@ export class BrokerStatusReporter {
     const status = isRecoveryUnlikely ? `trying, ${Math.ceil((timeoutMs - elapsedMs) / 1000)} s left` : 'waiting';
     const text = this.#reason();
     // A command must be ready to copy, which it is not in a line that is truncated and redrawn.
-    const hasCommand = hintsIn(text).length > 0;
+    const hasCommand = text instanceof Hint;
     if (hasCommand) this.#printReason();
     const suffix = ` (${status})`;
     this.#isStatusShown = true;
@@ -163,8 +163,8 @@ export class BrokerStatusReporter {
 
   #printReason(): void {
     const text = this.#reason();
-    if (text !== this.#printedReason) this.#printLine(text);
-    this.#printedReason = text;
+    if (text.toString() !== this.#printedReason) this.#printLine(text);
+    this.#printedReason = text.toString();
   }
 
   #scheduleUpdate(): void {
@@ -172,9 +172,9 @@ export class BrokerStatusReporter {
     this.#timer = this.#io.clock.schedule(UPDATE_MS, () => void this.#update(), true);
   }
 
-  #reason(): string {
-    const texts = [...new Set([...this.#addresses.values()].map((address) => diagnose(address, this.#io).text))];
-    return texts.join(texts.some((text) => text.includes('\n')) ? '\n' : '; ');
+  #reason(): Message {
+    const reasons = uniqueMessages([...this.#addresses.values()].map((address) => diagnose(address, this.#io).text));
+    return joinMessages(reasons, reasons.some((reason) => reason.toString().includes('\n')) ? '\n' : '; ');
   }
 
   /** Stops waiting for a broker and prints the reason. */
@@ -229,7 +229,7 @@ function isUnreachable(error: KafkaError | undefined): boolean {
 }
 
 interface Diagnosis {
-  readonly text: string;
+  readonly text: Message;
   /**
    * The chance that retrying succeeds: 'some' if a process listens and may become ready, 'little' if a broker would
    * have to start there.
@@ -275,7 +275,7 @@ function diagnose(address: AddressState, { env }: CommandContext): Diagnosis {
   if (isUnreachable(error)) {
     const { text, message, hint, node } = explainNoBroker(name, { host, port }, env);
     return node?.state === 'stopped'
-      ? { text: `${message}.\n${hint}`, recoveryChance: 'none' }
+      ? { text: joinMessages([message, hint], '.\n'), recoveryChance: 'none' }
       : { text, recoveryChance: 'little' };
   }
   if (state === 'connecting') return { text: `${name} does not answer`, recoveryChance: 'little' };

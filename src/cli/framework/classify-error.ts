@@ -1,9 +1,11 @@
 /** Maps errors from lower layers to CLI error codes. Loaded only after a command has failed. */
+
 import { InvalidArgumentError } from 'commander';
 import { failedWaitOf } from '../../client/waits.ts';
 import { causesOf, messageOf } from '../../common/base/errors.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { TextError } from '../../common/base/text/decode.ts';
+import { hintedMessageOf } from '../../common/base/text/hint.ts';
 import { hasReason, TlsError } from '../../common/network/errors.ts';
 import { InstanceError } from '../../instances/error.ts';
 import { ClusterError, NotFoundError, PortError } from '../../local/cluster/layout.ts';
@@ -44,12 +46,13 @@ function explainedError(error: unknown): CommandError | undefined {
 /** Converts any thrown value. Diagnosing the cause of a timeout uses the client, so call this before it is closed. */
 export async function classifyError(error: unknown): Promise<CommandError> {
   if (error instanceof CommandError) return error;
-  if (error instanceof InstanceError) return new CommandError(error.code as ErrorCode, error.message, error.details);
+  if (error instanceof InstanceError)
+    return new CommandError(error.code as ErrorCode, hintedMessageOf(error), error.details);
   if (hasReason(error, 'no-broker'))
-    return new CommandError('BROKER_UNREACHABLE', error.message, { outcome: 'refused' });
+    return new CommandError('BROKER_UNREACHABLE', hintedMessageOf(error), { outcome: 'refused' });
   const explained = explainedError(error);
   if (explained !== undefined) return explained;
   const cause =
     failedWaitOf(error) === undefined ? error : await (await import('../../admin/inspect/cause.ts')).withCause(error);
-  return new CommandError(codeOf(cause), fileErrorMessage(cause) ?? messageOf(cause));
+  return new CommandError(codeOf(cause), fileErrorMessage(cause) ?? hintedMessageOf(cause));
 }

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
 import type { CodeCacheWriter } from '../../common/base/system/files/code-cache.ts';
+import type { Message } from '../../common/base/text/hint.ts';
 import type { CommandList } from './command-list.ts';
 import type { TargetState } from './target-state.ts';
 import type { ToolRun } from './tool.ts';
@@ -12,11 +13,11 @@ import type { WarningState } from './warnings.ts';
 /** A buffered output stream of a tool. Once the reader has closed the pipe, further output is dropped. */
 export interface ToolOutput {
   /**
-   * Queues a string (UTF-8) or bytes. Never throws. On a terminal, control characters in strings are escaped, and bytes
+   * Queues text (UTF-8) or bytes. Never throws. On a terminal, control characters in strings are escaped, and bytes
    * are written unchanged; use `printColoured` for coloured output.
    * @param onSent may be called when the bytes are no longer needed
    */
-  write(data: string | Uint8Array, onSent?: () => void): void;
+  readonly write: (data: Message | Uint8Array, onSent?: () => void) => void;
   /** Set when the stream is also copied to a log file: prints `text`, and logs `logText` in its place. */
   readonly writeAndLog?: (text: string, logText: string) => void;
   /** True while the reader is slower than the tool. A loop that prints much must then await {@link drained}. */
@@ -44,7 +45,7 @@ export interface TerminalFlags {
 export interface ProcessIo {
   readonly stdin: Readable;
   readonly stdout: ToolOutput;
-  /** On a terminal, its strings pass `layOutMessage`. For prose on stdout, use `printMessage`. */
+  /** On a terminal, its messages pass `layOutMessage`. For prose on stdout, use `printMessage`. */
   readonly stderr: ToolOutput;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The directory for relative file names. */

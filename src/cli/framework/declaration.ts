@@ -1,5 +1,7 @@
 /** The declaration of one of ottla's own commands. Parsing, help, completion, suggestions and the reference all come from it. */
+
 import type { Command, Option } from 'commander';
+import type { Message } from '../../common/base/text/hint.ts';
 import type { CommandContext, JsonOutputStyle } from './context.ts';
 import type { Examples } from './examples.ts';
 import type { CommandResult } from './render.ts';
@@ -33,8 +35,8 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   readonly json?: JsonOutputStyle;
   /** The meanings of exit codes, where they differ from 0 for success and 1 for failure. */
   readonly exitCodes?: Readonly<Record<number, string>>;
-  /** The hints for options and subcommands that only other tools have. A key may have several words. */
-  readonly hints?: Readonly<Record<string, string>>;
+  /** The hints for options and subcommands that only other tools have. A key may have several words. `meant` is a command for "Did you mean". */
+  readonly hints?: Readonly<Record<string, Message | { readonly meant: string }>>;
   readonly hidden?: true;
   /** The arguments are free-form, so they are not checked for stray arguments. */
   readonly takesCommandLine?: true;

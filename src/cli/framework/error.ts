@@ -1,4 +1,5 @@
 /** The one error type of the commands. */
+import { hintedMessageOf, type Message, withMessage } from '../../common/base/text/hint.ts';
 import type { ErrorName } from '../../common/network/errors.ts';
 
 /** Error codes in addition to Kafka's protocol error names. They are stable and documented. */
@@ -34,7 +35,7 @@ export interface ErrorDetails {
   /** Printed instead of the message when stderr is not a terminal. */
   readonly kafka?: KafkaToolOutput | undefined;
   /** The next step, in complete sentences. One that ends with a command has no full stop. `hintText` marks commands. */
-  readonly hint?: string | undefined;
+  readonly hint?: Message | undefined;
   /** For a write: `refused` when it was definitely not applied, `unknown` when it may have been. */
   readonly outcome?: 'refused' | 'unknown' | undefined;
   /** 1 by default. */
@@ -46,17 +47,18 @@ export class CommandError extends Error {
   readonly details: ErrorDetails;
 
   /** @param message what is wrong, in lower case and without a full stop. An empty one prints nothing. */
-  constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
-    super(message);
+  constructor(code: ErrorCode, message: Message, details: ErrorDetails = {}) {
+    super(message.toString());
+    withMessage(this, message);
     this.code = code;
     this.details = details;
   }
 
   with(details: ErrorDetails): CommandError {
-    return new CommandError(this.code, this.message, { ...this.details, ...details });
+    return new CommandError(this.code, hintedMessageOf(this), { ...this.details, ...details });
   }
 }
 
-export function usageError(message: string, hint?: string): CommandError {
+export function usageError(message: Message, hint?: Message): CommandError {
   return new CommandError('USAGE_ERROR', message, { hint, outcome: 'refused' });
 }

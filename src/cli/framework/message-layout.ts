@@ -1,5 +1,5 @@
 /** The layout of all warnings, hints and other prose on a terminal. */
-import { splitAtCommands } from '../../common/base/text/hint.ts';
+import { type Message, partsOf } from '../../common/base/text/hint.ts';
 import { displayWidth } from './display-width.ts';
 
 /** A path may have spaces, as in `~/Library/Application Support/ottla`. A short quoted name stays together, too. */
@@ -47,30 +47,23 @@ function wrapProse(text: string, columns: number): string {
   );
 }
 
-/** Wraps prose at words, and puts each command of `hintText` on a line of its own, without quotes or punctuation. */
-export function layOutMessage(message: string, columns: number): string {
-  const parts = splitAtCommands(message);
-  let text = '';
-  let prose = parts[0] ?? '';
-  for (let at = 1; at < parts.length; at += 2) {
-    let before = prose.replace(/"$/, '');
-    let after = (parts[at + 1] ?? '').replace(/^"/, '');
-    // "Run X for a list." reads better with the command last.
-    const purpose = before.endsWith('Run ') ? /^ for ([a-z ]+)\./.exec(after) : null;
-    if (purpose !== null) {
-      before = before.replace(/Run $/, `For ${purpose[1]}, run`);
-      after = after.slice(purpose[0].length);
+/** The punctuation between a command and the next sentence or clause. On a terminal, the line break separates them. */
+const SEPARATOR = /^[.,;]? */;
+
+/** Wraps prose at words, and puts each command on a line of its own, below the line that introduces it. */
+export function layOutMessage(message: Message, columns: number): string {
+  let [laidOut, prose, indent] = ['', '', ''];
+  for (const [i, { text, isCommand }] of partsOf(message).entries()) {
+    if (isCommand) {
+      const lastLine = prose.slice(prose.lastIndexOf('\n') + 1);
+      indent = indentOf(lastLine);
+      laidOut += wrapProse(lastLine === indent ? prose : `${prose.trimEnd()}\n${indent}  `, columns) + text;
+      prose = '';
+    } else if (i === 0) prose = text;
+    else {
+      const rest = text.replace(SEPARATOR, '');
+      prose = rest === '' || rest.startsWith('\n') ? rest : `\n${indent}${rest}`;
     }
-    if (after.startsWith(' lists them.')) [before, after] = [`${before}for a list`, after.replace(' lists them', '')];
-    // A closing parenthesis would stand alone below the command.
-    if (after.startsWith(')')) [before, after] = [before.replace(/ \((?=[^()]*$)/, '; '), after.slice(1)];
-    const lastLine = before.slice(before.lastIndexOf('\n') + 1);
-    const indent = indentOf(lastLine);
-    if (lastLine === indent) text += wrapProse(before, columns);
-    else text += `${wrapProse(`${before.trimEnd().replace(/:$/, '')}:`, columns)}\n${indent}  `;
-    text += parts[at];
-    after = after.replace(/^[.,;?]* */, '');
-    prose = after === '' || after.startsWith('\n') ? after : `\n${indent}${after}`;
   }
-  return text + wrapProse(prose, columns);
+  return laidOut + wrapProse(prose, columns);
 }

@@ -11,6 +11,7 @@ import { openStdin } from '../../common/base/system/files/read-stream.ts';
 import { watchHangups } from '../../common/base/system/processes/hangup.ts';
 import { workingDirectory } from '../../common/base/system/processes/working-directory.ts';
 import { safeLine, safeText } from '../../common/base/text/escape.ts';
+import type { Message } from '../../common/base/text/hint.ts';
 import { type ProcessIo, type ShutdownSignal, SIGNAL_EXIT_CODES, type ToolOutput } from './context.ts';
 import { layOutMessage } from './message-layout.ts';
 
@@ -80,15 +81,16 @@ export class BufferedOutput implements ToolOutput {
     return this.#inFlightBytes > MAX_IN_FLIGHT_BYTES;
   }
 
-  write(data: string | Uint8Array, onSent?: () => void): void {
+  write(data: Message | Uint8Array, onSent?: () => void): void {
     if (this.#closed) return;
-    if (typeof data !== 'string') {
+    if (data instanceof Uint8Array) {
       this.#flush();
       this.#send(data, data.length, onSent);
       return;
     }
-    this.#pendingStrings.push(this.#laysOut ? layOutMessage(data, columnsOf(this.#stream)) : data);
-    this.#pendingLength += data.length;
+    const text = this.#laysOut ? layOutMessage(data, columnsOf(this.#stream)) : data.toString();
+    this.#pendingStrings.push(text);
+    this.#pendingLength += text.length;
     if (this.#pendingLength >= CHUNK_BYTES) this.#flush();
     else if (!this.#scheduled) {
       this.#scheduled = true;

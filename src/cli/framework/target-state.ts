@@ -2,6 +2,7 @@
 
 import type { GroupObserver } from '../../admin/inspect/status/observer.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
+import type { Message } from '../../common/base/text/hint.ts';
 import type { Tunnel } from '../../common/network/tunnels.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 
@@ -101,7 +102,7 @@ export interface TargetState {
   repeatedOption?: string | undefined;
   resolved?: Target;
   /** The explanation for a rejected change, when the command line has not named the read-only profile. */
-  readOnlyHint?: string | undefined;
+  readOnlyHint?: Message | undefined;
   /** The settings that came from pipes, which can be read only once. */
   pipedLayers?: ReadonlyMap<string, SettingsLayer>;
   /** The option that repeats the address in a suggested command; by default `--bootstrap-server`. */

@@ -4,7 +4,7 @@
  */
 import { closestName } from '../../common/base/text/closest.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message, safeMessage } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, instanceLabel, isStaleInstance, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
 import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
@@ -26,7 +26,7 @@ export function noInstanceError(): CommandError {
  * Finds an instance, or a member of one. Throws CommandError for an unknown name.
  * @param customHint replaces the list of all instances in that error
  */
-export function getInstanceByName(name: string, all: readonly LocalInstance[], customHint?: string): LocalInstance {
+export function getInstanceByName(name: string, all: readonly LocalInstance[], customHint?: Message): LocalInstance {
   const known = withNamedNodes(all);
   const found = known.find((instance) => instance.name === name);
   if (found !== undefined) return found;
@@ -34,7 +34,7 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
   const nearest = name === '' ? undefined : closestName(name, names);
   const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
   const fallbackHint = isNodeId
-    ? hintText`For one node of a cluster, run [[ottla cluster stop ${name}]] or [[ottla cluster start ${name}]]`
+    ? hintText`For one node of a cluster, run: [[ottla cluster stop ${name}]], or: [[ottla cluster start ${name}]]`
     : (customHint ?? `Instances: ${namesOf(all) || 'none'}`);
   const hint = nearest === undefined || isNodeId ? fallbackHint : `Did you mean ${nearest}?`;
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
@@ -116,11 +116,11 @@ function selectionMismatchError(
 ) {
   const { accepts = () => true, commandFor = (name) => `${io.name} ${name}` } = selection;
   const origin = selectionOrigin(io.env);
-  const [first, second] = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
+  const [first = '', second] = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
   const message = `${instanceLabel(selected)} is selected (${origin}), but this command would act on ${instanceLabel(target)}`;
   return usageError(
     message,
-    safeLine(hintText`Name the one that you mean: [[${first}]]${second ? hintText`, or [[${second}]]` : ''}`),
+    safeMessage(hintText`Name the one that you mean: [[${first}]]${second ? hintText`, or: [[${second}]]` : ''}`),
   );
 }
 

@@ -1,17 +1,18 @@
 import { safeText } from '../../common/base/text/escape.ts';
+import { hintText, type Message, mapMessage } from '../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../instances/context.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { deferHint, warn } from '../framework/warnings.ts';
 import { showStopProgress } from './stop-progress.ts';
 /** Formats a node's log message. Continuation lines are indented, so that none looks like a new entry. */
-export function messageLine(message: string, prefix = 'ottla:'): string {
-  return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
+export function messageLine(message: Message, prefix = 'ottla:'): Message {
+  return hintText`${prefix} ${mapMessage(message, (text) => safeText(text).replaceAll(/\n(?=\S)/g, '\n  '))}`;
 }
 
 /** Adapts a command's context for the code that starts and stops instances. */
 export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): LifecycleContext {
   const { env, cwd, clock, random } = io;
-  const report = (message: string): void => io.stderr.write(`${messageLine(message, `${prefix}:`)}\n`);
+  const report = (message: Message): void => io.stderr.write(hintText`${messageLine(message, `${prefix}:`)}\n`);
   return {
     env,
     cwd,

@@ -2,7 +2,7 @@
 
 import { attempt } from '../../common/base/errors.ts';
 import { plural } from '../../common/base/text/counts.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { clusterEnvironment } from '../../instances/context.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../instances/instance.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
@@ -75,7 +75,7 @@ export async function localNodeRows(
 export const isOneCluster = (instance: LocalInstance): boolean => clustersOf(instance).length < 2;
 
 /** Suggests the command that brings back the nodes that do not run; empty when all do. */
-export function recoveryHint(instance: LocalInstance, io: CommandContext): string {
+export function recoveryHint(instance: LocalInstance, io: CommandContext): Message {
   const { nodes, startCommand } = instance;
   const ids = nodes.flatMap(({ id = -1, state }) => (state === 'running' ? [] : id));
   if (ids.length === 0) return '';

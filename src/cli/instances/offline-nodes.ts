@@ -1,7 +1,7 @@
 /** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
 import type { ControllerCount } from '../../client/environment.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
 import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
@@ -98,16 +98,16 @@ export function localControllers(clusterId: string | null, env: NodeJS.ProcessEn
  */
 export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.ProcessEnv) {
   const node = offlineNodeAt(endpoint, env);
-  const toResult = (message: string, hint?: string) => ({
+  const toResult = (message: string, hint?: Message) => ({
     message,
     hint,
     node,
-    text: hint ? `${message}. ${hint}` : message,
+    text: hint ? hintText`${message}. ${hint}` : message,
   });
   const baseMessage = `no broker at ${name}`;
   if (!connectsToLoopback(endpoint.host)) return toResult(baseMessage);
   const reminder = securityOptionsHint(env);
-  const startHint = hintText`Start one with: [[${startCommandFor(endpoint.port)}]]${reminder === undefined ? '' : ` (${reminder})`}`;
+  const startHint = hintText`Start one${reminder === undefined ? '' : ` (${reminder})`} with: [[${startCommandFor(endpoint.port)}]]`;
   const hadPort = ({ kind, isRunning, bootstrapServers }: LocalInstance): boolean =>
     kind === 'broker' && !isRunning && bootstrapServers?.endsWith(`:${endpoint.port}`) === true;
   const instances = localInstances(env);

@@ -1,5 +1,7 @@
 /** How every command announces a started broker, cluster or compose project on a terminal. Pipes have their released lines. */
+
 import { safeLine } from '../../common/base/text/escape.ts';
+import { hintText, type Message, safeMessage } from '../../common/base/text/hint.ts';
 import { DEFAULT_CLUSTER } from '../../instances/instance.ts';
 import { layOutMessage, wrappedLines } from '../framework/message-layout.ts';
 
@@ -7,7 +9,7 @@ type Field = string | null | undefined;
 
 interface ReadyView {
   /** What has started, such as `broker 1`, with its addresses. */
-  readonly servers: readonly (readonly [subject: string, addresses: Field])[];
+  readonly servers: readonly (readonly [subject: string, addresses: Message | Field])[];
   readonly wasRunning: boolean;
   readonly name?: Field;
   readonly url: Field;
@@ -21,7 +23,10 @@ interface ReadyView {
 export function readyView(view: ReadyView, columns: number): string {
   const state = view.wasRunning ? 'is already running' : 'ready';
   const headlines = view.servers.map(([subject, addresses]) =>
-    layOutMessage(safeLine(`ottla: ${subject} ${state}${addresses ? ` on ${addresses}` : ''}`), columns),
+    layOutMessage(
+      safeMessage(hintText`ottla: ${subject} ${state}${addresses ? hintText` on ${addresses}` : ''}`),
+      columns,
+    ),
   );
   const fields = Object.entries({
     Name: view.name === DEFAULT_CLUSTER ? undefined : view.name,

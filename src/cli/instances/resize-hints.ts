@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { attempt } from '../../common/base/errors.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
@@ -56,7 +56,7 @@ function replacementFor(from: LocalInstance, brokers: number, all: readonly Loca
 /**
  * The hint to stop an instance and start one with another number of brokers, so that later commands use the new one.
  */
-export function replacementHint(from: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
+export function replacementHint(from: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): Message {
   const all = localInstances(env);
   const { name, line } = replacementFor(from, brokers, all, env);
   const isAnotherRunning = all.some((other) => other.isRunning && other.name !== from.name && other.name !== name);
@@ -70,7 +70,7 @@ export function replacementHint(from: LocalInstance, brokers: number, env: NodeJ
  * The hint to resize an instance of any kind. A cluster is resized in place, with its topics, where its controllers
  * allow that.
  */
-function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
+function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): Message {
   const { kind, name, nodes, startCommand } = instance;
   if (kind === 'compose')
     return hintText`For more brokers, add services to the compose file, and run: [[ottla compose up -d]]`;
@@ -103,7 +103,7 @@ export function checkBrokerCount(directory: string, requested: number | undefine
 }
 
 /** The hint for a replication factor that a cluster is too small for; undefined unless the cluster is a local one. */
-export function moreBrokersHint(clusterId: string | null, factor: number, env: NodeJS.ProcessEnv): string | undefined {
+export function moreBrokersHint(clusterId: string | null, factor: number, env: NodeJS.ProcessEnv): Message | undefined {
   const matching = localInstances(env).filter((instance) => instance.isRunning && instance.clusterId === clusterId);
   const [instance] = matching;
   if (instance === undefined || matching.length > 1 || factor > 100) return undefined;
@@ -126,7 +126,7 @@ export function previousTopicsHint(
   isCurrent: (instance: LocalInstance) => boolean,
   env: NodeJS.ProcessEnv,
   all = localInstances(env),
-): string | undefined {
+): Message | undefined {
   const current = all.find((instance) => instance.isRunning && isCurrent(instance));
   if (current?.bootstrapServers === undefined) return undefined;
   const addresses = current.bootstrapServers;
@@ -159,6 +159,7 @@ export function printStartHints(name: string, isFresh: boolean, io: CommandConte
     selectionOrigin(io.env) === 'OTTLA_PROFILE'
       ? `set OTTLA_PROFILE=${name}`
       : hintText`run: [[ottla profile use ${name}]]`;
-  const selectionHint = selected && `Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
-  for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(`${line}\n`);
+  const selectionHint =
+    selected && hintText`Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
+  for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(hintText`${line}\n`);
 }

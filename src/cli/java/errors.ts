@@ -2,6 +2,7 @@ import { messageOf } from '../../common/base/errors.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { TextError } from '../../common/base/text/decode.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import { Hint, hintedMessageOf, type Message, safeMessage } from '../../common/base/text/hint.ts';
 import { exceptionName, hasReason } from '../../common/network/errors.ts';
 import { fileErrorMessage } from '../framework/file-errors.ts';
 
@@ -87,8 +88,11 @@ export function withoutClassNames(text: string): string {
 }
 
 /** The message of the innermost cause, without Java class names, for a terminal. */
-export function rootCauseMessage(error: unknown): string {
+export function rootCauseMessage(error: unknown): Message {
   if (error instanceof JavaException && error.cause !== undefined) return rootCauseMessage(error.cause);
+  const message = hintedMessageOf(error);
+  // A hint is ottla's own text, which has no class names.
+  if (message instanceof Hint) return error instanceof KafkaError ? safeMessage(message) : message;
   return (
     fileErrorMessage(error) ??
     withoutClassNames(error instanceof KafkaError ? safeLine(error.message) : javaMessageOf(error))

@@ -8,7 +8,7 @@ import {
 import type { KafkaClient } from '../../client/index.ts';
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { siblingTool } from '../targeting/sibling-tools.ts';
@@ -22,7 +22,7 @@ export async function blockingTransactionText(
   client: KafkaClient,
   open: readonly OpenTransaction[],
   io: CommandContext,
-): Promise<string | undefined> {
+): Promise<Message | undefined> {
   const [first] = open;
   if (first === undefined) return undefined;
   const { topic, partition, producerId, startOffset } = first;
@@ -30,10 +30,10 @@ export async function blockingTransactionText(
   const count = new Set(open.map(nameOfPartition)).size;
   const more = count > 1 ? ` (${count} partitions wait)` : '';
   const args = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
-  return (
-    `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the ` +
-    hintText`open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  [[${suggestOnTarget(io, siblingTool(io, 'transactions'), args)}]]`
-  );
+  return joinMessages([
+    `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the `,
+    hintText`open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  [[${suggestOnTarget(io, siblingTool(io, 'transactions'), args)}]]`,
+  ]);
 }
 
 /**
@@ -44,7 +44,7 @@ export async function openTransactionsText(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
   io: CommandContext,
-): Promise<string | undefined> {
+): Promise<Message | undefined> {
   return blockingTransactionText(client, openTransactions(await transactionalProducers(client, partitions)), io);
 }
 
@@ -65,7 +65,7 @@ export async function watchOpenTransactions(
       );
       previouslyOpen = new Set(open.map(keyOf));
       const text = await blockingTransactionText(client, stillOpen, io);
-      if (text !== undefined && !client.isClosed) io.stderr.write(`${text}\n`);
+      if (text !== undefined && !client.isClosed) io.stderr.write(hintText`${text}\n`);
       for (const { producerId } of stillOpen) reported.add(producerId);
     } catch {
       // The consumer itself reports problems with the cluster.

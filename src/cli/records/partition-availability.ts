@@ -2,7 +2,7 @@
 
 import type { KafkaClient } from '../../client/index.ts';
 import { plural } from '../../common/base/text/counts.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import { partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import type { CommandContext } from '../framework/context.ts';
 
@@ -19,7 +19,7 @@ export interface AvailabilityOptions {
   readonly replicaId?: number | undefined;
   /** Further clients of the consumer, whose connections count too. */
   readonly otherClients?: readonly KafkaClient[];
-  readonly warn: (text: string) => void;
+  readonly warn: (text: Message) => void;
 }
 
 interface UnavailablePartition {
@@ -48,7 +48,7 @@ async function warningFor(
   { metadata }: KafkaClient,
   partitions: readonly UnavailablePartition[],
   io: CommandContext,
-): Promise<string> {
+): Promise<Message> {
   const { stoppedNodeOf } = await import('../instances/offline-nodes.ts');
   const isLeaderless = partitions.every((partition) => partition.isLeaderless);
   const state = isLeaderless
@@ -60,7 +60,7 @@ async function warningFor(
     if (!metadata.brokers.has(id)) return `broker ${id} is offline`;
     return isLeaderless ? [] : `broker ${id} is unreachable`;
   });
-  return [`${partitions.map(({ name }) => name).join(', ')} ${state}`, ...causes].join('\n  ');
+  return joinMessages([`${partitions.map(({ name }) => name).join(', ')} ${state}`, ...causes], '\n  ');
 }
 
 /** Watches the metadata and the connections of a consumer's client until it is closed. */

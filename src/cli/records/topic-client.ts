@@ -5,7 +5,7 @@ import { pollUntil } from '../../common/base/async/deadline.ts';
 import { SCHEMAS_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { closestName, similarName } from '../../common/base/text/closest.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedMessageOf, hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import type { Properties } from '../../common/configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../common/network/errors.ts';
 import { aclsMayHideTopics } from '../connection/security/hidden-topics.ts';
@@ -21,7 +21,7 @@ const TOPICS_TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 100;
 const NO_TOPICS_HINT = 'There are no topics yet.';
 const NO_VISIBLE_TOPICS_HINT = 'There are no topics, or none that you may see.';
-export const LIST_HINT = hintText`Run [[ottla topics]] for a list.`;
+export const LIST_HINT = hintText`For a list, run: [[ottla topics]]`;
 
 /** Timeouts that the user has configured override the default. */
 function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
@@ -65,9 +65,9 @@ async function missingTopicError(client: KafkaClient, topic: string): Promise<Co
 }
 
 /** The same error as one line, for Kafka's tools. */
-export async function missingTopicText(client: KafkaClient, topic: string): Promise<string | undefined> {
+export async function missingTopicText(client: KafkaClient, topic: string): Promise<Message | undefined> {
   const error = await missingTopicError(client, topic);
-  return error && `${error.message}. ${error.details.hint}`;
+  return error && joinMessages([error.message, error.details.hint], '. ');
 }
 
 /** The notice for a topic that was just created. It mentions a similar existing name, in case of a typo. */
@@ -145,6 +145,7 @@ async function createTopic(client: KafkaClient, name: string, partitions: number
   const { failure, created } = report ?? {};
   if (failure === undefined) return created !== undefined;
   const { cause, outcome } = failure;
-  const message = outcome === 'refused' ? `topic ${name} cannot be created: ${cause.message}` : failure.message;
+  const message =
+    outcome === 'refused' ? `topic ${name} cannot be created: ${cause.message}` : hintedMessageOf(failure);
   throw new CommandError((await toCommandError(cause)).code, message, { outcome });
 }

@@ -1,7 +1,7 @@
 /** Turns declarations into commander's commands. */
 
 import { Command, type CommanderError, InvalidArgumentError, Option, type ParseOptionsResult } from 'commander';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import type { CommandContext, OutputFormat } from '../framework/context.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
@@ -149,10 +149,13 @@ export class CommandParser extends Command {
     });
   }
 
-  #hintFor(arg: string): string | undefined {
+  #hintFor(arg: string, args?: readonly string[]): Message | undefined {
     return this.chain
       .slice(this.parent === null ? 0 : 1)
-      .reduce<string | undefined>((outer, { declaration }) => hintFor(declaration?.hints, arg) ?? outer, undefined);
+      .reduce<Message | undefined>(
+        (outer, { declaration }) => hintFor(declaration?.hints, arg, args) ?? outer,
+        undefined,
+      );
   }
 
   #usageError({ code, message }: CommanderError, io: CommandContext): CommandError {
@@ -162,12 +165,12 @@ export class CommandParser extends Command {
     if (this.invalidValue !== undefined) return this.invalidValue;
     if (code === 'commander.help') return usageError('missing subcommand');
     if (code === 'commander.unknownCommand')
-      return unknownCommand(arg, this.path, names, argsWithout(io, arg), this.#hintFor(arg));
+      return unknownCommand(arg, this.path, names, argsWithout(io, arg), this.#hintFor(arg, argsWithout(io, arg)));
     if (code !== 'commander.unknownOption') {
       const hint = code === 'commander.excessArguments' ? this.#hintFor('ARGUMENT') : undefined;
       return usageError(
         message.replace(/^error: |\.$/g, ''),
-        hint ?? hintText`Run [[${this.path} --help]] for examples.`,
+        hint ?? hintText`For examples, run: [[${this.path} --help]]`,
       );
     }
     // The value of a misspelt option may be a password.

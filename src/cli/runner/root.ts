@@ -40,10 +40,10 @@ export const ROOT = defineCommand({
   connects: true,
   json: 'lines',
   hints: {
-    security: hintText`Use [[ottla acls]] or [[ottla users]]`,
-    'registry schema-registry sr subject subjects': hintText`To list, get, create, check or delete schemas, see [[ottla schemas --help]]`,
-    up: hintText`For a broker, use [[ottla start]]. For a cluster, use [[ottla cluster up -d]]. For a compose file, use [[ottla compose up -d]]`,
-    down: hintText`For any instance, use [[ottla stop]]. For a cluster, use [[ottla cluster down]]. For a compose file, use [[ottla compose down]]`,
+    security: hintText`Use: [[ottla acls]], or: [[ottla users]]`,
+    'registry schema-registry sr subject subjects': hintText`To list, get, create, check or delete schemas, see: [[ottla schemas --help]]`,
+    up: hintText`For a broker, use: [[ottla start]]. For a cluster, use: [[ottla cluster up -d]]. For a compose file, use: [[ottla compose up -d]]`,
+    down: hintText`For any instance, use: [[ottla stop]]. For a cluster, use: [[ottla cluster down]]. For a compose file, use: [[ottla compose down]]`,
   },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });

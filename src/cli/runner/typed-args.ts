@@ -1,6 +1,6 @@
 /** Carries the arguments of a mistaken command line over to the suggested command. */
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { isSecretProperty, maskSecrets } from '../../common/base/text/secret-names.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -53,6 +53,6 @@ export function withTypedArgs(command: string, args: readonly string[]): string 
   return safeLine(text ? `${suggestedCommand('echo', [text])} | ${line}` : line);
 }
 
-export function didYouMean(command: string, args: readonly string[]): string {
-  return hintText`Did you mean [[${withTypedArgs(command.replace(/^ottla /, ''), args)}]]?`;
+export function didYouMean(command: string, args: readonly string[]): Message {
+  return hintText`Did you mean: [[${withTypedArgs(command.replace(/^ottla /, ''), args)}]]`;
 }

@@ -18,7 +18,7 @@ const LEAVE_ALTERNATE_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
 
 function recordingOutput(texts: string[]): ToolOutput {
   return {
-    write: (data) => texts.push(typeof data === 'string' ? safeText(data) : Buffer.from(data).toString()),
+    write: (data) => texts.push(data instanceof Uint8Array ? Buffer.from(data).toString() : safeText(data.toString())),
     needsDrain: false,
     drained: () => Promise.resolve(),
     closed: false,
@@ -61,7 +61,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
         name,
         target,
         stdout: output,
-        stderr: { ...output, write: (data) => output.write(typeof data === 'string' ? messageText(io, data) : data) },
+        stderr: { ...output, write: (data) => output.write(data instanceof Uint8Array ? data : messageText(io, data)) },
         terminal,
         onInterrupt,
         isWatching: true,

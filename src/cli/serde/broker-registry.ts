@@ -10,7 +10,7 @@ import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { attempt } from '../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../common/base/internal-topics.ts';
 import { silentLogger } from '../../common/base/logger.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { SchemaRegistry } from '../../schema-registry/index.ts';
 import {
   adminTimeoutProperties,
@@ -52,7 +52,7 @@ function topicAuthorizationError(
   admin: KafkaClient,
   operations: readonly string[],
   io: CommandContext,
-  urlHint: string,
+  urlHint: Message,
 ): CommandError {
   const aclArgs = [...operations.flatMap((operation) => ['--operation', operation]), '--topic', SCHEMAS_TOPIC];
   const message = `no schema registry is named, and you lack the permission ${formatList(operations)} on topic ${SCHEMAS_TOPIC}`;
@@ -65,7 +65,7 @@ async function checkTopic(
   admin: KafkaClient,
   usage: RegistryUsage,
   io: CommandContext,
-  urlHint: string,
+  urlHint: Message,
 ): Promise<void> {
   const topic = (await describeTopics(admin, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
   const isHidden = topic instanceof Error && topic.errorName === 'TOPIC_AUTHORIZATION_FAILED';
@@ -92,7 +92,7 @@ export async function openBrokerRegistry(
   connection: TargetWithSettings,
   usage: RegistryUsage,
   io: CommandContext,
-  urlHint: string,
+  urlHint: Message,
 ): Promise<SchemaRegistry> {
   await checkReachable(connection.target.bootstrapServers, io);
   const settings = new Map([['client.id', 'ottla-schemas'], ...connection.settings]);

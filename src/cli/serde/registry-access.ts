@@ -2,10 +2,12 @@
  * Resolves the URLs of a schema registry, with the credentials and certificates for each. Errors never contain a
  * password.
  */
+
 import { unescape as percentDecoded } from 'node:querystring';
 import { commonDefinitions } from '../../client/client-config.ts';
 import { ConfigValues } from '../../client/config-parser.ts';
-import { attempt, messageOf } from '../../common/base/errors.ts';
+import { attempt } from '../../common/base/errors.ts';
+import { hintedMessageOf, mapMessage } from '../../common/base/text/hint.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
 import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
@@ -189,6 +191,8 @@ async function tlsOf(layers: readonly Layer[], { cwd }: ProcessContext): Promise
   try {
     return clientTlsOf(new ConfigValues(toKafkaSettings(stripped, cwd), commonDefinitions));
   } catch (error) {
-    throw new TargetError(messageOf(error).replaceAll(/(?<![\w./\\-])ssl\.(?=\w)/g, `${PREFIX}ssl.`));
+    throw new TargetError(
+      mapMessage(hintedMessageOf(error), (text) => text.replaceAll(/(?<![\w./\\-])ssl\.(?=\w)/g, `${PREFIX}ssl.`)),
+    );
   }
 }

@@ -1,7 +1,7 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
 
 import { closestName } from '../../common/base/text/closest.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { isAlive, withNamedNodes } from '../../instances/instance.ts';
@@ -48,7 +48,7 @@ export function clusterNamesOf(env: CommandContext['env']): string[] {
 }
 
 /** The error message and hint for a name that is not in `names`. */
-export function unknownProfile(name: string, names: readonly string[]): { message: string; hint: string } {
+export function unknownProfile(name: string, names: readonly string[]): { message: string; hint: Message } {
   const similar = closestName(name, names);
   const known =
     names.length === 0

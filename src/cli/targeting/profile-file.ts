@@ -100,7 +100,7 @@ export function clearSavedClusterId(name: string, env: CommandContext['env']): v
 /** Formats the error that keeps a profile from being read, with its hint. */
 export function problemText(error: unknown): string {
   const hint = error instanceof CommandError ? error.details.hint : undefined;
-  return messageOf(error) + (hint ? `. ${hint}` : '');
+  return messageOf(error) + (hint ? `. ${hint.toString()}` : '');
 }
 
 /**

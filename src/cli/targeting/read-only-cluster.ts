@@ -97,8 +97,8 @@ async function readOnlyHintFor(
   const { clusterId } = response;
   const hasId = clusterId !== undefined;
   const savedId = hasId ? profile.clusterId : undefined;
-  const deselect = hintText`To change it anyway, unset OTTLA_PROFILE, and run [[ottla profile use --none]]`;
-  const sameClusterHint = `${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
+  const deselect = hintText`To change it anyway, unset OTTLA_PROFILE, and run: [[ottla profile use --none]]`;
+  const sameClusterHint = hintText`${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
   if (hasId && clusterId === savedId) return sameClusterHint;
   if (hasId && clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;
   const isInstance = hasId && instancesOf(clusterId, io.env).length > 0;
@@ -128,12 +128,12 @@ async function readOnlyHintFor(
       return profileResponse.clusterId === clusterId ? sameClusterHint : undefined;
     if (isListed || sharesAddress(advertisedBy(profileResponse), advertisedBy(response))) return sameClusterHint;
     if (hasId || (await haveDistinctTopics([settings, targetSettings], io))) return undefined;
-    return `${target.bootstrapServers} has no cluster id, and its topics do not tell it from the cluster of the selected profile. ${problem ?? deselect}`;
+    return hintText`${target.bootstrapServers} has no cluster id, and its topics do not tell it from the cluster of the selected profile. ${problem ?? deselect}`;
   }
   if (isListed) return sameClusterHint;
   if (isLocal || savedId !== undefined) return undefined;
   const uncertainText = `Its brokers at ${bootstrapServers} do not answer, so ${target.bootstrapServers} may belong to its cluster`;
-  return `${uncertainText}. ${problem ?? deselect}`;
+  return hintText`${uncertainText}. ${problem ?? deselect}`;
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Merges the options that choose a cluster, and defines the errors for a wrong choice. */
 
+import type { Message } from '../../common/base/text/hint.ts';
 import { CommandError } from '../framework/error.ts';
 import type { TargetOptions } from '../framework/target-state.ts';
 
 /** The options, variables or files do not identify a usable cluster. The message is user-facing. */
 export class TargetError extends CommandError {
-  constructor(message: string, hint?: string) {
+  constructor(message: Message, hint?: Message) {
     super('INVALID_TARGET', message, { hint, outcome: 'refused' });
   }
 }

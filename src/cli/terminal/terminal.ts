@@ -1,5 +1,6 @@
 import type { ChalkInstance } from 'chalk';
 import { safeColouredText, safeLine, safeText } from '../../common/base/text/escape.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { displayWidth } from '../framework/display-width.ts';
 import { CommandError } from '../framework/error.ts';
@@ -239,9 +240,9 @@ export async function writeTable(
   io: CommandContext,
   head: readonly (string | TableColumn)[],
   rows: readonly (readonly Cell[])[],
-  whenEmpty?: string,
+  whenEmpty?: Message,
 ): Promise<void> {
-  if (rows.length === 0 && whenEmpty !== undefined) printMessage(io, `${whenEmpty}\n`);
+  if (rows.length === 0 && whenEmpty !== undefined) printMessage(io, hintText`${whenEmpty}\n`);
   else printColoured(io, await terminalTable(head, rows, io.columns));
 }
 

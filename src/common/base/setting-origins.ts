@@ -35,11 +35,15 @@ export function originsText(origins: Iterable<readonly [name: string, origin: st
   return [...new Map(origins)].map(([name, origin]) => `${name} comes from ${origin}`).join(', ');
 }
 
-/** Adds the origins of broker properties to a message. A name also stands for its forms with a listener prefix. */
-export function withOrigins(message: string, names: readonly string[], origins: SettingOrigins | undefined): string {
+/** The origins of broker properties, for the end of a message. A name also stands for its forms with a listener prefix. */
+export function originsSuffix(names: readonly string[], origins: SettingOrigins | undefined): string {
   const all = names.length === 0 ? [] : [...(origins?.() ?? [])];
   const found = names.flatMap((name) =>
     all.filter(([key]) => key === name || (key.startsWith('listener.name.') && key.endsWith(`.${name}`))),
   );
-  return found.length === 0 ? message : `${message} (${originsText(found)})`;
+  return found.length === 0 ? '' : ` (${originsText(found)})`;
+}
+
+export function withOrigins(message: string, names: readonly string[], origins: SettingOrigins | undefined): string {
+  return message + originsSuffix(names, origins);
 }

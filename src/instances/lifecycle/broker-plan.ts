@@ -1,7 +1,9 @@
 /** Resolves a command line with `--name` or `--detach` to a broker: its name, directory and options. */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
+import type { Message } from '../../common/base/text/hint.ts';
 import { propertiesFromEnvironment } from '../../common/configs/env-variables.ts';
 import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../common/configs/log-dirs.ts';
 import { propertyValues } from '../../common/configs/node-configs.ts';
@@ -33,7 +35,7 @@ export interface BrokerPlan {
   /** The reason why it cannot be started. That does not matter while it runs. */
   readonly problem: InstanceError | undefined;
   /** A message about which options of the last start are reused or dropped. */
-  readonly notice: string | undefined;
+  readonly notice: Message | undefined;
   /** The fixed ports of the property `listeners`. */
   readonly ports: readonly number[];
   /** True when the properties decide the port. */

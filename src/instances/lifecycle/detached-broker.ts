@@ -1,4 +1,5 @@
 /** Starts a broker that outlives this process, for `ottla serve --detach` and `kafka-server-start -daemon`. */
+
 import { existsSync, openSync, writeSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { dirname } from 'node:path';
@@ -10,6 +11,7 @@ import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
 import { openLog } from '../../common/base/system/files/log-file.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
 import { requestStop } from '../../common/base/system/processes/signals.ts';
+import { hintedMessageOf, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import { withoutConfigVariables } from '../../common/configs/env-variables.ts';
 import { Launch } from '../../local/cluster/processes/launch.ts';
 import { ottlaCommand } from '../../local/cluster/processes/ottla-command.ts';
@@ -52,9 +54,9 @@ export async function dryRun(
   const launch = new DetachedBroker({ ...options, dryRun: { ownPorts } }, devNull, context);
   await launch.waitForState();
   if (launch.exitCode === 0) return;
-  const { code, message, details } = launch.error();
-  throw new InstanceError(code, message, {
-    hint: `No node was stopped. ${details.hint ?? ''}`.trim(),
+  const error = launch.error();
+  throw new InstanceError(error.code, hintedMessageOf(error), {
+    hint: joinMessages(['No node was stopped.', error.details.hint], ' '),
     outcome: 'refused',
   });
 }
@@ -95,7 +97,7 @@ export class DetachedBroker extends Launch<StartupInfo> {
   }
 
   /** The warnings and other messages since the start. */
-  get messages(): string[] {
+  get messages(): Message[] {
     return this.eventsOf('message').map(({ message }) => message);
   }
 

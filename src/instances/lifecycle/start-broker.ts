@@ -7,7 +7,7 @@ import { attempt, messageOf } from '../../common/base/errors.ts';
 import { removeLog, rotateLogIfFull } from '../../common/base/system/files/log-file.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../common/base/system/files/temporary-directory.ts';
 import { findProcess } from '../../common/base/system/processes/process-identity.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { commandName } from '../../local/cluster/processes/command-name.ts';
 import { acquireLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../local/cluster/processes/liveness.ts';
@@ -74,7 +74,7 @@ async function findRunningBroker(plan: BrokerPlan): Promise<StartedBroker | unde
   const startupInfo = lastStart?.announcement ?? fromEntry;
   const differing = await differingOptions(plan);
   const hint = hintText`for them to take effect, first run: [[${commandName(context.env, context.cwd)} stop ${name}]]`;
-  if (differing.length > 0) context.report(`it runs with other options (${differing.join(', ')}); ${hint}`);
+  if (differing.length > 0) context.report(hintText`it runs with other options (${differing.join(', ')}); ${hint}`);
   return {
     name,
     announcement: { ...startupInfo, ready: { ...startupInfo.ready, wasRunning: true, otherOptions: differing } },
@@ -138,14 +138,14 @@ export async function launchUnlessRunning<T>(
   }
 }
 
-function waitingText({ name, node, context }: BrokerPlan): string {
+function waitingText({ name, node, context }: BrokerPlan): Message {
   const peers = localInstances(context.env).flatMap(({ nodes }) => nodes);
   const stopped = peers.filter(
     (peer) =>
       peer.clusterId === node?.clusterId && peer.roles.includes('controller') && !isAlive(peer) && peer.name !== name,
   );
   const command = stopped.length > 0 ? hintText`: [[ottla start ${stopped.map((peer) => peer.name).join(' ')}]]` : '';
-  return `the node waits for its controllers; start them, too${command}. Ctrl-C stops it`;
+  return hintText`the node waits for its controllers; start them, too${command}. Ctrl-C stops it`;
 }
 
 /** Starts a broker in the background, and creates it if needed. Resolves when it serves clients. */

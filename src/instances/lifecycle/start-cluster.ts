@@ -107,7 +107,7 @@ function optionsToReuse(
   if (!existing.isMissing || (hasOnlyName && isReused && last.spec === undefined)) throw lostClusterError(existing);
   if (last.spec && !last.composeNotes && isReused) {
     report(
-      hintText`${existing.name} starts with the options of its last start; to delete it with them and its new data, run "[[ottla purge ${existing.name}]]"`,
+      hintText`${existing.name} starts with the options of its last start; to delete it with them and its new data, run: [[ottla purge ${existing.name}]]`,
     );
     return last;
   }

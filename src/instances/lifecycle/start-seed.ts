@@ -1,5 +1,5 @@
 /** Implements `--seed` of the commands that start brokers: loads the initial data from a seed file. */
-import { safeLine } from '../../common/base/text/escape.ts';
+import { type Message, safeMessage } from '../../common/base/text/hint.ts';
 import type { SeedSource } from '../../services/test-api/seeds/source.ts';
 import { hasPendingMarker } from '../../services/test-api/seeds/store/pending.ts';
 import type { TestCluster } from '../../services/test-api/test-cluster.ts';
@@ -23,8 +23,8 @@ export async function writeStartSeed(
 ): Promise<void> {
   const { TestApiSession } = await import('../../services/test-api/session.ts');
   const session = new TestApiSession(target);
-  const reportAll = (messages: readonly string[]): void => {
-    for (const message of messages) report(safeLine(message));
+  const reportAll = (messages: readonly Message[]): void => {
+    for (const message of messages) report(safeMessage(message));
   };
   const unhook = onInterrupt(session.end);
   void stopped?.then(session.end);

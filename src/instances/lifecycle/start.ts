@@ -108,7 +108,10 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
       hintText`Restore it, or delete the instance and its data: [[ottla purge ${instance.name}]]`,
     );
   if (first && isZooKeeperNode(first.entry) && !isAlive(first) && first.directory !== instance.directory)
-    throw rejectionError(`${problem} its controller is stopped`, hintText`First run: [[ottla start ${first.name}]]`);
+    throw rejectionError(
+      `${problem} its controller is stopped`,
+      hintText`First run: [[ottla start ${first.name ?? instance.name}]]`,
+    );
 }
 
 /** Restarts an instance. The start is validated before any working node is stopped. */

@@ -1,7 +1,7 @@
 /** The options of a broker's last start. A start by name reuses them, and a second start is compared with them. */
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import { BROKER_TABLE } from '../../common/configs/config-tables.ts';
 import type { Environment } from '../../common/configs/env-variables.ts';
@@ -183,7 +183,7 @@ export function optionsNotice(
   start: LastStart,
   isReused: boolean,
   context: LifecycleContext,
-): string | undefined {
+): Message | undefined {
   const last = start.options;
   const environment = usedVariablesIn(start.environment ?? {}, isClassicProperty);
   const missing = activePersistentOptions(last, context).filter(
@@ -202,9 +202,9 @@ export function optionsNotice(
     .map((entry) => entry.join('='));
   const before = values.length > 0 ? ` (it had ${values.join(', ')})` : '';
   const hint =
-    requested.name === undefined ? hintText`. To keep its options in future, use "[[ottla start ${name}]]"` : '';
+    requested.name === undefined ? hintText`. To keep its options in future, use: [[ottla start ${name}]]` : '';
   if (dropped.length > 0)
-    return `${name} starts without these options of its last start: ${dropped.join(', ')}${before}${hint}`;
+    return hintText`${name} starts without these options of its last start: ${dropped.join(', ')}${before}${hint}`;
   return flags.length === 0 || requested.extendsLastOptions
     ? undefined
     : `${name} starts with the options of its last start: ${flags.join(', ')}`;

@@ -1,7 +1,7 @@
 /** Tells the user of a start which KAFKA_* variables apply, which do not, and how to drop them. */
 import { shellWord } from '../../common/base/system/shell-word.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { isSecretProperty } from '../../common/base/text/secret-names.ts';
 import type {
   ConfigVariable,
@@ -16,7 +16,7 @@ function variableText({ name, value }: ConfigVariable): string {
   return safeLine(isShown ? `${name}=${value}` : name);
 }
 
-function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): string {
+function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): Message {
   const { name, isRemembered, property, origin = 'ottla' } = variable;
   const reason = safeLine(`is overruled, because ${property} comes from ${origin}`);
   return isRemembered
@@ -36,7 +36,7 @@ function listNotice(
   start: string,
   variables: readonly ConfigVariable[],
   commandFor: (names: string[]) => string,
-): string[] {
+): Message[] {
   if (variables.length === 0) return [];
   const list = variables.map((each) => variableText(each) + (isDataLocation(each) ? ' (the place of its data)' : ''));
   const names = variables.flatMap((each) => (isDataLocation(each) ? [] : safeLine(shellWord(each.name))));
@@ -53,7 +53,7 @@ export function variableNotices(
   { variables, overruled, outlasted }: Omit<NodeConfigs, 'properties'>,
   instanceName: string | undefined,
   isWholeStart = true,
-): string[] {
+): Message[] {
   const conflicts = [
     ...overruled.map((variable) => overruledNotice(variable, isWholeStart)),
     ...new Set(outlasted.map(outlastedNotice)),

@@ -1,7 +1,9 @@
 /** The properties files of the ZooKeeper era: zookeeper.properties, and a server.properties with `zookeeper.connect`. */
+
 import { join, resolve } from 'node:path';
 import { hostAndPort, isWildcard } from '../../common/base/hosts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import type { Message } from '../../common/base/text/hint.ts';
 import { isBrokerProperty } from '../../common/configs/config-tables.ts';
 import { logDirsText } from '../../common/configs/log-dirs.ts';
 import { isReadByBroker } from '../../common/configs/node-configs.ts';
@@ -25,7 +27,7 @@ const SUBDIRECTORY = 'ottla';
 export const ZOOKEEPER_ERA_PROPERTY =
   /^(?:zookeeper\..*|(?:advertised\.)?(?:host\.name|port)|broker\.id\.generation\.enable|reserved\.broker\.max\.id|inter\.broker\.protocol\.version|log\.message\.format\.version|control\.plane\.listener\.name)$/;
 
-export function invalidConfigError(message: string, hint: string): InstanceError {
+export function invalidConfigError(message: string, hint: Message): InstanceError {
   return new InstanceError('INVALID_CONFIG', safeLine(message), { hint });
 }
 

@@ -7,7 +7,7 @@ import { preloadLockBinding } from '../../common/base/system/files/file-lock.ts'
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedError, hintText, type Message, uniqueMessages } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import type { Environment } from '../../common/configs/env-variables.ts';
 import { JAVA_OPTIONS_VARIABLE, originsVariable, withoutVariables } from '../../common/configs/env-variables.ts';
@@ -132,7 +132,8 @@ export class Cluster {
   static async create(directory: string, plan: ClusterPlan, environment: ClusterEnvironment): Promise<Cluster> {
     const layout = new ClusterLayout(directory, environment.fileSystem);
     if (layout.exists())
-      throw new ClusterError(
+      throw hintedError(
+        ClusterError,
         hintText`${directory} already has a cluster; to delete it and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [directory])}]]`,
       );
     const spec = await planCluster(plan, environment.random);
@@ -197,12 +198,15 @@ export class Cluster {
   }
 
   /** The warnings of the nodes' start about unknown properties, native packages and SHA-1, each once. */
-  startWarnings(): string[] {
+  startWarnings(): Message[] {
     const warnings = [...this.launches.values()].flatMap((launch) => launch.eventsOf('message'));
     const ofNodes = warnings.flatMap(({ message, subject }) => (subject === undefined ? [] : message));
     const unknown = [...this.launchedConfigs.values()].flatMap((configs) => configs.unknown);
     return [
-      ...new Set([...unknown.map(({ name, origin }) => safeLine(unknownPropertyText(name, origin))), ...ofNodes]),
+      ...uniqueMessages([
+        ...unknown.map(({ name, origin }) => safeLine(unknownPropertyText(name, origin))),
+        ...ofNodes,
+      ]),
     ];
   }
 
@@ -364,7 +368,8 @@ export class Cluster {
     this.#resetsPasswords = plan.security?.users !== undefined;
     if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
-      throw new ClusterError(
+      throw hintedError(
+        ClusterError,
         hintText`the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: [[${this.commandLine('stop')}]]. For a second cluster, use another --name`,
       );
     this.#writeSpec(spec);
@@ -440,7 +445,8 @@ export class Cluster {
   async addBroker(port?: number): Promise<NodeSpec> {
     const { random } = this.#environment;
     if (this.runningIds().length === 0)
-      throw new ClusterError(
+      throw hintedError(
+        ClusterError,
         hintText`the cluster is not running, so no broker can join it; start it first: [[${this.commandLine('start', '-d')}]]`,
       );
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
@@ -475,7 +481,8 @@ export class Cluster {
       (node) => node.id !== id && node.port !== undefined && this.process(node.id).state() === 'running',
     );
     if (other === undefined)
-      throw new ClusterError(
+      throw hintedError(
+        ClusterError,
         hintText`no other broker is running; start the cluster first: [[${this.commandLine('start', '-d')}]]`,
       );
     const client = await nodeAdminClient(this, other, REMOVAL_TIMEOUT_MS);

@@ -16,7 +16,7 @@ import {
   removeOwnFiles,
 } from '../../common/base/system/files/safe-removal.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedError, hintedMessageOf, hintText } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { isUuid, type Uuid } from '../../common/base/uuid.ts';
 import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
@@ -150,7 +150,7 @@ export class ClusterError extends Error {
 
 /** Rethrows an error, wrapping a KafkaError in a ClusterError. */
 export function asClusterError(error: unknown): never {
-  throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
+  throw error instanceof KafkaError ? hintedError(ClusterError, hintedMessageOf(error), { cause: error }) : error;
 }
 
 /** The directory has no cluster. */
@@ -302,7 +302,8 @@ export class ClusterLayout {
   /** Throws ClusterError when there is no cluster. */
   checkExists(): void {
     if (this.exists()) return;
-    throw new NotFoundError(
+    throw hintedError(
+      NotFoundError,
       hintText`there is no cluster in ${this.directory}; start one with: [[ottla cluster up -d]]`,
     );
   }
@@ -325,13 +326,15 @@ export class ClusterLayout {
     } catch {
       // The parser's error is left out, because it may quote a password.
       this.checkIsOttlaCluster();
-      throw new ClusterError(
+      throw hintedError(
+        ClusterError,
         hintText`${this.specPath} is not valid JSON; to delete the cluster and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
       );
     }
     if (isClusterSpec(value)) return migrateSpec(value);
     this.checkIsOttlaCluster();
-    throw new ClusterError(
+    throw hintedError(
+      ClusterError,
       hintText`${this.specPath} was not written by this version of ottla; to delete the cluster and its data: [[${suggestedCommand('ottla cluster purge --data-dir', [this.directory])}]]`,
     );
   }

@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { pollUntil } from '../../common/base/async/deadline.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { Cluster } from './cluster.ts';
 import { nodeAdminClient } from './cluster-client.ts';
 import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
@@ -123,14 +124,14 @@ async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number>
   return features?.finalizedFeaturesEpoch ?? -1;
 }
 
-function exitedError(cluster: Cluster, id: number, cause: string, code?: string): ClusterError {
+function exitedError(cluster: Cluster, id: number, cause: Message, code?: string): ClusterError {
   return nodeExitError(id, cause, cluster.layout.logPath(id), code);
 }
 
 function throwIfFailed(cluster: Cluster, id: number, launch: Launch | undefined): void {
   if (launch?.exitDescription === undefined) return;
   const { message = `it ${launch.crashReport()}`, hint, code } = launch.failure ?? {};
-  throw exitedError(cluster, id, hint === undefined ? message : `${message}. ${hint}`, code);
+  throw exitedError(cluster, id, hint === undefined ? message : hintText`${message}. ${hint}`, code);
 }
 
 function throwIfExited(cluster: Cluster, id: number): void {

@@ -11,6 +11,7 @@ import {
   makeTemporaryDirectory,
 } from '../../common/base/system/files/temporary-directory.ts';
 import { blockUntilReleased, killProcess } from '../../common/base/system/processes/signals.ts';
+import { hintedError, hintedMessageOf } from '../../common/base/text/hint.ts';
 import type { ClientSecurityInfo } from '../../common/security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clusterAdminClient } from './cluster-client.ts';
@@ -168,8 +169,10 @@ async function createMissingTopics(cluster: Cluster, topics: readonly ClusterTop
     for (const { name, failure } of await plan.apply()) {
       if (failure === undefined) continue;
       const problem =
-        failure.outcome === 'refused' ? `topic ${name} cannot be created: ${failure.cause.message}` : failure.message;
-      throw new ClusterError(problem, { cause: failure });
+        failure.outcome === 'refused'
+          ? `topic ${name} cannot be created: ${failure.cause.message}`
+          : hintedMessageOf(failure);
+      throw hintedError(ClusterError, problem, { cause: failure });
     }
     await waitForTopics(
       cluster,

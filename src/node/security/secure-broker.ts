@@ -1,6 +1,6 @@
 /** `--user`, `--tls` and `--acls` for a single broker. Loaded only for a broker that is or was secured. */
 import { join, resolve } from 'node:path';
-import { configError } from '../../common/base/kafka-error.ts';
+import { tagWithSettings } from '../../common/base/setting-origins.ts';
 import {
   GENERATED_FILE_HEADER,
   isUserFile,
@@ -8,7 +8,7 @@ import {
   SECURITY_FILE_NAMES,
 } from '../../common/base/system/files/safe-removal.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedKafkaError, hintText } from '../../common/base/text/hint.ts';
 import { dataDirsOf, hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../common/configs/properties.ts';
 import { ensureCertificates } from '../../common/security/certificates/generated-certificates.ts';
@@ -196,9 +196,12 @@ function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!isMultiNode) return;
-  const hint = hintText`use Kafka's own properties (docs/guides/security.md), or give these options to [[ottla cluster up -d]]`;
-  throw configError(
-    `--user and --tls protect a single broker, but this node has others; ${hint}`,
+  const hint = hintText`use Kafka's own properties (docs/guides/security.md), or give these options to: [[ottla cluster up -d]]`;
+  throw tagWithSettings(
+    hintedKafkaError(
+      'INVALID_CONFIG',
+      hintText`--user and --tls protect a single broker, but this node has others; ${hint}`,
+    ),
     'process.roles',
     'controller.quorum.voters',
     'controller.quorum.bootstrap.servers',

@@ -7,7 +7,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import type { FileSystem } from '../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../common/base/system/files/safe-removal.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedKafkaError, hintText } from '../../common/base/text/hint.ts';
 import type { BrokerView } from '../../server/broker/broker-view.ts';
 
 export interface SecurityFeatures {
@@ -96,7 +96,7 @@ export function readSecurityState(fileSystem: FileSystem, directory: string): Se
     // The parser's message would quote the password.
   }
   const hint = hintText`Remove it; then check the users with: [[ottla users]]`;
-  throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${hint}`);
+  throw hintedKafkaError('INVALID_CONFIG', hintText`${path} is damaged. ${hint}`);
 }
 
 export function writeSecurityState(fileSystem: FileSystem, directory: string, state: SecurityState): void {

@@ -1,5 +1,5 @@
 import { messageOf } from '../../common/base/errors.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintedError, hintText } from '../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { SchemaSourceError } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
@@ -74,9 +74,9 @@ export class TopicEncoder {
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
       const hint = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
-        ? hintText`; use --schema-file for records without a schema id, or register the file with [[${suggestedCommand('ottla schemas create', [`${topic}-value`, String(schema)])}]]`
+        ? hintText`; use --schema-file for records without a schema id, or register the file with: [[${suggestedCommand('ottla schemas create', [`${topic}-value`, String(schema)])}]]`
         : '';
-      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${hint}`);
+      throw hintedError(Error, hintText`there is no schema with the subject or id ${JSON.stringify(schema)}${hint}`);
     }
     if (!isFromJson) {
       if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');

@@ -9,7 +9,6 @@ import { internalLast, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import { PeerError } from '../../../common/network/errors.ts';
 import { formatList } from '../format.ts';
@@ -119,7 +118,7 @@ function pendingRequestReason(
   const node = [...(nodes?.values() ?? [])].find(
     ({ id, address }) => address === connectionError.address && responsive.has(id),
   );
-  const hint = mayHaveFaults ? hintText`a fault rule can do that; see "[[ottla fault list]]"` : 'it may be overloaded';
+  const hint = mayHaveFaults ? 'a fault rule can do that; see "ottla fault list"' : 'it may be overloaded';
   return node && { text: `broker ${node.id} answers other requests, but not this one (${hint})` };
 }
 

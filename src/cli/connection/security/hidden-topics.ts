@@ -1,6 +1,6 @@
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -18,14 +18,14 @@ export async function hiddenByAclsSuffix(client: KafkaClient): Promise<string> {
  * A note on where to find the topics of a stopped local instance that used this cluster's address; empty when there are
  * none.
  */
-async function previousTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
+async function previousTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<Message> {
   const { previousTopicsHint } = await import('../../instances/resize-hints.ts');
   const text = previousTopicsHint(({ clusterId }) => clusterId === client.metadata.clusterId, env);
-  return text === undefined ? '' : `\n${text}`;
+  return text === undefined ? '' : hintText`\n${text}`;
 }
 
 /** The message for an empty topic list. `command` is the command name as typed. */
-export async function noTopicsMessage(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<string> {
+export async function noTopicsMessage(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<Message> {
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
   return (await aclsMayHideTopics(client))
     ? 'There are no topics, or none that you may see.'

@@ -3,7 +3,7 @@
 import type { ClientExchange } from '../../../client/environment.ts';
 import { REGISTRY_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { errorOf } from '../../../common/network/errors.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
@@ -141,7 +141,7 @@ export function grantCommand(client: ClientExchange['client'], io: CommandContex
 }
 
 /** A two-line hint for each authorization failure in a response: the missing ACL, and the command that grants it. */
-export function permissionHints(exchange: ClientExchange, io: CommandContext): string[] {
+export function permissionHints(exchange: ClientExchange, io: CommandContext): Message[] {
   return missingPermissions(exchange).map(({ operation, resource, name }) => {
     const { config } = exchange.client;
     const principal = principalOf(exchange.client);

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { javaMessageOf, javaTrace, rootCauseMessage } from '../../java/errors.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
@@ -58,7 +59,7 @@ function check(line: AclsCommandLine): void {
   }
 }
 
-function friendlyMessage(error: unknown): string {
+function friendlyMessage(error: unknown): Message {
   const cause = error instanceof Error ? error.cause : undefined;
   if (!(cause instanceof KafkaError) || cause.errorName !== 'SECURITY_DISABLED') return rootCauseMessage(error);
   const config = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer';

@@ -9,6 +9,7 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { closestName } from '../../../common/base/text/closest.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { missingPartitionText, missingTopicText } from '../../records/topic-client.ts';
 import { type GroupKind, groupKindOfListing } from '../../targeting/sibling-tools.ts';
 
@@ -26,7 +27,7 @@ export async function unknownTopicMessage(
   client: KafkaClient,
   topic: string,
   partition = 0,
-): Promise<string | undefined> {
+): Promise<Message | undefined> {
   const found = (await describeTopics(client, [topic], LOOKUP_OPTIONS).catch(() => undefined))?.get(topic);
   if (found === undefined) return undefined;
   if (found instanceof KafkaError) {

@@ -7,7 +7,7 @@ import {
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages } from '../../../common/base/text/hint.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../../common/configs/client-metrics-configs.ts';
 import { scramNameWarning } from '../../../common/security/sasl/scram-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -221,8 +221,10 @@ function printLoggerHint(io: CommandContext, brokerId: string, added: Changes['a
   if (levels.length === 0) return;
   const levelsText = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
   io.stderr.write(
-    `${levelsText} is now stored as a config, but it changes no log level. For that, run\n` +
+    joinMessages([
+      `${levelsText} is now stored as a config, but it changes no log level. For that, run\n`,
       hintText`  [[${suggestOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', levelsText])}]]\n`,
+    ]),
   );
 }
 

@@ -4,6 +4,7 @@ import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts'
 import { StandaloneConsumer } from '../../../client/consumer/standalone-consumer.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { BufferPool } from '../../../common/base/buffer-pool.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import { ConsumerNotices } from '../../connection/consumer-notices.ts';
@@ -72,7 +73,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     onServed: (brokerId, partitions) => notices.onServed(brokerId, partitions),
     dropsFencedBrokers: true,
   };
-  const warn = (text: string): void => io.stderr.write(`${io.calledAs}: ${text}\n`);
+  const warn = (text: Message): void => io.stderr.write(hintText`${io.calledAs}: ${text}\n`);
   const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[], isAssigned = () => true): void => {
     if (isInteractive)
       void notices.watch(client, { partitions: () => (isAssigned() ? partitions() : undefined), warn });

@@ -3,7 +3,7 @@
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { Producer } from '../../../client/producer/producer.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { createdTopicText, topicCommand } from '../../records/topic-client.ts';
 import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
@@ -19,7 +19,7 @@ export async function connectTopicWithWarning(producer: Producer, topic: string)
 }
 
 /** Explains why records without a key have all gone to one partition, with the command that spreads them. */
-export function singlePartitionHint(topic: string, partition: number, io: CommandContext): string {
+export function singlePartitionHint(topic: string, partition: number, io: CommandContext): Message {
   const command = topicCommand('ottla produce', topic, io);
   return hintText`All lines went to partition ${partition}: Kafka fills one batch at a time. To spread them: [[${command}]]\n`;
 }

@@ -5,7 +5,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Timer } from '../../../common/base/clock.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { fetchLogRanges } from '../../records/offset-ranges.ts';
@@ -86,13 +86,13 @@ export class ShareStatusReporter {
     this.#isEnded = true;
   }
 
-  #print(text: string): void {
-    this.#io.stderr.write(`${safeLine(this.#group)}: ${text}\n`);
+  #print(text: Message): void {
+    this.#io.stderr.write(hintText`${safeLine(this.#group)}: ${text}\n`);
   }
 
-  #printOnce(text: string): void {
-    if (!this.#printed.has(text)) this.#print(text);
-    this.#printed.add(text);
+  #printOnce(text: Message): void {
+    if (!this.#printed.has(text.toString())) this.#print(text);
+    this.#printed.add(text.toString());
   }
 
   #scheduleIdleCheck(): void {
@@ -112,7 +112,7 @@ export class ShareStatusReporter {
     if (reason !== undefined && recordCount === this.#recordCount && !this.#isEnded) this.#printOnce(reason);
   }
 
-  async #idleReason(): Promise<string | undefined> {
+  async #idleReason(): Promise<Message | undefined> {
     const client = this.#client;
     const partitions = this.#partitions;
     if (partitions.length === 0) return undefined;
@@ -139,10 +139,10 @@ export class ShareStatusReporter {
     if (config('share.auto.offset.reset') === 'earliest')
       return 'waiting for new records; the group has finished the older ones';
     const reset = ['--reset-offsets', '--group', this.#group, '--topic', this.#topic, '--to-earliest', '--execute'];
-    return (
-      'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ' +
-      'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n' +
-      hintText`  [[${suggestOnTarget(this.#io, siblingTool(this.#io, 'share-groups'), reset)}]]`
-    );
+    return joinMessages([
+      'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ',
+      'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n',
+      hintText`  [[${suggestOnTarget(this.#io, siblingTool(this.#io, 'share-groups'), reset)}]]`,
+    ]);
   }
 }

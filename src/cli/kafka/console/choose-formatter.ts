@@ -1,4 +1,4 @@
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { logLine } from '../../java/log-line.ts';
 import {
@@ -42,14 +42,14 @@ async function formatterOfClass(className: string): Promise<FormatterFactory | u
 }
 
 /** The message for an unknown formatter class, with a suggested replacement. */
-async function missingFormatterText(className: string): Promise<string> {
+async function missingFormatterText(className: string): Promise<Message> {
   // A shell drops the `$Name` of an inner class that is not quoted.
   const inner = LEGACY_CLASSES.find(({ names }) => names.some((old) => old.startsWith(`${className}$`)));
   const name = (inner?.replacement ?? className).replace(/^.*[.$]/s, '');
   const problem = `there is no formatter ${JSON.stringify(className)}.`;
   if (name === 'DefaultMessageFormatter') return `${problem}\nLeave --formatter out: this one is the default.`;
   if ((await formatterNamed(name)) !== undefined) return `${problem}\nToday it is: --formatter ${PACKAGE}${name}`;
-  return hintText`${problem}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter out. To decode records with a schema, use [[ottla consume TOPIC]]`;
+  return hintText`${problem}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter out. To decode records with a schema, use: [[ottla consume TOPIC]]`;
 }
 
 /** Creates the formatter that a command line asks for. */

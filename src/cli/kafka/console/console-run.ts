@@ -2,6 +2,7 @@ import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { silentLogger } from '../../../common/base/logger.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -73,7 +74,7 @@ async function lookUpTopic(
       guard: io.target.resolved?.guard,
     });
     const text = await missingTopicText(client, topic);
-    if (text !== undefined) io.stderr.write(`${text}\n${consequence}\n`);
+    if (text !== undefined) io.stderr.write(hintText`${text}\n${consequence}\n`);
   } catch {
     // The consumer itself reports problems with the cluster.
   } finally {

@@ -1,8 +1,8 @@
 /** Connects to the schema registry configured in the properties of a line reader or formatter. */
 
-import { messageOf } from '../../../common/base/errors.ts';
 import { connectsToLoopback } from '../../../common/base/hosts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintedError, hintedMessageOf, hintText, safeMessage } from '../../../common/base/text/hint.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { HttpSource } from '../../../schema-registry/index.ts';
 import type { KeyOrValue } from '../../../schema-registry/serde/wire-format.ts';
@@ -107,6 +107,6 @@ function unreachableHint({ closedUrls }: RegistryUnreachableError): string {
 
 export function registryError(action: string, error: unknown): SerializationError {
   const hint = error instanceof RegistryUnreachableError ? `. ${unreachableHint(error)}.` : '';
-  const reason = error instanceof CommandError ? messageWithHint(error) : messageOf(error);
-  return new SerializationError(safeLine(`Error ${action}: ${reason}${hint}`));
+  const reason = error instanceof CommandError ? messageWithHint(error) : hintedMessageOf(error);
+  return hintedError(SerializationError, safeMessage(hintText`Error ${action}: ${reason}${hint}`));
 }

@@ -3,6 +3,7 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import { resultOf } from '../../../client/results.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
@@ -38,14 +39,14 @@ async function deletionErrorText(
   kind: GroupKind,
   group: string,
   error: Error,
-): Promise<string> {
+): Promise<Message> {
   const errorName = error instanceof KafkaError ? error.errorName : undefined;
   if (errorName === 'NON_EMPTY_GROUP') return `the ${kind} group ${group} has members; stop them before it is deleted`;
   // Kafka's tool for streams groups reports a missing group with a Java exception.
   if (errorName === 'GROUP_ID_NOT_FOUND' || error instanceof JavaException) {
     return (await missingGroupText(client, group, kind)) ?? `${group} is not a ${kind} group, so it was not deleted`;
   }
-  return `the group ${group} was not deleted: ${rootCauseMessage(error)}`;
+  return hintText`the group ${group} was not deleted: ${rootCauseMessage(error)}`;
 }
 
 /** Prints which groups were deleted, and why the others were not. */

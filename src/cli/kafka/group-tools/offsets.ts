@@ -4,6 +4,7 @@ import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import type { Result } from '../../../client/types.ts';
 import { causesOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { hintedKafkaError } from '../../../common/base/text/hint.ts';
 import { partitionName, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { logLine } from '../../java/log-line.ts';
@@ -102,7 +103,7 @@ export async function failFastOnUnknownPartitions(
   );
   for (const [topic, partition] of lastPartitions) {
     const text = await unknownTopicMessage(client, topic, partition);
-    if (text !== undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
+    if (text !== undefined) throw hintedKafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
 }
 
@@ -147,7 +148,7 @@ export async function withTopicName(
   if (!isTerminalOutput(io) || kafkaError?.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return error;
   for (const topic of new Set(topics)) {
     const text = await unknownTopicMessage(client, topic);
-    if (text !== undefined) return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
+    if (text !== undefined) return hintedKafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
   return error;
 }

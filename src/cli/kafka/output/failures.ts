@@ -1,6 +1,8 @@
 /** The errors of Kafka's tools. Each has a message for a terminal, and Kafka's exact text for scripts. */
+
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { type Message, mapMessage } from '../../../common/base/text/hint.ts';
 import { hasReason } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode, type KafkaToolOutput } from '../../framework/error.ts';
@@ -28,7 +30,7 @@ export function terseError(text: string, code: ErrorCode = 'FAILED', message = t
 }
 
 /** The usual format: the message, the first line of the stack trace and an empty line. */
-export function errorWithStackTrace(error: unknown, message?: string): CommandError {
+export function errorWithStackTrace(error: unknown, message?: Message): CommandError {
   return javaFailure(error, { stderr: `${javaMessageOf(error)}\n${javaTrace(error)}\n\n` }, message);
 }
 
@@ -39,8 +41,8 @@ export function uncaughtException(error: unknown): CommandError {
 }
 
 /** Keeps a message on one line, even if it contains untrusted names. */
-export function oneLine(message: string): string {
-  return safeLine(message.replaceAll('\n at [Source', ' at [Source'));
+export function oneLine(message: Message): Message {
+  return mapMessage(message, (text) => safeLine(text.replaceAll('\n at [Source', ' at [Source')));
 }
 
 /** Prints a fatal or non-fatal error. The first one becomes the tool's JSON error. Returns its exit code. */
@@ -50,6 +52,6 @@ export function printFailure(io: CommandContext, error: CommandError): number {
 }
 
 /** Prints a problem that only a terminal gets. */
-export function printProblem(io: CommandContext, message: string): void {
+export function printProblem(io: CommandContext, message: Message): void {
   printError(io, new CommandError('FAILED', oneLine(message)));
 }

@@ -1,3 +1,4 @@
+import type { Message } from '../../../common/base/text/hint.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import type { OptionToken } from '../../framework/tool-options/tokens.ts';
@@ -47,12 +48,12 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   /**
    * Exits with code 1 and prints `message` and the usage table on stderr. A terminal gets `reason` instead, if given.
    */
-  reject(message: string, reason?: string): never {
+  reject(message: string, reason?: Message): never {
     throw this.#usageError(message, reason);
   }
 
   /** By default a terminal gets the options as they are typed, where Kafka's messages have `"[topic]"`. */
-  #usageError(text: string, message = text.replaceAll(/"?\[([a-z][a-z.-]+)\]"?/g, '--$1')): CommandError {
+  #usageError(text: string, message: Message = text.replaceAll(/"?\[([a-z][a-z.-]+)\]"?/g, '--$1')): CommandError {
     return new CommandError('USAGE_ERROR', message, { kafka: { stderr: `${text}\n${joptUsage(this.declarations)}` } });
   }
 

@@ -83,7 +83,7 @@ async function maybePrintHelpOrVersion(
     if (!io.terminal.stdout || !io.terminal.stderr)
       return printHelp(spec, spec.noArgumentsMessage ?? spec.helpMessage, io);
     io.stdout.write(
-      `${(await import('./terminal-help.ts')).shortHelp(spec, io)}${messageText(io, hintText`Run [[${io.calledAs} --help]] for every option.\n`)}`,
+      `${(await import('./terminal-help.ts')).shortHelp(spec, io)}${messageText(io, hintText`For every option, run: [[${io.calledAs} --help]]\n`)}`,
     );
     return 0;
   }

@@ -26,7 +26,7 @@ function missingClass(className: string, args: readonly string[]): CommandError 
   if (removed === undefined)
     return usageError(
       `ottla has no tool for the class ${JSON.stringify(className)}, and runs no Java`,
-      hintText`Run [[ottla help --all]] for a list of its tools.`,
+      hintText`For a list of its tools, run: [[ottla help --all]]`,
     );
   const tokens = args.flatMap((arg) => arg.split('='));
   const optionValue = (option: string) => tokens.find((_, i) => tokens[i - 1] === option);

@@ -39,9 +39,9 @@ async function startDaemon(options: ServeOptions, io: CommandContext): Promise<n
     const subject = options.isZooKeeper ? ZOOKEEPER_REPLACEMENT_TEXT : `node ${ready?.nodeId} is`;
     const text = ready === undefined ? notReady : `${subject} ready on ${ready.bootstrapServers}`;
     const stopHint = options.isZooKeeper
-      ? hintText`${ZOOKEEPER_NOTE}\nTo stop it (process ${launch.pid}): [[zookeeper-server-stop]]`
-      : hintText`To stop it (process ${launch.pid}), run "[[ottla stop ${name}]]". To stop all nodes: [[kafka-server-stop]]`;
-    io.stderr.write(`${io.name}: ${text}\n${stopHint}\n`);
+      ? hintText`${ZOOKEEPER_NOTE}\nTo stop it (process ${String(launch.pid)}): [[zookeeper-server-stop]]`
+      : hintText`To stop it (process ${String(launch.pid)}), run: [[ottla stop ${name}]]. To stop all nodes: [[kafka-server-stop]]`;
+    io.stderr.write(hintText`${io.name}: ${text}\n${stopHint}\n`);
   }
   io.stderr.write(`Its log: ${launch.logPath}\n`);
   return state === 'exited' ? 1 : 0;

@@ -106,7 +106,7 @@ function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalI
     );
   }
   if (new Set(nodeInstances).size > 1)
-    io.stderr.write(hintText`To stop only one of them: [[ottla stop NAME]]. Run [[ottla ps]] for the names.\n`);
+    io.stderr.write(hintText`To stop only one of them: [[ottla stop NAME]]. For the names, run: [[ottla ps]]\n`);
 }
 
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */

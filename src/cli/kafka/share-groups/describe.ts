@@ -7,6 +7,7 @@ import {
   type ShareOffset,
 } from '../../../client/admin/groups/share-groups.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { comparePartitions } from '../../../common/base/topic-partition.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printMessage, printParagraph } from '../../framework/render.ts';
@@ -81,7 +82,7 @@ async function blockingTransactionText(
   { client, io }: GroupsContext,
   { groupId }: GroupDescription,
   offsets: readonly ShareOffset[],
-): Promise<string | undefined> {
+): Promise<Message | undefined> {
   const resource = { type: ConfigResourceType.GROUP, name: groupId };
   const [configs] = await describeConfigs(client, [resource], LOOKUP_OPTIONS);
   const isolationLevel = configs?.entries.find(({ name }) => name === 'share.isolation.level')?.value;
@@ -129,7 +130,8 @@ export async function describeOffsets(
     const blockedReason = await blockingTransactionText(context, group, offsets).catch(() => undefined);
     if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
     else if (blockedReason === undefined) printMessage(io, `\n${safeLine(progressText(group, offsets))}\n`);
-    if (blockedReason !== undefined) printMessage(io, `\n${safeLine(group.groupId)}: ${safeLine(blockedReason)}\n`);
+    if (blockedReason !== undefined)
+      printMessage(io, hintText`\n${safeLine(group.groupId)}: ${safeMessage(blockedReason)}\n`);
   }
 }
 

@@ -14,6 +14,7 @@ import {
 import { unwrapResults } from '../../../client/results.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { closestName } from '../../../common/base/text/closest.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { isUuid, ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -109,7 +110,7 @@ async function create({ line, admin, io }: ActionContext): Promise<void> {
   else io.stdout.write(`Created topic ${name}.\n`);
 }
 
-async function emptyListMessage({ admin, line, io }: ActionContext): Promise<string> {
+async function emptyListMessage({ admin, line, io }: ActionContext): Promise<Message> {
   const { aclsMayHideTopics, noTopicsMessage } = await import('../../connection/security/hidden-topics.ts');
   if (!line.has('topic')) return noTopicsMessage(admin, io.calledAs, io.env);
   return `No topic ${(await aclsMayHideTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;

@@ -34,7 +34,7 @@ export function translateSubcommand(line: TokenizedCommandLine, io: CommandConte
   if (names.length > (action === 'create' ? 1 : 0)) {
     const takes = action === 'create' ? 'one name' : 'no name';
     throw usageError(
-      hintText`${action} takes ${takes} here, so nothing was done; for several, use [[ottla topics ${action} NAME NAME]]`,
+      hintText`${action} takes ${takes} here, so nothing was done; for several, use: [[ottla topics ${action} NAME NAME]]`,
     );
   }
   if (io.tool !== undefined) io.tool.hasOttlaSyntax = true;

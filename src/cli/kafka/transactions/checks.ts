@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { CommandError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
@@ -78,15 +78,15 @@ async function abortWarning(
   context: SubcommandContext,
   topicPartition: TopicPartition,
   producerId: ExactInt64,
-): Promise<string | undefined> {
+): Promise<Message | undefined> {
   const danger = `its producer can still commit it, but its records in ${nameOfPartition(topicPartition)} are lost`;
   try {
     const id = await findTransactionalId(context.admin, topicPartition, producerId);
     if (id === undefined) return undefined;
-    return (
-      `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
-      hintText`To abort the whole transaction safely, run\n  [[${suggestOnTarget(context.io, context.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}]]`
-    );
+    return joinMessages([
+      `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n`,
+      hintText`To abort the whole transaction safely, run\n  [[${suggestOnTarget(context.io, context.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}]]`,
+    ]);
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     return `A coordinator could not be asked whether this transaction hangs.\nIf it does not hang, ${danger} after this abort.`;
@@ -102,7 +102,7 @@ export async function confirmAbort(
   const { io } = context;
   const warning = io.terminal.stderr ? await abortWarning(context, topicPartition, producerId) : undefined;
   if (warning === undefined) return;
-  io.stderr.write(`${warning}\n`);
+  io.stderr.write(hintText`${warning}\n`);
   if (canPrompt(io) && !(await promptYesNo(io, 'Abort it in this partition anyway?'))) {
     throw new CommandError('CANCELLED', 'nothing was aborted');
   }

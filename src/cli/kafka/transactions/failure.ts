@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { hasReason } from '../../../common/network/errors.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { javaMessageOf, rootCauseMessage } from '../../java/errors.ts';
@@ -27,7 +28,7 @@ export function requestFailure(
   const text =
     error instanceof KafkaError && !CLIENT_ERRORS.has(error.errorName) ? formatError(error) : javaMessageOf(error);
   const stderr = `${errorPrefix}: ${text}. Enable debug logging for additional detail.\n`;
-  return javaFailure(error, { stderr }, `${safeLine(errorPrefix)}: ${rootCauseMessage(error)}`);
+  return javaFailure(error, { stderr }, hintText`${safeLine(errorPrefix)}: ${rootCauseMessage(error)}`);
 }
 
 export function valueOrThrow<T>(errorPrefix: string, result: T | KafkaError, formatError?: ErrorFormatter): T {

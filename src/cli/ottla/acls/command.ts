@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
 import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
@@ -26,12 +25,7 @@ export const command = defineCommand({
   kafkaTools: { 'kafka-acls': ['list', 'add', 'remove', 'version', 'bootstrap-controller'] },
   configure: allowUnknownSubcommand,
   async run([word], options: AclOptions, io) {
-    rejectSubcommand(
-      word,
-      options,
-      io,
-      /^users?$/.test(word ?? '') ? hintText`Did you mean [[ottla users]]?` : undefined,
-    );
+    rejectSubcommand(word, options, io, { 'user users': { meant: 'ottla users' } });
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

@@ -11,6 +11,7 @@ import {
   SkippedItemError,
 } from '../../../admin/operations/outcome.ts';
 import { safeText } from '../../../common/base/text/escape.ts';
+import { hintedMessageOf, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { classifyError } from '../../framework/classify-error.ts';
 import { type CommandContext, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
@@ -39,13 +40,13 @@ export function adminContextOf({ admin, io, initialMetadata, hasUserTimeout }: A
 /**
  * The hint for a replication factor above the number of brokers. For a local instance it also says how to add brokers.
  */
-export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | 'io'>, factor = 1): Promise<string> {
+export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | 'io'>, factor = 1): Promise<Message> {
   const { moreBrokersHint } = await import('../../instances/resize-hints.ts');
-  return `Use a smaller -r. ${moreBrokersHint(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
+  return joinMessages(['Use a smaller -r.', moreBrokersHint(admin.metadata.clusterId, factor, io.env)], ' ');
 }
 
 /** Returns a rejection handler that adds the hint for a PlanError's reason (`mistake`). */
-export function addHints(hints: Partial<Record<PlanErrorReason, string>>): (error: unknown) => never {
+export function addHints(hints: Partial<Record<PlanErrorReason, Message>>): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof PlanError)) throw error;
     throw new CommandError(error.errorName as ErrorCode, error.message, { hint: hints[error.mistake] });
@@ -97,7 +98,7 @@ export interface ItemOutput<Json> {
   readonly json: Json;
   readonly text?: string | readonly string[] | undefined;
   /** The hint for the item's failure. */
-  readonly hint?: string | undefined;
+  readonly hint?: Message | undefined;
 }
 
 export function changeResult<TReport extends ItemReport, Json>(
@@ -115,9 +116,9 @@ export function changeResult<TReport extends ItemReport, Json>(
     const code = failure.errorName as ErrorCode;
     // The root failure is printed before the items that were skipped because of it.
     (failure.cause instanceof SkippedItemError ? skippedErrors : errors).push(
-      new CommandError(code, failure.message, { hint }),
+      new CommandError(code, hintedMessageOf(failure), { hint }),
     );
-    return { text, json: { ...json, outcome, error: `${failure.message} ${hint ?? ''}`.trim(), code } };
+    return { text, json: { ...json, outcome, error: `${failure.message} ${hint?.toString() ?? ''}`.trim(), code } };
   });
   errors.push(...skippedErrors);
   const exitCode = errors.length === 0 ? 0 : failureCode;

@@ -1,5 +1,7 @@
 /** The options and hints that `ottla topics` and `ottla groups` share. */
+
 import type { Command, Option } from 'commander';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
 import { collect, notEmpty } from '../../framework/options/values.ts';
@@ -47,7 +49,7 @@ export const topicOptions = (): Option[] => [
 ];
 
 /** A hidden option of rpk or kaf, which fails with a hint. */
-export function unsupportedOption(flags: string, hint: string): Option {
+export function unsupportedOption(flags: string, hint: Message): Option {
   return option(flags).implies({ unsupported: usageError(`unsupported option ${flags.replace(', ', ' or ')}`, hint) });
 }
 

@@ -8,7 +8,8 @@ import {
   resultWithPermissionHint,
 } from '../../../admin/operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { unknownCommand } from '../../runner/suggestions.ts';
+import type { CommandDeclaration } from '../../framework/declaration.ts';
+import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
 import { argsWithout } from '../../runner/typed-args.ts';
 import { type AdminOptions, exposeSubcommands } from './options.ts';
 
@@ -21,9 +22,11 @@ export function rejectSubcommand(
   arg: string | undefined,
   options: AdminOptions,
   io: CommandContext,
-  hint?: string,
+  hints?: CommandDeclaration['hints'],
 ): void {
-  if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], argsWithout(io, arg), hint);
+  if (arg === undefined) return;
+  const args = argsWithout(io, arg);
+  throw unknownCommand(arg, io.name, options.subcommands ?? [], args, hintFor(hints, arg, args));
 }
 
 /** The strings used to report the outcome of a change. */

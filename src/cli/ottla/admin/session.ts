@@ -5,6 +5,7 @@ import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
+import { joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Target } from '../../framework/target-state.ts';
@@ -54,7 +55,9 @@ export async function withSession<Options extends AdminOptions, T>(
     const messageStatesOutcome = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
     const hasMultipleItems = names.filter((arg) => !arg.includes('=')).length > 1;
     const needsOutcomeHint = io.writes && outcome === 'refused' && hasMultipleItems && !messageStatesOutcome;
-    throw error.with(needsOutcomeHint ? { outcome, hint: `Nothing was changed. ${hint}`.trim() } : { outcome });
+    throw error.with(
+      needsOutcomeHint ? { outcome, hint: joinMessages(['Nothing was changed.', hint], ' ') } : { outcome },
+    );
   }
 }
 
@@ -65,7 +68,7 @@ export function requireWritable({ admin }: AdminSession, change: string): void {
 }
 
 /** The hint for a first argument that looks like a misspelt subcommand. */
-export function subcommandHint({ io, names: [first = ''], options }: AdminSession): string | undefined {
+export function subcommandHint({ io, names: [first = ''], options }: AdminSession): Message | undefined {
   const similar = options.subcommand === undefined ? similarWord(first, options.subcommands ?? []) : undefined;
   return similar && didYouMean(`${io.name} ${similar}`, argsWithout(io, first));
 }

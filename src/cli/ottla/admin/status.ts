@@ -9,7 +9,7 @@ import type { Unavailable } from '../../../admin/inspect/unavailable.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
@@ -37,17 +37,17 @@ export const widthOf = (io: CommandContext): number | undefined => (io.terminal.
 export const paragraph = (text: string): string => `${safeLine(text)}\n`;
 
 /** Describes the groups that have a problem, the worst first; empty when there is none. */
-export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext): string {
+export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext): Message {
   // On a terminal, the table already shows that a group is stopped.
   const relevant = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
   const problems = ['problem', 'warning'].flatMap((level) => relevant.filter(({ severity }) => severity === level));
   // `sentence` is the status message.
-  const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence));
+  const lines: Message[] = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence));
   const omittedCount = problems.length - lines.length;
   if (omittedCount > 0)
     lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
-  if (lines.length > 0) lines.push(hintText`Run "[[ottla doctor]]" for details and fixes.\n`);
-  return lines.join('') + incompleteStatusNote(io);
+  if (lines.length > 0) lines.push(hintText`For details and fixes, run: [[ottla doctor]]\n`);
+  return joinMessages([...lines, incompleteStatusNote(io)]);
 }
 
 /**

@@ -69,7 +69,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
     return defaultDir;
   }
   if (effect === 'create' && preferred === undefined) {
-    const hint = hintText`Name the one that you mean: [[${commandFor(selected?.name ?? '')}]], or [[${commandFor(DEFAULT_CLUSTER)}]]`;
+    const hint = hintText`Name the one that you mean: [[${commandFor(selected?.name ?? '')}]], or: [[${commandFor(DEFAULT_CLUSTER)}]]`;
     throw usageError(
       `cluster "${selected?.name}" is selected, but this command would create the default cluster`,
       hint,
@@ -97,7 +97,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   if (chosen !== undefined || other === undefined) return defaultDir;
   const hint = only
     ? hintText`For ${instanceLabel(only)}, run: [[${commandFor(only.name)}]]`
-    : hintText`For ${instanceLabel(other)}, run: [[ottla ${args[0]} ${other.name}]]. To start a cluster: [[ottla cluster up -d]]`;
+    : hintText`For ${instanceLabel(other)}, run: [[ottla ${args[0] ?? 'status'} ${other.name}]]. To start a cluster: [[ottla cluster up -d]]`;
   throw new CommandError('NOT_FOUND', `there is no cluster in ${safeLine(defaultDir)}`, { hint, outcome: 'refused' });
 }
 

@@ -1,8 +1,6 @@
 import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 
-const didYouMean = (commandLine: string): string => hintText`Did you mean [[ottla ${commandLine}]]?`;
-
 export const command = defineCommand({
   name: 'cluster',
   summary: 'Run a local Kafka cluster, with one process per node',
@@ -12,13 +10,13 @@ export const command = defineCommand({
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
   hints: {
-    'create new run': didYouMean('cluster up -d'),
-    'delete destroy remove rm reset': didYouMean('cluster purge'),
+    'create new run': { meant: 'ottla cluster up -d' },
+    'delete destroy remove rm reset': { meant: 'ottla cluster purge' },
     ARGUMENT: 'To name a cluster, use --name NAME.',
-    unpause: didYouMean('cluster resume'),
-    'config configs': hintText`To read, use [[ottla configs get --broker ID]]. To change the whole cluster, use [[ottla configs set NAME=VALUE --broker default]]`,
-    partitions: didYouMean('topics describe'),
-    unregister: didYouMean('kafka-cluster unregister'),
+    unpause: { meant: 'ottla cluster resume' },
+    'config configs': hintText`To read, use: [[ottla configs get --broker ID]]. To change the whole cluster, use: [[ottla configs set NAME=VALUE --broker default]]`,
+    partitions: { meant: 'ottla topics describe' },
+    unregister: { meant: 'ottla kafka-cluster unregister' },
   },
   subcommands: [
     () => import('./start.ts').then(({ start, restart, up }) => ({ start, restart, up })),

@@ -1,7 +1,7 @@
 import { dirname, sep } from 'node:path';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { defaultDirectory, homeDirectory } from '../../../common/base/system/files/user-directories.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { clusterEnvironment } from '../../../instances/context.ts';
 import { clustersOf } from '../../../instances/instance.ts';
 import { syncInstances } from '../../../instances/registry.ts';
@@ -35,7 +35,7 @@ export const list = defineCommand({
         running: cluster.runningIds().length,
         bootstrapServers: cluster.bootstrapServers,
       }));
-    const text = json.flatMap(({ directory, nodes, running, bootstrapServers }) => {
+    const text: Message[] = json.flatMap(({ directory, nodes, running, bootstrapServers }) => {
       const state = running === 0 ? 'stopped' : running === nodes ? 'running' : `${running} of ${nodes} nodes running`;
       return [directory, `  ${state}, ${bootstrapServers}`];
     });
@@ -49,7 +49,7 @@ export const list = defineCommand({
       );
     const hasNote =
       others.length > 0 && (io.terminal.stderr || (json.length === 0 && homeDirectory(io.env) !== undefined));
-    const note = hintText`Single brokers, and clusters in other directories: ${others.join(', ')}. Run [[ottla ps]] for all instances.\n`;
+    const note = hintText`Single brokers, and clusters in other directories: ${others.join(', ')}. For all instances, run: [[ottla ps]]\n`;
     return { json, text, notes: () => (hasNote ? note : '') };
   },
 });

@@ -1,7 +1,7 @@
 import { diskProblemText, majorityOf, quorumText } from '../../../admin/inspect/problems/cluster-health.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine, safeText } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message, mapMessage, safeMessage } from '../../../common/base/text/hint.ts';
 import type { ClientAccess } from '../../../instances/client-access.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
@@ -27,13 +27,13 @@ export interface EventJson {
   readonly event: string;
 }
 
-export function eventResult(event: string): CommandResult<EventJson> {
-  return { text: event, json: { event } };
+export function eventResult(event: Message): CommandResult<EventJson> {
+  return { text: event, json: { event: event.toString() } };
 }
 
 /** Prints notes on stderr, each escaped to one line because it may contain names from a compose file. */
-export function printNotes(io: CommandContext, ...notes: readonly (string | undefined)[]): void {
-  for (const note of notes) if (note !== undefined) io.stderr.write(`${io.name}: ${safeLine(note)}\n`);
+export function printNotes(io: CommandContext, ...notes: readonly (Message | undefined)[]): void {
+  for (const note of notes) if (note !== undefined) io.stderr.write(hintText`${io.name}: ${safeMessage(note)}\n`);
 }
 
 /** A table that fits a terminal, or plain columns with titles in capitals for a pipe. */
@@ -57,7 +57,7 @@ function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
 }
 
 /** Client configuration snippets for a secured cluster. */
-export function clientConfigText(cluster: Cluster): string {
+export function clientConfigText(cluster: Cluster): Message {
   const clientAccess = clientAccessOf(cluster);
   return clientAccess === undefined
     ? ''
@@ -146,11 +146,11 @@ function pipedCells(row: NodeRow): string[] {
 }
 
 /** A line for each running broker whose disk cannot store records. */
-function diskLines({ nodes }: ClusterStatus): string {
+function diskLines({ nodes }: ClusterStatus): Message {
   const problems = nodes.flatMap(({ node: { id }, state, diskTrouble }) =>
     state === 'running' && diskTrouble !== undefined ? diskProblemText(id, diskTrouble) : [],
   );
-  return problems.map((text) => hintText`${text}; for details, run [[ottla doctor]]\n`).join('');
+  return joinMessages(problems.map((text) => hintText`${text}; for details, run [[ottla doctor]]\n`));
 }
 
 function summary(status: ClusterStatus): string {
@@ -179,12 +179,12 @@ const PIPED_TITLES = [
 
 export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
   const rows = status.nodes.map((node) => nodeRow(node));
-  const footer = summary(status) + diskLines(status);
-  if (!io.terminal.stdout) return (await tableText(PIPED_TITLES, rows.map(pipedCells), io)) + footer;
+  const footer = joinMessages([summary(status), diskLines(status)]);
+  if (!io.terminal.stdout) return (await tableText(PIPED_TITLES, rows.map(pipedCells), io)) + footer.toString();
   const table = await nodeTable(clusterRows(status), io.columns);
   const counts = status.unaware.length + status.underReplicated + status.withoutLeader;
   const isHealthy = problemOf(status) === undefined && diskLines(status) === '' && counts === 0;
-  const wrappedFooter = messageText(io, safeText(footer));
+  const wrappedFooter = messageText(io, mapMessage(footer, safeText));
   return `${table}\n${isHealthy ? wrappedFooter : (await loadChalk()).yellow(wrappedFooter)}`;
 }
 
@@ -208,8 +208,8 @@ export async function liveText(
   const running = status.nodes.filter(({ state }) => state === 'running').map(({ node }) => node);
   const [, victim] = running.filter(isBroker);
   const suggestion = victim === undefined ? [] : [hintText`to see a failover, try: [[${command('kill', victim.id)}]]`];
-  const lines = (problems.length > 0 ? problems : suggestion).map((line) => `${line}\n`);
-  return `${await statusTable(status, io)}${webUiText(cluster, running).replace(announcedWebUi, '')}${messageText(io, lines.join(''))}`;
+  const lines = (problems.length > 0 ? problems : suggestion).map((line) => hintText`${line}\n`);
+  return `${await statusTable(status, io)}${webUiText(cluster, running).replace(announcedWebUi, '')}${messageText(io, joinMessages(lines))}`;
 }
 
 /** The message for a node that exited unexpectedly, with the last lines of its log. */

@@ -133,11 +133,11 @@ function checkSingleNodeOptions(flags: StartFlags, io: CommandContext): void {
   for (const [name, spec] of optionsAcceptedBy('cluster')) {
     if (flags[name] === undefined) continue;
     const flag = flagOf(spec).replace('--', flags[name] === false ? '--no-' : '--');
-    const extraHint = { faults: hintText`, or use [[ottla fault add]]`, users: ', and write --user NAME:PASSWORD' }[
+    const extraHint = { faults: hintText`, or use: [[ottla fault add]]`, users: ', and write --user NAME:PASSWORD' }[
       name as string
     ];
     if (REJECTED_FOR_ONE_NODE.includes(name))
-      throw usageError(`${flag} applies to the whole cluster`, `Leave out the node ID${extraHint ?? ''}.`);
+      throw usageError(`${flag} applies to the whole cluster`, hintText`Leave out the node ID${extraHint ?? ''}.`);
     warn(io, `${flag} has no effect on one node; it applies when the whole cluster starts`);
   }
 }

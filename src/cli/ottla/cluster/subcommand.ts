@@ -56,7 +56,7 @@ export function defineSubcommand<Options = object, Json = never>(
       if (lacksNode && !(canPrompt(io) && io.output === 'text'))
         throw usageError(
           "missing required argument 'node'",
-          hintText`Run [[ottla cluster ${declaration.name} --help]] for examples.`,
+          hintText`For examples, run: [[ottla cluster ${declaration.name} --help]]`,
         );
       const { allowsExecCluster = lacksNode || args.length > 0 } = declaration;
       const { name, dataDir } = options;

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
@@ -117,7 +117,9 @@ export function startedNodes(context: ComposeContext, names: readonly string[]):
   if (nodes.length > 0) return nodes;
   const services = (context.file?.services ?? []).filter(({ name }) => names.includes(name));
   if (services.length === 0 || services.some((service) => ['broker', 'registry'].includes(serviceKindOf(service))))
-    throw new CommandError('INSTANCE_ERROR', 'no service was started', { hint: hintText`Run [[ottla compose up -d]]` });
+    throw new CommandError('INSTANCE_ERROR', 'no service was started', {
+      hint: hintText`Run: [[ottla compose up -d]]`,
+    });
   throw new CommandError('INSTANCE_ERROR', `${names.join(', ')}: not run by ottla, which runs only the Kafka brokers`);
 }
 
@@ -167,6 +169,6 @@ export function portsInUse(node: ServiceNode): number[] {
 }
 
 /** Each warning is escaped to one line, because it may contain names from the compose file. */
-export function warnAll(io: CommandContext, warnings: readonly string[]): void {
-  for (const warning of warnings) warn(io, safeLine(warning));
+export function warnAll(io: CommandContext, warnings: readonly Message[]): void {
+  for (const warning of warnings) warn(io, safeMessage(warning));
 }

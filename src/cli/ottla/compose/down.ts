@@ -1,4 +1,5 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { joinMessages } from '../../../common/base/text/hint.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { hasLostData, killNodesWithLostData, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { option } from '../../framework/options/option.ts';
@@ -79,6 +80,6 @@ async function takeDown(
   if (running.length > 0 && services.length === 0)
     printNotes(io, `left running, not in these files: ${running.join(', ')} (--remove-orphans)`);
   return eventResult(
-    results.join('; ') || (instance?.nodes.some(hasLostData) ? 'stopped' : 'there is nothing to stop'),
+    joinMessages(results, '; ') || (instance?.nodes.some(hasLostData) ? 'stopped' : 'there is nothing to stop'),
   );
 }

@@ -176,7 +176,7 @@ export async function openShell(shell: Shell, io: CommandContext): Promise<numbe
       writeFileSync(join(root, name), text, { mode: name.includes('/bin/') ? 0o700 : 0o600 });
     }
     const example = hintText`[[${shell.example}]]`;
-    io.stderr.write(`This is your own machine, not a container: commands can change your files.
+    io.stderr.write(hintText`This is your own machine, not a container: commands can change your files.
 You are in the temporary directory ${safeLine(root)}.
 The Kafka tools are in opt/kafka/bin and on the PATH. They take the addresses that the service ${safeLine(shell.service)} would use:
   ${example}

@@ -52,7 +52,7 @@ export function invocationOf(
   const container = context.file?.services.find(({ name }) => name === service);
   const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
   if (running === undefined)
-    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: hintText`Run [[ottla compose up -d]]` });
+    throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: hintText`Run: [[ottla compose up -d]]` });
   const local = toHostAddress('localhost', clusters, service);
   const argv = splitOptions(tool?.args ?? []);
   const address = firstBrokerIn(argv);

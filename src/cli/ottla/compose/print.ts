@@ -1,5 +1,5 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { CONTAINER_HOST } from '../../../common/configs/container-listener.ts';
 import { webUiUrlOf } from '../../../local/cluster/layout.ts';
 import type { NodeState } from '../../../local/cluster/processes/node-process.ts';
@@ -24,7 +24,7 @@ function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
   return [port, ...extraPorts].flatMap((listenerPort) => (listenerPort === undefined ? [] : addressOf(listenerPort)));
 }
 
-function authenticationText(registry: ServedRegistry, io: CommandContext): string {
+function authenticationText(registry: ServedRegistry, io: CommandContext): Message {
   const protocol = registryProtocol(registry);
   if (!protocol.startsWith('SASL')) return '';
   const example = `curl -u USER:PASSWORD${protocol === 'SASL_SSL' ? ' --cacert CA.pem' : ''} ${registryUrl(registry)}/subjects`;
@@ -49,7 +49,7 @@ export function startedLines(projectCluster: ProjectCluster, wasRunning: boolean
     return [[service, addresses.join(', ') + composeAddresses] as const];
   });
   const registries = registriesOf(allNodes([projectCluster])).map(
-    (registry) => [registry.service, registryUrl(registry) + authenticationText(registry, io)] as const,
+    (registry) => [registry.service, hintText`${registryUrl(registry)}${authenticationText(registry, io)}`] as const,
   );
   const servers = [...brokers, ...registries];
   const { cluster, directory } = projectCluster;
@@ -58,7 +58,9 @@ export function startedLines(projectCluster: ProjectCluster, wasRunning: boolean
       { servers, wasRunning, url: webUiUrlOf(cluster.spec, cluster.nodes), dataDir: directory },
       io.columns,
     );
-  const text = servers.map(([service, addresses]) => `${safeLine(`${service} ${state} on ${addresses}`)}\n`).join('');
+  const text = servers
+    .map(([service, addresses]) => `${safeLine(`${service} ${state} on ${addresses.toString()}`)}\n`)
+    .join('');
   return text + (brokers.length > 0 ? webUiText(projectCluster.cluster) : '');
 }
 

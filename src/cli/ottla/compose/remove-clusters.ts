@@ -2,7 +2,7 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { instanceIn } from '../../../instances/registry.ts';
@@ -17,7 +17,7 @@ function locationOf(cluster: ProjectCluster, { file }: ComposeContext): DataLoca
 }
 
 /** Why data stays, unless that is what the user expects. */
-function reasonFor(location: DataLocation, removesVolumes: boolean): string {
+function reasonFor(location: DataLocation, removesVolumes: boolean): Message {
   const reason = {
     container: undefined,
     'other-mount': 'a broker has a writable mount',
@@ -37,9 +37,9 @@ export async function removeClusters(
   removesVolumes: boolean,
   context: ComposeContext,
   retainedDataLabel = 'data of volumes',
-): Promise<{ message: string; hasRetainedData: boolean }> {
+): Promise<{ message: Message; hasRetainedData: boolean }> {
   const { lifecycle } = context;
-  const retained: { directory: string; reason: string }[] = [];
+  const retained: { directory: string; reason: Message }[] = [];
   const retainedFileNotes: (string | undefined)[] = [];
   for (const cluster of clusters) {
     const { directory } = cluster;
@@ -54,12 +54,13 @@ export async function removeClusters(
       retainedFileNotes.push(remainingFilesMessage(directory, [...remainingFiles.values()].flat()));
     }
   }
-  const retainedNotes = [...groupBy(retained, ({ reason }) => reason)].map(
-    ([reason, group]) => `${retainedDataLabel} stays in ${group.map(({ directory }) => directory).join(', ')}${reason}`,
+  const retainedNotes = [...groupBy(retained, ({ reason }) => reason.toString()).values()].map(
+    (group) =>
+      hintText`${retainedDataLabel} stays in ${group.map(({ directory }) => directory).join(', ')}${group[0]?.reason ?? ''}`,
   );
   const summary = retained.length === clusters.length ? 'stopped' : 'stopped, data removed';
   return {
-    message: [summary, ...retainedNotes, ...retainedFileNotes].filter(Boolean).join('; '),
+    message: joinMessages([summary, ...retainedNotes, ...retainedFileNotes], '; '),
     hasRetainedData: retained.length > 0,
   };
 }

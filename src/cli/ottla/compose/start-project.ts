@@ -9,7 +9,7 @@ import { isLocalhost } from '../../../common/base/hosts.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message, uniqueMessages } from '../../../common/base/text/hint.ts';
 import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
 import { checkNodes } from '../../../instances/lifecycle/cluster-nodes.ts';
 import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
@@ -221,7 +221,7 @@ async function startAll(
   const hasWork = early === undefined || checkWork(file, plan, early, options.mustRun ? services : []);
   printNotes(io, ...legacyDataNotes(context, plan.clusters));
   const removal = await removeClusters(orphans, false, context);
-  if (removal.hasRetainedData) printNotes(io, `orphans ${removal.message}`);
+  if (removal.hasRetainedData) printNotes(io, hintText`orphans ${removal.message}`);
   const started: StartedCluster[] = [];
   const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
     early && existingUserChanges(projectCluster, early, fullFile, project.clusters());
@@ -264,7 +264,7 @@ async function startAll(
 }
 
 /** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */
-function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
+function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): Message[] {
   const adopted = planned.flatMap(({ existing }) =>
     existing && existing.metadata.project === undefined ? [existing] : [],
   );
@@ -378,7 +378,7 @@ const warningsOfNode = ({ id, projectCluster }: ServiceNode) =>
  * Surfaces the brokers' warnings about unknown properties and SHA-1, which would go unnoticed in their logs. Identical warnings
  * share a line.
  */
-function warningsOf(clusters: readonly ProjectCluster[]): string[] {
+function warningsOf(clusters: readonly ProjectCluster[]): Message[] {
   const unknownIn = (node: ServiceNode): string =>
     warningsOfNode(node)
       .flatMap(({ subject }) => (subject?.kind === 'unknown-property' ? subject.property : []))
@@ -389,5 +389,5 @@ function warningsOf(clusters: readonly ProjectCluster[]): string[] {
   const ofCertificates = allNodes(clusters)
     .flatMap(warningsOfNode)
     .flatMap(({ message, subject }) => (subject?.kind === 'sha1-certificate' ? message : []));
-  return [...unknown, ...new Set(ofCertificates)];
+  return [...unknown, ...uniqueMessages(ofCertificates)];
 }

@@ -1,5 +1,7 @@
 /** The common part of the subcommands of `ottla compose`. */
+
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintedMessageOf, mapMessage } from '../../../common/base/text/hint.ts';
 import { PortError } from '../../../local/cluster/layout.ts';
 import type { ComposeError } from '../../../local/compose/project/problems.ts';
 import { classifyError } from '../../framework/classify-error.ts';
@@ -70,8 +72,12 @@ export function defineSubcommand<Options = object, Json = never>(
         const portInUseError =
           error instanceof PortError &&
           (await import('../../../instances/ports.ts')).portInUseError(error.port, error.remedy, io.env);
-        const { code, message, details } = await classifyError(portInUseError || error);
-        throw new CommandError(code, message.replaceAll('\n', '\n  '), details);
+        const failure = await classifyError(portInUseError || error);
+        throw new CommandError(
+          failure.code,
+          mapMessage(hintedMessageOf(failure), (text) => text.replaceAll('\n', '\n  ')),
+          failure.details,
+        );
       }
     },
   };

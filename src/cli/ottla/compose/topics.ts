@@ -7,6 +7,7 @@ import { resourceReport } from '../../../admin/operations/outcome.ts';
 import { AlterConfigOpType } from '../../../client/admin/configs.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { hintedMessageOf, type Message } from '../../../common/base/text/hint.ts';
 import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { clusterAdminClient } from '../../../local/cluster/cluster-client.ts';
 import { waitForTopics } from '../../../local/cluster/readiness.ts';
@@ -18,7 +19,7 @@ const RETENTION_CONFIG = /^(?:retention\.(?:ms|bytes)|cleanup\.policy)$/;
 
 export interface TopicResults {
   readonly created: string[];
-  readonly problems: string[];
+  readonly problems: Message[];
 }
 
 const mayDelete = ({ configs }: DeclaredConfigs): boolean =>
@@ -34,7 +35,7 @@ async function topicNamesOf(cluster: Cluster | undefined): Promise<string[]> {
 async function declaredFor({ topicSteps, warnings }: InitPlan, clusters: readonly ProjectCluster[]) {
   const topics: DeclaredTopic[] = [];
   const configs: DeclaredConfigs[] = [];
-  const problems: string[] = [];
+  const problems: Message[] = [];
   const existing = new Map<Cluster | undefined, string[]>();
   const clusterAt = (address: string) => (toHostAddress(address, clusters) ?? clusters[0])?.cluster;
   const topicsAt = async (address: string): Promise<string[]> => {
@@ -50,7 +51,9 @@ async function declaredFor({ topicSteps, warnings }: InitPlan, clusters: readonl
     const declared = await step(topicsAt);
     topics.push(...declared.topics);
     configs.push(...declared.configs);
-    problems.push(...declared.warnings.filter((text) => !warnings.includes(text)));
+    problems.push(
+      ...declared.warnings.filter((warning) => warnings.every((printed) => printed.toString() !== warning.toString())),
+    );
   }
   return { topics, configs, problems };
 }
@@ -105,7 +108,7 @@ async function create(client: KafkaClient, topics: readonly DeclaredTopic[], res
     skipValidation: true,
   });
   const reports = await plan.apply();
-  results.problems.push(...reports.flatMap(({ failure }) => failure?.message ?? []));
+  results.problems.push(...reports.flatMap(({ failure }) => (failure ? hintedMessageOf(failure) : [])));
   const created = reports.flatMap((report) => (report.created === undefined ? [] : report.name));
   results.created.push(...created);
   return created;
@@ -126,9 +129,9 @@ async function configure(
     }
     const ops = Object.entries(configs).map(([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
     const context = { client, initialMetadata: await readInitialMetadata(client) };
-    for (const result of (await setConfigs(context, new Map([[topic, ops]]))).values())
-      results.problems.push(
-        ...[resourceReport(context, 'topic', topic, 'changed', result).failure?.message ?? []].flat(),
-      );
+    for (const result of (await setConfigs(context, new Map([[topic, ops]]))).values()) {
+      const { failure } = resourceReport(context, 'topic', topic, 'changed', result);
+      if (failure !== undefined) results.problems.push(hintedMessageOf(failure));
+    }
   }
 }

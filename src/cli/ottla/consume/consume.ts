@@ -6,6 +6,7 @@ import { throwIfReadOnly } from '../../../client/read-only.ts';
 import { BufferPool } from '../../../common/base/buffer-pool.ts';
 import { asError } from '../../../common/base/errors.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
 import { ConsumerNotices } from '../../connection/consumer-notices.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -61,7 +62,7 @@ export async function consume(
   io: CommandContext,
 ): Promise<CommandResult<never>> {
   checkOptions(cliOptions, io.output);
-  const warn = (text: string): void => printNote(io, text);
+  const warn = (text: Message): void => printNote(io, text);
   const where = cliOptions.where && (await (await import('./where.ts')).parseWhere(cliOptions.where, io));
   const withGroup = withGroupFromProperty(cliOptions, io);
   const changesData = withGroup.group !== undefined;

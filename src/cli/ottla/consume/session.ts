@@ -1,7 +1,9 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
+
 import type { CommandContext } from '../../framework/context.ts';
 import type { DisplayRecordSource } from '../../records/record-source.ts';
 import type { SchemaSources } from '../../serde/schema-sources.ts';
@@ -20,7 +22,7 @@ export interface ConsumeContext extends ConsumeConfig {
   readonly schemas: SchemaSources;
   readonly topicSelection: TopicSelection;
   readonly where: WhereFilter | undefined;
-  readonly warn: (text: string) => void;
+  readonly warn: (text: Message) => void;
 }
 
 /** The state of `ottla consume` once its partitions are known. */

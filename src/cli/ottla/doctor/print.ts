@@ -6,7 +6,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { layOutMessage, wrappedLines } from '../../framework/message-layout.ts';
 import { messageText } from '../../framework/render.ts';
-import { suggestionText } from '../../targeting/suggested-command.ts';
+import { suggestionText, suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 
 const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Problem', warning: 'Warning', note: 'Note' };
@@ -46,6 +46,7 @@ export async function diagnosisText(diagnosis: Required<Diagnosis>, group: strin
   for (const finding of findingsForDisplay(
     findings.filter((it) => !isSkippedCheck(it)),
     group !== undefined,
+    suggestOnTarget(io, 'ottla doctor', ['--json']),
   ))
     text += `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`;
   const lines: string[] = [];

@@ -1,12 +1,12 @@
 import { createServer } from 'node:net';
 import { silentLogger } from '../../../common/base/logger.ts';
 import { listenOn } from '../../../common/base/system/listen.ts';
-import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintText, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import type { LauncherServer, LauncherServerOptions } from '../../../services/test-api/http/launcher-server.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-export function report(io: CommandContext, message: string): void {
-  io.stderr.write(`${io.name}: ${safeLine(message)}\n`);
+export function report(io: CommandContext, message: Message): void {
+  io.stderr.write(hintText`${io.name}: ${safeMessage(message)}\n`);
 }
 
 /**

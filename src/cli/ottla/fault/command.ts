@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { ALLOW_CONTROL_HELP, TEST_API_WRITE } from '../test-api/options.ts';
 
@@ -14,8 +13,8 @@ export const command = defineCommand({
     'ottla fault remove --all': 'Remove all faults',
   },
   hints: {
-    'create inject': hintText`Did you mean [[ottla fault add]]?`,
-    'rm delete clear': hintText`Did you mean [[ottla fault remove]]?`,
+    'create inject': { meant: 'ottla fault add' },
+    'rm delete clear': { meant: 'ottla fault remove' },
   },
   subcommands: [() => import('./subcommands.ts')],
 });

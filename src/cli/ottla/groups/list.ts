@@ -2,7 +2,7 @@ import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../
 import { groupStateLabel } from '../../../admin/inspect/state-labels.ts';
 import { STATUS_LABELS } from '../../../admin/inspect/status/kinds.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -48,11 +48,11 @@ function statusCell({ status, state }: GroupOverview, io: CommandContext): Cell 
   return kind === 'caught-up' || kind === 'working' ? { text, colour: 'green' } : text;
 }
 
-async function rejectionNote(session: GroupsSession): Promise<string> {
+async function rejectionNote(session: GroupsSession): Promise<Message> {
   const [first, ...others] = (await rejectedGroups(session)).values();
   const more =
     others.length === 0 ? '' : hintText` For ${pluralize(others.length, 'more such group')}, run: [[ottla doctor]]`;
-  return first === undefined ? '' : paragraph(first + more);
+  return first === undefined ? '' : hintText`${safeMessage(first)}${more}\n`;
 }
 
 async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnType<typeof groupOverviewJson>[]>> {
@@ -70,7 +70,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
     const end = isLimited
       ? ', or none that you may see.'
       : hintText` yet. To create one: [[ottla consume TOPIC -g NAME]]`;
-    io.stderr.write(`There are no groups${end}\n`);
+    io.stderr.write(hintText`There are no groups${end}\n`);
   }
   const rows = groups.map((it) => {
     const members = String(it.members?.length ?? '-');
@@ -82,6 +82,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
   const rejections = names.length === 0 && incompleteReason === undefined ? await rejectionNote(session) : '';
   return {
     view: () => (rows.length === 0 ? '' : terminalTable(COLUMNS, rows, widthOf(io))),
-    notes: () => incompleteNote + groupUnavailableNotes(groups) + estimates + statusNotes(statuses, io) + rejections,
+    notes: () =>
+      joinMessages([incompleteNote, groupUnavailableNotes(groups), estimates, statusNotes(statuses, io), rejections]),
   };
 }

@@ -12,7 +12,7 @@ import {
   readGroup,
 } from '../../../admin/operations/reset-plan.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintedMessageOf, hintText } from '../../../common/base/text/hint.ts';
 import { splitList } from '../../../common/base/text/lists.ts';
 import type { DefaultZone } from '../../../common/base/text/timestamps.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
@@ -224,6 +224,6 @@ async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
   const json = { group: name, isSet: nullIfOutcomeUnknown(report, outcome === 'done'), outcome, partitions };
   if (failure === undefined)
     return { json, notes: () => `Set ${pluralize(moves.length, 'offset')} of group ${nameText(name)}.\n` };
-  const error = new CommandError(failure.errorName as ErrorCode, failure.message);
+  const error = new CommandError(failure.errorName as ErrorCode, hintedMessageOf(failure));
   return { json: { ...json, error: error.message, code: error.code }, errors: [error], exitCode: failureCode };
 }

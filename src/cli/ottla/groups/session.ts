@@ -64,7 +64,7 @@ export function rejectedGroups({ admin, io, listings }: GroupsSession): Promise<
 export async function requireGroups(
   session: GroupsSession,
   names: readonly string[],
-  fallbackHint = subcommandHint(session) ?? hintText`Run [[${session.io.name}]] for a list.`,
+  fallbackHint = subcommandHint(session) ?? hintText`For a list, run: [[${session.io.name}]]`,
 ): Promise<GroupListing[]> {
   const { admin, incompleteReason, listings, initialMetadata } = session;
   const byName = new Map(listings.map((listing) => [listing.groupId, listing]));
@@ -76,7 +76,9 @@ export async function requireGroups(
     const awaited = awaitedBrokers(initialMetadata.topics.get(OFFSETS_TOPIC)?.partitions ?? [], unresponsive);
     const cause = await explainUnavailableBrokers(admin, [...unresponsive, ...awaited]);
     const message = `${group} cannot be found now${cause === undefined ? `. ${incompleteReason}` : `, because ${cause}`}`;
-    throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, { hint: hintText`Run [[ottla doctor]] for details.` });
+    throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, {
+      hint: hintText`For details, run: [[ottla doctor]]`,
+    });
   }
   const rejection = (await rejectedGroups(session)).get(missing);
   const similar = similarName(missing, byName.keys());

@@ -3,8 +3,7 @@ import { resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { attempt } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
-import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, safeMessage } from '../../../common/base/text/hint.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
@@ -31,8 +30,8 @@ function extraArgumentError(arg: string, io: CommandContext): CommandError {
   const isFile = arg === '-' || attempt(() => statSync(resolve(io.cwd, arg)).isFile());
   const hint = isFile
     ? `To send the file as one record, use --file ${shellWord(arg)}; to send its lines, use < FILE`
-    : hintText`To send a text, use [[echo TEXT | ottla produce TOPIC]]. To send a file as one record, use --file PATH`;
-  return usageError('too many arguments: expected one topic', safeLine(hint));
+    : hintText`To send a text, use: [[echo TEXT | ottla produce TOPIC]]. To send a file as one record, use --file PATH`;
+  return usageError('too many arguments: expected one topic', safeMessage(hint));
 }
 
 function parsePartition(text: string): number | 'any' {

@@ -3,6 +3,7 @@ import { FastRecordParser } from '../../../client/fast-record-parser.ts';
 import { type ClientRecordHeader, RecordFormatError } from '../../../client/record-json.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintedMessageOf, hintText, safeMessage } from '../../../common/base/text/hint.ts';
 import { type InputSettings, RecordInput } from '../../../common/base/text/lines/input.ts';
 import type { KeyAndValue, KeyValueSplitter } from '../../../common/base/text/lines/key-value-splitter.ts';
 import { LineError, maxLineBytes } from '../../../common/base/text/lines/line-scanner.ts';
@@ -25,7 +26,7 @@ export async function sendLines(sender: RecordSender, stream: AsyncIterable<unkn
 /** Adds the input location and a hint to an input error. Other errors are returned unchanged. */
 export function inputError({ location, fileName }: RecordSender, error: unknown): unknown {
   if (error instanceof RecordFormatError)
-    return new CommandError('INVALID_INPUT', safeLine(`${location}: ${error.message}`));
+    return new CommandError('INVALID_INPUT', safeMessage(hintText`${location}: ${hintedMessageOf(error)}`));
   if (error instanceof TextError)
     return new CommandError('INVALID_INPUT', `${error.message} (--encoding binary sends bytes as they are)`);
   if (!(error instanceof LineError)) return error;

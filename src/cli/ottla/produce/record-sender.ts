@@ -11,7 +11,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { stripBom } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintedError, hintText } from '../../../common/base/text/hint.ts';
 import { isUnfinishedJson } from '../../../common/base/text/json-reader.ts';
 import { isImplausibleTimestamp, timestampUnitWarning } from '../../../common/base/text/time-units.ts';
 import { hasSchema, type KeyOrValue, mayHaveSchema } from '../../../schema-registry/serde/wire-format.ts';
@@ -238,7 +238,7 @@ export class RecordSender {
     }
     const topic = this.topic ?? record.topic;
     if (topic === undefined)
-      throw new RecordFormatError(hintText`it names no topic; give one: [[ottla produce TOPIC]]`);
+      throw hintedError(RecordFormatError, hintText`it names no topic; give one: [[ottla produce TOPIC]]`);
     const count = this.partitionCounts.get(topic);
     if (count === undefined || this.options.schema !== undefined || hadSchema(record))
       return this.#sendAsync(topic, record);

@@ -2,10 +2,10 @@ import { asMetadataResponse, describeTopics } from '../../../client/admin/topics
 import type { AuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
-import { messageOf } from '../../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintedError, hintedMessageOf } from '../../../common/base/text/hint.ts';
 import type { InputSettings } from '../../../common/base/text/lines/input.ts';
 import type { EncoderOptions, RecordDecoder, TopicEncoder, WarningHandler } from '../../../schema-registry/index.ts';
 import { SchemaSourceError } from '../../../schema-registry/sources/source.ts';
@@ -76,7 +76,7 @@ export class TopicSchemas {
     try {
       return await encoder.encode(record);
     } catch (error) {
-      throw new RecordFormatError(messageOf(error));
+      throw hintedError(RecordFormatError, hintedMessageOf(error));
     }
   }
 

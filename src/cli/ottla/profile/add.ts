@@ -3,11 +3,10 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
-import { messageOf } from '../../../common/base/errors.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintedMessageOf, hintText } from '../../../common/base/text/hint.ts';
 import { isSecretProperty, quotedAddress } from '../../../common/base/text/secret-names.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import { type Properties, propertiesText } from '../../../common/configs/properties.ts';
@@ -103,7 +102,7 @@ function flattenLayers(layers: readonly SettingsLayer[], cwd: string): Propertie
   try {
     translated = toKafkaSettings(layers, cwd);
   } catch (error) {
-    throw new TargetError(messageOf(error));
+    throw new TargetError(hintedMessageOf(error));
   }
   try {
     if (isDeepStrictEqual(toKafkaSettings([{ origin: '', properties, isShared: true }], cwd), translated))

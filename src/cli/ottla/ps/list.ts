@@ -4,7 +4,7 @@ import { packageVersion } from '../../../common/base/package-version.ts';
 import { DATA_DIR_FILES, diskUsageBytes } from '../../../common/base/system/files/safe-removal.ts';
 import { homeDirectory } from '../../../common/base/system/files/user-directories.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
@@ -95,13 +95,15 @@ function targetNotice(rows: readonly Row[], targets: readonly string[]): string[
   return target ? [`* ${target.isSelected ? 'Selected' : 'Default target'}: commands without an address use it.`] : [];
 }
 
-function versionNotice({ name, version, startCommand, isOlderVersion }: Row): string[] {
+function versionNotice({ name, version, startCommand, isOlderVersion }: Row): Message[] {
   const hint = startCommand === null ? 'Start it again to upgrade.' : hintText`To upgrade: [[ottla restart ${name}]]`;
-  return isOlderVersion ? [`${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}`] : [];
+  return isOlderVersion
+    ? [hintText`${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}`]
+    : [];
 }
 
 /** One notice for all instances whose data is gone. */
-function missingNotice(rows: readonly Row[]): string[] {
+function missingNotice(rows: readonly Row[]): Message[] {
   const missing = rows.filter(({ isMissing }) => isMissing);
   const names = missing.map(({ name }) => name);
   const place = missing.length === 1 ? ` from ${missing[0]?.dataDir}` : '';
@@ -125,8 +127,10 @@ export async function list(io: CommandContext): Promise<CommandResult<Row[]>> {
     json,
     view: () => (io.terminal.stdout ? tableAtTerminal(json, targets, io) : plainTable([head, ...json.map(cellsOf)])),
     notes: () =>
-      [...targetNotice(json, targets), ...json.flatMap(versionNotice), ...missingNotice(json)]
-        .map((line) => `${safeLine(line)}\n`)
-        .join(''),
+      joinMessages(
+        [...targetNotice(json, targets), ...json.flatMap(versionNotice), ...missingNotice(json)].map(
+          (line) => hintText`${safeMessage(line)}\n`,
+        ),
+      ),
   };
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel, kindAndName } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
@@ -31,16 +31,17 @@ async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<Co
     instance.isMissing && retained.length === 0
       ? [`its directory ${safeLine(instance.directory)} is missing, so no data was deleted there`]
       : [];
+  // A pipe keeps its released line.
+  const deselect = 'ottla profile use --none';
+  const stillSelected = hintText`its name is still selected, until you run${io.terminal.stdout ? hintText`: [[${deselect}]]` : ` "${deselect}"`}`;
   const text = [
     `Removed ${io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance)}`,
     ...missing,
-    ...(attempt(() => savedProfile(io.env)) === name
-      ? [hintText`its name is still selected, until you run "[[ottla profile use --none]]"`]
-      : []),
+    ...(attempt(() => savedProfile(io.env)) === name ? [stillSelected] : []),
     ...retained.flatMap(([path, files]) => remainingFilesMessage(path, files) ?? []),
   ];
   const keptFiles = retained.flatMap(([path, files]) => files.map((file) => join(path, file)));
-  return { json: { event: 'removed', name, kind, dataDirs, keptFiles }, text: `${text.join('; ')}.` };
+  return { json: { event: 'removed', name, kind, dataDirs, keptFiles }, text: hintText`${joinMessages(text, '; ')}.` };
 }
 
 export async function purge(names: readonly string[], yes: boolean, io: CommandContext): Promise<CommandResult<never>> {
@@ -52,7 +53,7 @@ export async function purge(names: readonly string[], yes: boolean, io: CommandC
   if (chosen.length === 0) throw noInstanceError();
   // A script whose variable for the name is empty must not remove whatever is there.
   if (names.length === 0 && yes)
-    throw usageError('--yes needs a name', hintText`Run [[${io.name} ${chosen[0]?.name} --yes]]`);
+    throw usageError('--yes needs a name', hintText`Run: [[${io.name} ${chosen[0]?.name ?? 'NAME'} --yes]]`);
   if (yes) return forEachInstance(chosen, io, purgeOne);
   const texts = chosen.map(
     (instance) =>

@@ -7,13 +7,13 @@ import { type RegistryUrlOptions, registryOptions } from './options.ts';
 
 const HINTS = {
   ...ADMIN_HINTS,
-  'subject subjects': hintText`To list the subjects, run [[ottla schemas list]]`,
+  'subject subjects': hintText`To list the subjects, run: [[ottla schemas list]]`,
   'compatibility-level compatibility config mode':
     "Set it with the registry's REST API: PUT /config/SUBJECT or /mode/SUBJECT.",
   'references --references --reference': hintText`Imported files are registered as references; --import-path names their directory. To list them: [[ottla schemas get SUBJECT --json]]`,
   '--registry --url --registry-url --schema-registry-url': 'To name a registry, use --schema-registry URL.',
   '--subject --file --schema-file': hintText`The subject and the file are arguments: [[ottla schemas create SUBJECT FILE]]`,
-  '--id': hintText`Name the subject, and its version with --version N. Run [[ottla schemas list]] for the latest ids.`,
+  '--id': hintText`Name the subject, and its version with --version N. For the latest ids, run: [[ottla schemas list]]`,
   '--print-schema': 'The schema is printed without an option.',
   '--hard --force': 'For a permanent deletion, use --permanent.',
 };
@@ -40,7 +40,7 @@ export const command = defineCommand({
     if (arg === undefined) return (await import('./read.ts')).list.run?.([], options, io);
     const hint =
       hintFor(HINTS, arg) ??
-      (/[-.]/.test(arg) ? hintText`To print a schema, use [[ottla schemas get SUBJECT]]` : undefined);
+      (/[-.]/.test(arg) ? hintText`To print a schema, use: [[ottla schemas get SUBJECT]]` : undefined);
     throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], argsWithout(io, arg), hint);
   },
 });

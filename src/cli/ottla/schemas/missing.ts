@@ -1,7 +1,7 @@
 import { formatList } from '../../../admin/inspect/format.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { ignoreNotFound, type SubjectsClient } from '../../../schema-registry/subjects/subjects-client.ts';
 import { CommandError } from '../../framework/error.ts';
 
@@ -18,8 +18,8 @@ export async function missingError(
   subject: string,
   version?: number | 'latest',
 ): Promise<CommandError> {
-  const notFound = (message: string, hint: string) =>
-    new CommandError('NOT_FOUND', safeLine(message), { hint: safeLine(hint) });
+  const notFound = (message: string, hint: Message) =>
+    new CommandError('NOT_FOUND', safeLine(message), { hint: safeMessage(hint) });
   const versions = typeof version === 'number' ? await ignoreNotFound(client.versions(subject)) : undefined;
   if (versions?.length)
     return notFound(
@@ -29,6 +29,6 @@ export async function missingError(
   const similar = await similarSubject(client, subject);
   return notFound(
     `there is no subject ${subject}`,
-    similar ? `Did you mean ${similar}?` : hintText`Run [[ottla schemas]] for a list.`,
+    similar ? `Did you mean ${similar}?` : hintText`For a list, run: [[ottla schemas]]`,
   );
 }

@@ -27,7 +27,7 @@ import { findTarget, settingsOf } from '../../targeting/target.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import type { RegistryUrlOptions } from './options.ts';
 
-const REGISTRY_URL_HINT = hintText`Name it with --schema-registry URL, or store it with [[ottla profile add --schema-registry URL]]`;
+const REGISTRY_URL_HINT = hintText`Name it with --schema-registry URL, or store it with: [[ottla profile add --schema-registry URL]]`;
 const CODES: Readonly<Record<number, ErrorCode>> = { 404: 'NOT_FOUND', 409: 'INCOMPATIBLE_SCHEMA' };
 export const INVALID_SCHEMA = 42201;
 
@@ -69,9 +69,12 @@ export async function changeFailure(
   const { outcome = 'refused' } = details;
   const summary =
     outcome === 'refused' ? `${item} was not ${pastTense}` : `it is unknown whether ${item} was ${pastTense}`;
-  const hint = outcome === 'unknown' ? hintText`Before you repeat it, check with [[ottla schemas list]]` : fixHint;
+  const hint = outcome === 'unknown' ? hintText`Before you repeat it, check with: [[ottla schemas list]]` : fixHint;
   const error = new CommandError(code, safeLine(`${summary}: ${message}`), { hint });
-  return { error, fields: { outcome, error: fixHint === undefined ? error.message : messageWithHint(error), code } };
+  return {
+    error,
+    fields: { outcome, error: fixHint === undefined ? error.message : messageWithHint(error).toString(), code },
+  };
 }
 
 /**

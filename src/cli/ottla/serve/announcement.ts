@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { ReadyEvent, StartupInfo } from '../../../instances/startup-info.ts';
@@ -22,7 +22,7 @@ async function exampleCommands(
   { bootstrapServers, name, dataDir }: ReadyEvent,
   settings: SettingsFile,
   io: CommandContext,
-): Promise<string> {
+): Promise<Message> {
   const ottla = commandName(io.env, io.cwd);
   // The tools find this broker without an address, unless a variable, a profile or another running broker takes
   // precedence.
@@ -37,13 +37,13 @@ async function exampleCommands(
     basename(dataDir) === name;
   const address = isNamedBroker ? ` --profile ${name}` : isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
   const server = address + file;
-  return [
-    `${ottla} topics create${server} first-topic -p 3`,
-    `${ottla} produce${server} first-topic`,
-    `${ottla} consume${server} first-topic`,
-  ]
-    .map((line) => hintText`  [[${line}]]\n`)
-    .join('');
+  return joinMessages(
+    [
+      `${ottla} topics create${server} first-topic -p 3`,
+      `${ottla} produce${server} first-topic`,
+      `${ottla} consume${server} first-topic`,
+    ].map((line) => hintText`  [[${line}]]\n`),
+  );
 }
 
 export const ZOOKEEPER_REPLACEMENT_TEXT = "a KRaft controller in ZooKeeper's place is";
@@ -140,7 +140,7 @@ export async function announce(
   startupInfo: StartupInfo,
   { detach, isZooKeeper }: ServeOptions,
   io: CommandContext,
-  lastLine = 'Ctrl-C stops the broker.',
+  lastLine: Message = `Ctrl-C stops the ${isZooKeeper === true ? 'controller' : 'broker'}.`,
 ): Promise<void> {
   const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = startupInfo;
   if (io.output === 'json') {
@@ -154,19 +154,19 @@ export async function announce(
   if (isZooKeeper === true) {
     printReady(startupInfo, ZOOKEEPER_REPLACEMENT_TEXT, io);
     await io.stdout.drained();
-    io.stderr.write(`${ZOOKEEPER_NOTE}\n${lastLine.replace('the broker', 'the controller')}\n`);
+    io.stderr.write(hintText`${ZOOKEEPER_NOTE}\n${lastLine}\n`);
     return;
   }
   printReady(startupInfo, `broker ${ready.nodeId}`, io);
   if (wrongAddress !== undefined) {
     await io.stdout.drained();
-    io.stderr.write(`ottla: ${wrongAddress}\n\n${lastLine}\n`);
+    io.stderr.write(hintText`ottla: ${wrongAddress}\n\n${lastLine}\n`);
     return;
   }
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   if (startupInfo.hasTopics === true && clientAccess === undefined) {
     await io.stdout.drained();
-    io.stderr.write(`${lastLine}\n`);
+    io.stderr.write(hintText`${lastLine}\n`);
     return;
   }
   const commands = startupInfo.hasTopics === true ? '' : await exampleCommands(ready, settings, io);
@@ -179,5 +179,5 @@ export async function announce(
   // The ready lines must be out before stderr continues them.
   await io.stdout.drained();
   const heading = detach !== true ? 'In another terminal' : commands === '' ? 'To connect' : 'To try it';
-  io.stderr.write(`\n${heading}${settingsNote}:\n${lines}\n${lastLine}\n`);
+  io.stderr.write(hintText`\n${heading}${settingsNote}:\n${lines}\n${lastLine}\n`);
 }

@@ -1,10 +1,12 @@
 /** The messages and log files of a broker. */
+
 import { appendFileSync, closeSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { attempt, messageOf } from '../../../common/base/errors.ts';
 import { logDate } from '../../../common/base/java/log-date.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { rotateLogIfFull } from '../../../common/base/system/files/log-file.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { beginLog } from '../../../instances/lifecycle/detached-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { WarningSubject } from '../../../local/cluster/processes/launch.ts';
@@ -38,7 +40,7 @@ export class BrokerLog {
   #bytesSinceRotationCheck = 0;
   #lastRotationCheckMs = 0;
   /** Prints a message on stderr. */
-  readonly report: (message: string, subject?: WarningSubject) => void;
+  readonly report: (message: Message, subject?: WarningSubject) => void;
   /** True when the output goes only to a log file. Such a log also records topic and group changes. */
   readonly isFileOnly: boolean;
 
@@ -50,7 +52,7 @@ export class BrokerLog {
     const onInterrupt: CommandContext['onInterrupt'] = (run, waitsFor) => io.onInterrupt(run, waitsFor);
     this.io = ioWith(io, { onInterrupt, stdout: this.#tee(io.stdout), stderr: this.#tee(io.stderr) });
     this.report = (message, subject) => {
-      this.io.stderr.write(`${messageLine(message, options.logTimes === true ? timePrefix(io) : undefined)}\n`);
+      this.io.stderr.write(hintText`${messageLine(message, options.logTimes === true ? timePrefix(io) : undefined)}\n`);
       onMessage(message, subject);
     };
   }
@@ -96,7 +98,8 @@ export class BrokerLog {
   }
 
   /** Writes only to the log files. */
-  append(data: string | Uint8Array): void {
+  append(output: Message | Uint8Array): void {
+    const data = output instanceof Uint8Array ? output : output.toString();
     this.#startupBuffer?.push(data);
     this.#appendToOwnLog(data);
     if (this.#serverLog === undefined) return;

@@ -31,7 +31,7 @@ export const command = defineCommand<ServeOptions, ReadyEvent>({
   hints: {
     '-p': 'Did you mean --port?',
     '--unset': hintText`To drop a remembered variable: [[ottla restart NAME --unset VARIABLE]]`,
-    '--brokers': hintText`For several brokers, use [[ottla start --brokers N]], or [[ottla cluster up -d --brokers N]]`,
+    '--brokers': hintText`For several brokers, use: [[ottla start --brokers N]], or: [[ottla cluster up -d --brokers N]]`,
     ARGUMENT: 'To name a broker, use --name NAME. For a properties file, use --config FILE.',
   },
   run: async (_args, options, io) => ({ exitCode: await (await import('./start.ts')).start(options, io) }),

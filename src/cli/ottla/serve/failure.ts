@@ -59,12 +59,12 @@ export async function brokerError(error: unknown, options: ServeOptions, io: Com
   if (syscall === 'mkdtemp' || path === tmpdir()) return temporaryDirectoryError(error);
   // The conflicting broker may be running unnoticed in the background.
   const psHint =
-    io.terminal.stderr && runningNodes(io.env).length > 0 ? hintText` Run [[ottla ps]] for the running brokers.` : '';
+    io.terminal.stderr && runningNodes(io.env).length > 0 ? hintText` For the running brokers, run: [[ottla ps]]` : '';
   const portInUse = await portError(error, options, io);
   if (portInUse !== undefined) return portInUse;
   if (cause instanceof FileInUseError)
     return new CommandError('INSTANCE_ERROR', message, {
-      hint: `For another broker use --ephemeral or --data-dir DIR.${psHint}`,
+      hint: hintText`For another broker use --ephemeral or --data-dir DIR.${psHint}`,
     });
   if (error instanceof RangeError) return new CommandError('INVALID_CONFIG', message);
   const classified = await (await import('../../framework/classify-error.ts')).classifyError(error);

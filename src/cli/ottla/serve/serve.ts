@@ -7,6 +7,7 @@ import { locateDependencies } from '../../../common/base/system/dependencies.ts'
 import { acceptStopRequests, stopWithParent } from '../../../common/base/system/processes/signals.ts';
 import { releaseWorkingDirectory } from '../../../common/base/system/processes/working-directory.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { hintedMessageOf, hintText } from '../../../common/base/text/hint.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { configsOf, readInputs } from '../../../instances/options/broker-options.ts';
@@ -61,13 +62,13 @@ export async function serve(
     throw new CommandError('INSTANCE_ERROR', `stopped after a fatal error: ${fatal}`);
   } catch (thrown) {
     const error = await brokerError(thrown, options, io);
-    await onEvent({ type: 'failed', code: error.code, message: error.message, hint: error.details.hint });
+    await onEvent({ type: 'failed', code: error.code, message: hintedMessageOf(error), hint: error.details.hint });
     createLifecycleContext(io).reportWithError(deferredWarnings ?? []);
     if (options.logTimes === true) {
       log.report(messageWithHint(error));
       return 1;
     }
-    log.append(`${io.name}: ${messageWithHint(error)}\n`);
+    log.append(hintText`${io.name}: ${messageWithHint(error)}\n`);
     throw error;
   } finally {
     log.close();

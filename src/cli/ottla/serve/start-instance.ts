@@ -34,7 +34,7 @@ export async function startAsInstance(options: ServeOptions, io: CommandContext)
       announcement,
       { ...options, isZooKeeper },
       io,
-      hintText`Running in the background. To stop it, run "[[${commandFor('stop')}]]". For its log, run "[[${commandFor('logs')}]]".`,
+      hintText`Running in the background. To stop it, run: [[${commandFor('stop')}]]. For its log, run: [[${commandFor('logs')}]]`,
     );
   else if (io.output === 'json') io.stdout.write(`${JSON.stringify(announcement.ready)}\n`);
   else printReady(announcement, `broker ${io.terminal.stdout ? announcement.ready.nodeId : `"${name}"`}`, io);

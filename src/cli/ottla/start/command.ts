@@ -31,7 +31,7 @@ export const command = defineCommand<ServeOptions & UnsetFlag, StartedEvent>({
   hints: {
     '-p': 'Did you mean --port?',
     '--nodes -n': 'Did you mean --brokers?',
-    '--all -a': hintText`Name the instances. Run [[ottla ps]] for a list.`,
+    '--all -a': hintText`Name the instances. For a list, run: [[ottla ps]]`,
   },
   run: async (names, options, io) => (await import('./start.ts')).start(names, options, io),
 });

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import {
@@ -90,7 +90,7 @@ async function startManagedCluster(
   if (flag !== undefined)
     throw usageError(
       `${flag} is for a single broker, and not for a cluster`,
-      hintText`See [[ottla cluster up --help]]`,
+      hintText`See: [[ottla cluster up --help]]`,
     );
   const context = lifecycleOf(io, flags);
   const directory =
@@ -109,7 +109,7 @@ async function startManagedCluster(
 }
 
 /** The hint for a name that no instance has. */
-function creationHint(name: string, names: readonly string[], io: CommandContext): string | undefined {
+function creationHint(name: string, names: readonly string[], io: CommandContext): Message | undefined {
   const { env } = io;
   const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach');
   const [corruptRecordWarning] = corruptRecordWarnings(env);

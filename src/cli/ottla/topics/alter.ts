@@ -128,8 +128,8 @@ async function alterTopics(session: AdminSession<Options>) {
     addHints({
       'fewer-partitions': '-p takes the new total.',
       'too-many-replicas': tooManyReplicas,
-      'no-leader': hintText`Run [[ottla doctor]] for details.`,
-      'unknown-config': configs.configSuggestion(resetConfigs) ?? hintText`Run [[${io.name} describe -c]] for a list.`,
+      'no-leader': hintText`For details, run: [[ottla doctor]]`,
+      'unknown-config': configs.configSuggestion(resetConfigs) ?? hintText`For a list, run: [[${io.name} describe -c]]`,
     }),
   );
   const withAdjusted = async (report: AlterationReport) => {

@@ -22,7 +22,7 @@ export const remove = defineCommand({
     option('-y, --yes', 'Do not confirm a topic selected from a list'),
     unsupportedOption(
       '-r, --regex',
-      hintText`Names are exact here. For a regular expression, use [[ottla topics --delete --topic REGEX]]`,
+      hintText`Names are exact here. For a regular expression, use: [[ottla topics --delete --topic REGEX]]`,
     ),
     topicOptions(),
   ],

@@ -28,7 +28,7 @@ const withoutSizes = (logs: TopicPurge['logs']) => logs.map((log) => ({ ...log, 
 async function emptyTopics(session: AdminSession) {
   const topics = await selectTopics(session, 'empty', (topic) => `Delete all records of topic ${topic}?`);
   const names = topics.map(({ name }) => name);
-  const hints = addHints({ 'no-leader': hintText`Run [[ottla doctor]] for details.` });
+  const hints = addHints({ 'no-leader': hintText`For details, run: [[ottla doctor]]` });
   const { items, apply } = await planTopicPurge(adminContextOf(session), names).catch(hints);
   const counter = new RecordCounter();
   if (items.every(({ validationError }) => validationError === undefined))

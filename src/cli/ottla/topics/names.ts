@@ -42,7 +42,7 @@ export async function requireTopics(session: AdminSession, names: readonly strin
     (similar.length > 0 ? `Did you mean ${similar.join(', ')}?` : undefined) ??
     (missing[0] === names[0] ? subcommandHint(session) : undefined) ??
     ((await aclsMayHideTopics(admin)) ? 'ACLs may hide it from you.' : undefined) ??
-    (io.terminal.stderr ? hintText`Run [[${io.name}]] for a list.` : undefined);
+    (io.terminal.stderr ? hintText`For a list, run: [[${io.name}]]` : undefined);
   throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.map(nameText).join(', ')}`, {
     hint,
   });

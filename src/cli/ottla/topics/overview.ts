@@ -2,6 +2,7 @@ import { formatList } from '../../../admin/inspect/format.ts';
 import { isMetadataOnly } from '../../../admin/inspect/metadata-only.ts';
 import { type TopicOverview, topicOverviewJson, topicOverviews } from '../../../admin/inspect/topic-overview.ts';
 import { unavailablePartitions, unresponsiveText } from '../../../admin/inspect/unresponsive-brokers.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { noTopicsMessage } from '../../connection/security/hidden-topics.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import type { AdminSession } from '../admin/session.ts';
@@ -10,7 +11,7 @@ import { expandPatterns, requireTopics } from './names.ts';
 import { overviewTable, transactionsNote } from './table.ts';
 
 /** The footnotes of a topic table: missing or estimated values, and the problems of its consumer groups (`readBy`). */
-export async function topicNotes(session: AdminSession, topics: readonly TopicOverview[]): Promise<string> {
+export async function topicNotes(session: AdminSession, topics: readonly TopicOverview[]): Promise<Message> {
   const { admin, io, initialMetadata } = session;
   const unresponsive = await initialMetadata.unresponsive;
   const topicInfos = topics.flatMap(({ topic }) => initialMetadata.topics.get(topic) ?? []);
@@ -28,9 +29,13 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
   const fieldLabels = outageNote === '' ? { records: 'the offsets', size: 'the size', groups: 'all groups' } : {};
   const reasons = topics.map(({ topic, unavailable }) => [topic, unavailable] as const);
   const unavailable = unavailableNotes(reasons, { configs: 'the configs', ...fieldLabels });
-  return (
-    outageNote + unavailable + estimates + transactionsNote(topics, !isMetadataOnly(admin)) + statusNotes(statuses, io)
-  );
+  return joinMessages([
+    outageNote,
+    unavailable,
+    estimates,
+    transactionsNote(topics, !isMetadataOnly(admin)),
+    statusNotes(statuses, io),
+  ]);
 }
 
 /** Lists all topics, or the named ones, in one table. */
@@ -50,6 +55,6 @@ export async function listTopics(
   );
   if (io.output === 'json') return { json: topics.map(topicOverviewJson) };
   const notes = await topicNotes(session, topics);
-  if (topics.length === 0) io.stderr.write(`${await noTopicsMessage(admin, io.name, io.env)}\n`);
+  if (topics.length === 0) io.stderr.write(hintText`${await noTopicsMessage(admin, io.name, io.env)}\n`);
   return { view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io))), notes: () => notes };
 }

@@ -39,7 +39,7 @@ export function withTopics<Options extends AdminOptions, T>(
     if (isLegacyListing([arg, ...args], session)) {
       await printResult(io, await listTopics({ ...session, names: [arg, ...args] }));
       const hint = hintText`To run the subcommand: [[${io.name} ${arg} -t TOPIC]]`;
-      warn(io, `a topic is named "${arg}", so topics were listed and nothing was changed.\n${hint}`);
+      warn(io, hintText`a topic is named "${arg}", so topics were listed and nothing was changed.\n${hint}`);
       return undefined;
     }
     if (io.writes) {

@@ -1,6 +1,6 @@
 import { retentionText, type TopicGroup, type TopicOverview } from '../../../admin/inspect/topic-overview.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { countCell, lagText } from '../admin/status.ts';
@@ -64,19 +64,19 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
 }
 
 /** Explains what transactions do to the numbers of the table; empty when no topic has any. */
-export function transactionsNote(topics: readonly TopicOverview[], explainsEstimates: boolean): string {
-  const line = (matches: (topic: TopicOverview) => boolean, text: string): string => {
+export function transactionsNote(topics: readonly TopicOverview[], explainsEstimates: boolean): Message {
+  const line = (matches: (topic: TopicOverview) => boolean, text: Message): Message => {
     const names = topics.filter(matches).map(({ topic }) => topic);
-    return names.length === 0 ? '' : `${names.join(', ')}: ${text}\n`;
+    return names.length === 0 ? '' : hintText`${names.join(', ')}: ${text}\n`;
   };
-  return (
+  return joinMessages([
     line(
       ({ isEstimate }) => explainsEstimates && isEstimate === true,
       'the numbers may include aborted or compacted records, and one for the end of each transaction',
-    ) +
+    ),
     line(
       ({ openTransactions = 0 }) => openTransactions > 0,
       hintText`a transaction is open, and read_committed consumers wait for it. To see it: [[ottla transactions list]]`,
-    )
-  );
+    ),
+  ]);
 }

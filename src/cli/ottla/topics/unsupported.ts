@@ -1,6 +1,6 @@
 /** The topic subcommands of rpk and kaf that ottla has elsewhere. Each fails with the command to use. */
 
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
@@ -9,7 +9,7 @@ import type { AdminOptions } from '../admin/options.ts';
 import { withTopics } from './session.ts';
 
 /** @param argsTemplate the arguments of `command`, where TOPIC stands for the given topic */
-function unsupported(name: string, purpose: string, command: string, argsTemplate = 'TOPIC') {
+function unsupported(name: string, purpose: Message, command: string, argsTemplate = 'TOPIC') {
   return defineCommand({
     name,
     summary: `Suggest ${command}`,

@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
 import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
@@ -18,7 +17,7 @@ export const command = defineCommand({
   connects: true,
   watch: true,
   json: 'document',
-  hints: { ...ADMIN_HINTS, '--list --describe': hintText`Did you mean [[ottla users list]]?` },
+  hints: { ...ADMIN_HINTS, '--list --describe': { meant: 'ottla users list' } },
   subcommands: [() => import('./list.ts'), () => import('./create.ts'), () => import('./delete.ts')],
   configure: allowUnknownSubcommand,
   async run([arg], options: AdminOptions, io) {

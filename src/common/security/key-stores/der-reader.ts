@@ -1,4 +1,5 @@
-import { KafkaError } from '../../base/kafka-error.ts';
+import type { KafkaError } from '../../base/kafka-error.ts';
+import { hintedKafkaError, type Message } from '../../base/text/hint.ts';
 
 const INTEGER = 0x02;
 const OBJECT_ID = 0x06;
@@ -11,8 +12,8 @@ const INDEFINITE_LENGTH = 0x80;
 const MAX_DEPTH = 16;
 
 /** The error for an unusable store. The caller prefixes `reason` with the store's name. */
-export function storeError(reason: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', reason);
+export function storeError(reason: Message): KafkaError {
+  return hintedKafkaError('INVALID_CONFIG', reason);
 }
 
 export function corruptStoreError(): KafkaError {

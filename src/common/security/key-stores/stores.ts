@@ -6,7 +6,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { tagErrorsWithSettings } from '../../base/setting-origins.ts';
 import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
-import { hintText } from '../../base/text/hint.ts';
+import { hintedKafkaError, hintedMessageOf, hintText } from '../../base/text/hint.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
 import { readPemKeyStore, readPemTrustStore } from './pem.ts';
@@ -121,8 +121,12 @@ function withStoreName<T>(store: string, read: () => T): T {
     return read();
   } catch (error) {
     // OpenSSL detects some corruption only when a certificate field is accessed.
-    const reason = error instanceof KafkaError ? error.message : 'is damaged';
-    throw new KafkaError('INVALID_CONFIG', `${store} ${reason}`, error instanceof KafkaError ? {} : { cause: error });
+    const reason = error instanceof KafkaError ? hintedMessageOf(error) : 'is damaged';
+    throw hintedKafkaError(
+      'INVALID_CONFIG',
+      hintText`${store} ${reason}`,
+      error instanceof KafkaError ? {} : { cause: error },
+    );
   }
 }
 

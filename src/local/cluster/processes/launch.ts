@@ -8,7 +8,7 @@ import { closeSync, fstatSync } from 'node:fs';
 import { readFrom } from '../../../common/base/system/files/log-file.ts';
 import { startDetached } from '../../../common/base/system/processes/detached.ts';
 import type { ProcessIdentity } from '../../../common/base/system/processes/process-identity.ts';
-import { hintsIn, type MarkedHint, rememberHint } from '../../../common/base/text/hint.ts';
+import { Hint, type HintPart, type Message, messageFromParts } from '../../../common/base/text/hint.ts';
 import type { OttlaCommand } from './ottla-command.ts';
 
 /** The subject of a warning that the launcher of a cluster passes on to its user. */
@@ -16,12 +16,32 @@ export type WarningSubject =
   | { readonly kind: 'unknown-property'; readonly property: string }
   | { readonly kind: 'missing-native' | 'sha1-certificate' };
 
-/** The progress of a start, as plain data. */
+/** The progress of a start. */
 export type StartEvent<Ready = unknown, Code = string> =
-  | { readonly type: 'message'; readonly message: string; readonly subject?: WarningSubject | undefined }
+  | { readonly type: 'message'; readonly message: Message; readonly subject?: WarningSubject | undefined }
   | { readonly type: 'password-reset'; readonly user: string }
   | { readonly type: 'ready'; readonly announcement: Ready }
-  | { readonly type: 'failed'; readonly code: Code; readonly message: string; readonly hint?: string | undefined };
+  | { readonly type: 'failed'; readonly code: Code; readonly message: Message; readonly hint?: Message | undefined };
+
+/** IPC sends JSON, so each hint arrives as a string. `hintParts` restores it, by field; releases before 0.8 neither send nor read that. */
+type WireEvent<Ready, Code> = StartEvent<Ready, Code> & {
+  readonly hintParts?: Readonly<Record<string, readonly HintPart[]>>;
+};
+
+export function encodeEvent(event: StartEvent): WireEvent<unknown, string> {
+  const entries = Object.entries(event).flatMap(([field, value]) =>
+    value instanceof Hint ? [[field, value.parts] as const] : [],
+  );
+  return { ...event, hintParts: Object.fromEntries(entries) };
+}
+
+export function decodeEvent<Ready, Code>({
+  hintParts = {},
+  ...event
+}: WireEvent<Ready, Code>): StartEvent<Ready, Code> {
+  const entries = Object.entries(hintParts).map(([field, parts]) => [field, messageFromParts(parts)] as const);
+  return { ...event, ...Object.fromEntries(entries) };
+}
 
 interface LaunchOptions {
   readonly command: OttlaCommand;
@@ -41,8 +61,7 @@ interface LaunchOptions {
 /** Called in the node's process. The launcher may have stopped waiting, which is not an error. */
 export function sendToLauncher(event: StartEvent): Promise<void> {
   return new Promise((resolve) => {
-    if (process.connected)
-      process.send?.({ ...event, hints: hintsIn(Object.values(event).join('\n')) }, () => resolve());
+    if (process.connected) process.send?.(encodeEvent(event), () => resolve());
     else resolve();
   });
 }
@@ -78,13 +97,9 @@ export class Launch<Ready = unknown, Code = string> {
       closeSync(logFd);
     }
     if (input !== undefined) this.#child.stdin?.end(input);
-    this.#child.on(
-      'message',
-      ({ hints = [], ...event }: StartEvent<Ready, Code> & { readonly hints?: MarkedHint[] }) => {
-        for (const hint of hints) rememberHint(hint);
-        if (this.announcement === undefined && this.failure === undefined) this.#events.push(event);
-      },
-    );
+    this.#child.on('message', (event: WireEvent<Ready, Code>) => {
+      if (this.announcement === undefined && this.failure === undefined) this.#events.push(decodeEvent(event));
+    });
     this.#child.on('error', ({ message }) => {
       this.exitDescription ??= `could not be started: ${message}`;
     });

@@ -1,8 +1,10 @@
 /** The security settings of a cluster: its users, its certificates, and the launcher's credentials. */
+
 import { join } from 'node:path';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Random } from '../../../common/base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../../common/base/system/files/safe-removal.ts';
+import { hintedError, hintedMessageOf } from '../../../common/base/text/hint.ts';
 import { CONTAINER_HOSTS } from '../../../common/configs/container-listener.ts';
 import {
   type CertificateFiles,
@@ -46,7 +48,7 @@ function withClusterErrors<T>(run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
+    throw error instanceof KafkaError ? hintedError(ClusterError, hintedMessageOf(error), { cause: error }) : error;
   }
 }
 

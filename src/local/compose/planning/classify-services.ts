@@ -1,5 +1,5 @@
 import { shellWord } from '../../../common/base/system/shell-word.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { type ServiceKind, serviceKindOf } from '../container/images.ts';
 import type { ComposeFile } from '../project/file.ts';
 import { isActive } from '../project/problems.ts';
@@ -16,19 +16,18 @@ export function activeServices(file: ComposeFile, kind: ServiceKind): ComposeSer
 export function servicesNotRun(
   file: ComposeFile,
   commands: readonly InitResult[],
-): { skippedServices: string[]; notices: string[] } {
+): { skippedServices: string[]; notices: Message[] } {
   const inactive = file.services.filter((service) => !isActive(service, file.activeProfiles));
   const withDynamicValues = commands.flatMap(({ service, hasDynamicValues }) => (hasDynamicValues ? service : []));
   const withoutEffects = commands.flatMap(({ service, topics, configs, grants, hasDynamicValues, listedAt }) =>
     topics.length + configs.length + grants.length + listedAt.size === 0 && !hasDynamicValues ? service : [],
   );
-  const notices: string[] = [];
+  const notices: Message[] = [];
   const others = [...activeServices(file, 'other'), ...withoutEffects];
   if (others.length > 0) notices.push(`not run, because ottla runs only Kafka brokers: ${namesOf(others)}`);
   if (withDynamicValues.length > 0) {
     notices.push(
-      `some topics were not created, because they need values that ottla cannot provide: ${namesOf(withDynamicValues)}; ` +
-        hintText`create them with: [[ottla topics create NAME]]`,
+      hintText`some topics were not created, because they need values that ottla cannot provide: ${namesOf(withDynamicValues)}; create them with: [[ottla topics create NAME]]`,
     );
   }
   const inactiveBrokers = inactive.filter((service) => serviceKindOf(service) === 'broker');

@@ -1,6 +1,6 @@
 /** Plans what the commands of the services create once the brokers run. */
 import { shellWord } from '../../../common/base/system/shell-word.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import type { ComposeFile } from '../project/file.ts';
 import type { ComposeService } from '../project/service.ts';
 import { activeServices, servicesNotRun } from './classify-services.ts';
@@ -23,17 +23,17 @@ export interface InitPlan {
   /** The names of the services all of whose grants are known. */
   readonly grantServices: readonly string[];
   /** Messages about skipped commands, and about what scripts lack. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   /** The names of the services that are not run. */
   readonly skippedServices: readonly string[];
   /** Messages about services that are not run and settings without effect. */
-  readonly notices: readonly string[];
+  readonly notices: readonly Message[];
 }
 
-function scriptWarnings({ service, skipped, warnings }: InitResult, brokers: readonly ComposeService[]): string[] {
+function scriptWarnings({ service, skipped, warnings }: InitResult, brokers: readonly ComposeService[]): Message[] {
   const hint = hintText`to run a tool, use: [[ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...]]`;
-  return [...warnings, ...(skipped.length > 0 ? [`skipped: ${skipped.join(', ')}; ${hint}`] : [])].map(
-    (text) => `${service.name}: ${text}`,
+  return [...warnings, ...(skipped.length > 0 ? [hintText`skipped: ${skipped.join(', ')}; ${hint}`] : [])].map(
+    (text) => hintText`${service.name}: ${text}`,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Plans the nodes of one cluster: their ids, roles, ports and properties. */
 import type { Random } from '../../../common/base/random.ts';
 import { randomUuid } from '../../../common/base/random.ts';
-import { hintText } from '../../../common/base/text/hint.ts';
+import { hintedError, hintText } from '../../../common/base/text/hint.ts';
 import { isUuid } from '../../../common/base/uuid.ts';
 import { internalReplicationFactor, internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { makeNodePassword } from '../../../common/security/setup/security-options.ts';
@@ -148,7 +148,8 @@ function checkSameVoters(before: readonly NodeSpec[], after: readonly NodeSpec[]
   const voters = (nodes: readonly NodeSpec[]): string =>
     nodes.flatMap(({ id, directoryId, isInitialVoter }) => (isInitialVoter ? [`${id} ${directoryId}`] : [])).join();
   if (voters(before) === voters(after)) return;
-  throw new ClusterError(
+  throw hintedError(
+    ClusterError,
     hintText`the existing data belongs to different controllers than those in the file; undo that change, or remove the data first: [[ottla compose down -v]]`,
   );
 }

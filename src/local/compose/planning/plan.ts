@@ -1,5 +1,6 @@
 import type { Random } from '../../../common/base/random.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
 import { Container } from '../container/container.ts';
 import {
@@ -70,9 +71,9 @@ export interface ComposePlan<F extends ExistingCluster = ExistingCluster> {
   readonly topics: readonly DeclaredTopic[];
   readonly grants: readonly DeclaredGrant[];
   /** Messages about listeners that are disabled or incomplete. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   /** Messages about settings without effect. */
-  readonly notices: readonly string[];
+  readonly notices: readonly Message[];
 }
 
 export interface PlanContext<F extends ExistingCluster> {

@@ -10,6 +10,7 @@ import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
 import { identifyProcess } from '../../../common/base/system/processes/process-identity.ts';
+import type { Message } from '../../../common/base/text/hint.ts';
 import { withClusterLock } from '../cluster-lock.ts';
 import type { TestApiSession } from '../session.ts';
 import { SnapshotContext } from '../snapshots/context.ts';
@@ -91,7 +92,7 @@ function topicWrittenBetween(
  * Returns messages for the user, including failures. Throws only when the session has ended.
  * @param startedMs when startup began. Later records count as written during the operation.
  */
-export function resumeAtStartup(session: TestApiSession, startedMs: number): Promise<string[]> {
+export function resumeAtStartup(session: TestApiSession, startedMs: number): Promise<Message[]> {
   return withClusterLock(session, async () => {
     const pending = await awaitAbandonedMarker(session);
     if (pending === undefined) return [];

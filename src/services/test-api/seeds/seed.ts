@@ -4,7 +4,7 @@
  */
 
 import type { KafkaClient } from '../../../client/index.ts';
-import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { hintedKafkaError } from '../../../common/base/text/hint.ts';
 import { withClusterLock } from '../cluster-lock.ts';
 import type { TestApiSession } from '../session.ts';
 import type { TestCluster } from '../test-cluster.ts';
@@ -85,12 +85,12 @@ export function seed(session: TestApiSession, input: SeedSource): Promise<SeedRe
       pending === undefined || pending.work?.kind === 'seed' ? undefined : interruptedMessage(pending);
     // The existing records may be a partial write of this seed.
     if (interruptedWarning !== undefined && plan.progress.filled?.length)
-      throw new KafkaError('INVALID_REQUEST', interruptedWarning);
+      throw hintedKafkaError('INVALID_REQUEST', interruptedWarning);
     const records = await writeAndStoreSeed(session, client, entry, plan);
     const isRepaired = pending?.work?.kind === 'reseed' && readSeedStore(target).seeds.length === 1;
     if (isRepaired) removePendingMarker(target);
     const warnings = [
-      ...(interruptedWarning === undefined || isRepaired ? [] : [interruptedWarning]),
+      ...(interruptedWarning === undefined || isRepaired ? [] : [interruptedWarning.toString()]),
       ...plan.warnings,
     ];
     const { topics, schemas, groups } = parsed;

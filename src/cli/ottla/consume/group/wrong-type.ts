@@ -24,7 +24,7 @@ export async function wrongGroupTypeError(
   const kind = listing && groupKindOfListing(listing);
   if (kind !== 'streams' && kind !== 'share') return undefined;
   const command = suggestOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
-  const hint = `Choose another --group${kind === 'share' ? hintText`, or run:\n  [[${command}]]` : '.'}`;
+  const hint = hintText`Choose another --group${kind === 'share' ? hintText`, or run:\n  [[${command}]]` : '.'}`;
   const reason = kind === 'share' ? 'only share consumers can join' : 'a consumer cannot join';
   const message = `${safeLine(group)} is a ${kind} group, which ${reason}`;
   return new CommandError('INCONSISTENT_GROUP_PROTOCOL', message, { hint });

@@ -8,7 +8,7 @@ import { hostAndPort, isThisMachine } from '../../../../common/base/hosts.ts';
 import { realDirectory } from '../../../../common/base/system/files/real-directory.ts';
 import { deleteDataAdvice } from '../../../../common/base/system/files/storage-error.ts';
 import { type RecentProcess, recentProcesses } from '../../../../common/base/system/processes/recent-processes.ts';
-import { hintText } from '../../../../common/base/text/hint.ts';
+import { hintText, joinMessages } from '../../../../common/base/text/hint.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { containsClusterData } from '../../../../instances/instance-records.ts';
@@ -166,7 +166,7 @@ function checkCanRunStandalone(start: ClassicStartContext): void {
   ];
   throw invalidConfigError(
     `broker "${first.name}" also has zookeeper.connect=${connectText}, but no controller runs there, so they would be separate clusters`,
-    `To make one cluster of them:\n${steps.map((step) => hintText`  [[${step}]]\n`).join('')}${standaloneHint}`,
+    hintText`To make one cluster of them:\n${joinMessages(steps.map((step) => hintText`  [[${step}]]\n`))}${standaloneHint}`,
   );
 }
 

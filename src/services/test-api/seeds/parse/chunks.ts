@@ -1,10 +1,10 @@
 /** Reads a records file in chunks. */
 import { sleep, systemClock } from '../../../../common/base/clock.ts';
 import { nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
-import { hintText } from '../../../../common/base/text/hint.ts';
 
 export const MAX_RECORD_FILES_BYTES = 1024 ** 3;
-export const SIZE_LIMIT_MESSAGE = hintText`the files of records of a seed can have at most 1 GiB together; send more with [[ottla produce --input json]]`;
+export const SIZE_LIMIT_MESSAGE =
+  'the files of records of a seed can have at most 1 GiB together; send more with ottla produce --input json';
 
 /** A file on the disk, or the text of one that came through a pipe or in a request. */
 export type RecordsFileContent = { readonly path: string } | { readonly text: string };

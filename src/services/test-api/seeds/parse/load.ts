@@ -5,7 +5,6 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
 import { isRegularFile, readTextFile, TextError } from '../../../../common/base/text/decode.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
-import { hintText } from '../../../../common/base/text/hint.ts';
 import { seedJson } from '../serialize.ts';
 import { contentDigest, type DiskFile, type SeedSource } from '../source.ts';
 import { MAX_RECORD_FILES_BYTES, type RecordsFileContent, SIZE_LIMIT_MESSAGE } from './chunks.ts';
@@ -55,7 +54,7 @@ export async function parseSource(source: SeedSource): Promise<ParsedSeed> {
   const { files = {}, recordFiles = {} } = source;
   const text = (name: string): string => {
     if (Object.hasOwn(files, name)) return files[name] ?? '';
-    throw new Error(hintText`the broker reads no files; send ${name} in source.files, or use [[ottla seed FILE]]`);
+    throw new Error(`the broker reads no files; send ${name} in source.files, or use ottla seed FILE`);
   };
   const records = (name: string): RecordsFileContent =>
     (Object.hasOwn(recordFiles, name) && recordFiles[name]) || { text: text(name) };

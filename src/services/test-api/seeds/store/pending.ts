@@ -11,8 +11,7 @@ import { parseObject } from '../../../../common/base/json-object.ts';
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY, SNAPSHOT_FILE_PREFIX } from '../../../../common/base/system/files/safe-removal.ts';
-import { safeLine } from '../../../../common/base/text/escape.ts';
-import { hintText } from '../../../../common/base/text/hint.ts';
+import { hintText, type Message, safeMessage } from '../../../../common/base/text/hint.ts';
 import type { TestApiSession } from '../../session.ts';
 import type { TestCluster } from '../../test-cluster.ts';
 
@@ -75,11 +74,11 @@ export function readPendingMarker(target: TestCluster): PendingMarker | undefine
 }
 
 /** The message for an interrupted operation that is not resumed. */
-export function interruptedMessage({ work: operation }: PendingMarker, cause?: string): string {
+export function interruptedMessage({ work: operation }: PendingMarker, cause?: string): Message {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
-  const hint = hintText`To replace all records with the seeds, which needs --allow-control, run [[ottla clear --reseed]]`;
-  return safeLine(
-    `the last ${operation?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
+  const hint = hintText`To replace all records with the seeds, which needs --allow-control, run: [[ottla clear --reseed]]`;
+  return safeMessage(
+    hintText`the last ${operation?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
   );
 }
 
