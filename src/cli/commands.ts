@@ -12,7 +12,6 @@ const schemaConsole = (format: keyof typeof FORMATS, role: 'producer' | 'consume
 
 export const SECTIONS: Readonly<Record<string, Loaders>> = {
   'Local brokers': {
-    serve: () => import('./ottla/serve/command.ts'),
     start: () => import('./ottla/start/command.ts'),
     stop: () => import('./ottla/stop/command.ts'),
     restart: () => import('./ottla/restart/command.ts'),
@@ -20,6 +19,7 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
     status: () => import('./ottla/status/command.ts'),
     logs: () => import('./ottla/logs/command.ts'),
     purge: () => import('./ottla/purge/command.ts'),
+    serve: () => import('./ottla/serve/command.ts'),
     exec: () => import('./ottla/exec/command.ts'),
     ready: () => import('./ottla/ready/command.ts'),
     doctor: () => import('./ottla/doctor/command.ts'),

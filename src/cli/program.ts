@@ -3,7 +3,7 @@
 import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
-import { COMMANDS, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
+import { COMMANDS, isScriptName, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
@@ -75,9 +75,14 @@ async function listOfCommands(columns: number): Promise<string> {
       .map((name) => shortName(name).length),
   );
   let text = `${examplesText(ROOT.examples)}\nUsage: ottla <command> [options]\n`;
-  for (const [title, loaders] of Object.entries(SECTIONS)) {
-    text += `\n${title}:\n`;
-    for (const name of Object.keys(loaders)) {
+  const ownSections = Object.entries(SECTIONS).map(([title, loaders]) => ({
+    title,
+    names: Object.keys(loaders).filter((name) => !isScriptName(name)),
+  }));
+  const tools = { title: "Kafka's tools", names: [...COMMANDS.keys()].filter(isScriptName) };
+  for (const { title, names } of [...ownSections, tools]) {
+    if (names.length > 0) text += `\n${title}:\n`;
+    for (const name of names) {
       const lines = wrappedLines((await loadCommand(name))?.summary ?? '', columns - width - 5);
       text += `  ${shortName(name).padEnd(width)}  ${lines.join(`\n${' '.repeat(width + 4)}`)}\n`;
     }

@@ -7,11 +7,11 @@ import type { LifecycleContext } from './context.ts';
 import { InstanceError, rejectionError } from './error.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import {
-  clustersOf,
   DEFAULT_BROKER,
   DEFAULT_CLUSTER,
   instanceLabel,
   isEphemeral,
+  isManagedCluster,
   isStaleInstance,
   withNamedNodes,
 } from './instance.ts';
@@ -106,11 +106,6 @@ export function checkDirectoryKind(
     `${directory} belongs to ${instanceLabel(owner)}`,
     hintText`Use another --data-dir, or start it with: [[${owner.startCommand}]]`,
   );
-}
-
-/** True for a cluster of `ottla cluster`. The nodes of a classic cluster have their own properties files instead. */
-export function isManagedCluster(instance: LocalInstance): boolean {
-  return instance.kind === 'cluster' && clustersOf(instance).length > 0;
 }
 
 /** The directory of a named cluster, which need not exist yet. Throws InstanceError. */

@@ -83,15 +83,8 @@ export const DEFAULT_CLUSTER = 'cluster';
 export const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
 
 /** Such as `broker "shop"`. */
-export function kindAndName({ kind, name }: LocalInstance): string {
+export function instanceLabel({ kind, name }: LocalInstance): string {
   return `${KIND_TEXT[kind]} "${name}"`;
-}
-
-/** Like {@link kindAndName}, which piped results keep, but without saying "cluster" twice. */
-export function instanceLabel(instance: LocalInstance): string {
-  return instance.kind === 'cluster' && instance.name === DEFAULT_CLUSTER
-    ? 'the default cluster'
-    : kindAndName(instance);
 }
 
 export const isAlive = ({ state }: InstanceNode): boolean => state !== 'stopped';
@@ -153,4 +146,9 @@ export function restrictToDirectory({ name, kind, nodes }: LocalInstance, direct
     kind,
     nodes.filter((node) => node.directory === directory),
   );
+}
+
+/** True for a cluster of `ottla cluster`. The nodes of a classic cluster have their own properties files instead. */
+export function isManagedCluster(instance: LocalInstance): boolean {
+  return instance.kind === 'cluster' && clustersOf(instance).length > 0;
 }

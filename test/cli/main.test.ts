@@ -13,9 +13,9 @@ describe('the list of commands', () => {
   test('is grouped, with examples first', async () => {
     const { code, stdout, stderr } = await ottla('help --all');
     expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toMatch(/^Examples:\n {2}# .*\n {2}ottla exec .*\n[\s\S]*\nLocal brokers:\n {2}serve +Run a /);
+    expect(stdout).toMatch(/^Examples:\n {2}# .*\n {2}ottla exec .*\n[\s\S]*\nLocal brokers:\n {2}start +Start a /);
     expect(stdout).toMatch(/\n {2}topics +[A-Z].*topics/);
-    expect(stdout).toMatch(/\n {2}cluster +Run [\s\S]*\n {2}kafka-cluster +Show the /);
+    expect(stdout).toMatch(/\n {2}cluster +Kill, [\s\S]*\n {2}kafka-cluster +Show the /);
   });
 
   test('fits the window', async () => {
@@ -33,8 +33,21 @@ describe('the first help', () => {
       const lines = stdout.trimEnd().split('\n');
       expect([code, lines[0], lines.filter((line) => line.length >= 80)]).toEqual([0, 'Examples:', []]);
       expect(lines.length).toBeLessThanOrEqual(22);
-      for (const command of ['serve', 'topics', 'produce', 'consume', 'groups', 'cluster', 'help --all'])
+      for (const command of [
+        'start',
+        'start --brokers 3',
+        'status',
+        'stop',
+        'compose',
+        'topics',
+        'produce',
+        'tail',
+        'consume',
+        'groups',
+        'help --all',
+      ])
         expect(stdout).toContain(`\n  ottla ${command} `);
+      for (const text of ['web UI', 'serve', 'ottla cluster kill']) expect(stdout).toContain(text);
     },
   );
 
@@ -55,12 +68,12 @@ test('an unknown command is reported with the nearest name', async () => {
   expect(await ottla('topcs')).toEqual({
     code: 1,
     stdout: '',
-    stderr: 'ottla: unknown command "topcs". Did you mean ottla topics?\n',
+    stderr: 'ottla: unknown command "topcs". Did you mean: ottla topics\n',
   });
   // Every JavaScript object has a property of this name.
   expect((await ottla('constructor')).stderr).toContain('unknown command "constructor"');
   expect((await ottla('xyzzyplugh')).stderr).toBe(
-    'ottla: unknown command "xyzzyplugh". Run ottla help --all for a list.\n',
+    'ottla: unknown command "xyzzyplugh". For a list, run: ottla help --all\n',
   );
 });
 
@@ -71,7 +84,7 @@ test.each([
   ['create', 'topics create NAME'],
   ['query', 'consume'],
 ])('%s, a command of other tools, is answered with %s', async (word, command) => {
-  expect((await ottla(word)).stderr).toContain(` Did you mean ottla ${command}?`);
+  expect((await ottla(word)).stderr).toContain(` Did you mean: ottla ${command}\n`);
 });
 
 test.each(['--version', '-v', '-V', 'version'])(
@@ -92,14 +105,14 @@ test.each([
 });
 
 test.each([
-  ['cluster create', 'ottla cluster up'],
-  ['up', 'ottla cluster up -d'],
-  ['down', 'ottla cluster down'],
+  ['cluster create', 'ottla start --brokers 3'],
+  ['up', 'ottla start --brokers 3'],
+  ['down', 'ottla stop'],
   ['broker stop 2', 'ottla cluster stop ID'],
-  ['start --nodes 3', 'Did you mean --brokers?'],
-  ['cluster statsu', 'Did you mean ottla cluster status?'],
-  ['force xyzzyplugh', 'Run ottla force --help for a list.'],
-  ['acl lsit', 'Did you mean ottla acls list?'],
+  ['container start -n 5', 'Did you mean: ottla start --brokers 3 -n 5'],
+  ['cluster statsu', 'Did you mean: ottla cluster status\n'],
+  ['force xyzzyplugh', 'For a list, run: ottla force --help'],
+  ['acl lsit', 'Did you mean: ottla acls list\n'],
   ['broker start 2', 'ottla cluster start ID'],
   ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],
   ['topics create x --partitons 3', 'Did you mean --partitions?'],

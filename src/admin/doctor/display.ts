@@ -112,6 +112,18 @@ function byRootCause(findings: readonly Finding[]): Finding[] {
   });
 }
 
+/** Shows a leniency once, however many groups rely on it. The first evidence names the leniency. */
+function oncePerLeniency(findings: readonly Finding[]): Finding[] {
+  const keyOf = (it: Finding) =>
+    it.rule === 'relies-on-kindness' && it.about.group !== undefined ? it.evidence[0] : it;
+  return [...groupBy(findings, keyOf).values()].flatMap((similar) => {
+    const [first] = similar;
+    const [, ...others] = new Set(similar.flatMap(({ about }) => about.group ?? []));
+    if (first === undefined || others.length === 0) return first ?? [];
+    return { ...first, evidence: [...first.evidence, `other groups: ${formatList(others, nameText)}`] };
+  });
+}
+
 /** @param isGroupNamed true when the user has asked about one group, and so about its state */
 export function findingsForDisplay(
   findings: readonly Finding[],
@@ -120,7 +132,10 @@ export function findingsForDisplay(
 ): Finding[] {
   // `member-does-not-fetch` repeats a part of the group's status.
   const relevant = findings.filter((it) => it.rule !== 'member-does-not-fetch' && (isGroupNamed || !isStateNote(it)));
-  const byRule = groupBy(sortBySeverity(byRootCause(relevant)), ({ rule, severity }) => `${rule} ${severity}`);
+  const byRule = groupBy(
+    sortBySeverity(byRootCause(oncePerLeniency(relevant))),
+    ({ rule, severity }) => `${rule} ${severity}`,
+  );
   return [...byRule.values()].flatMap((similar) => {
     const [next, ...rest] = similar.slice(MAX_PER_RULE - 1);
     if (next === undefined || rest.length === 0) return similar;

@@ -1,7 +1,7 @@
 import type { ServedPartition } from '../../client/consumer/fetcher-config.ts';
 import type { ClientLogger, ConnectionEvent } from '../../client/environment.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { hintText } from '../../common/base/text/hint.ts';
+import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { isRetriable } from '../../common/network/errors.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -21,7 +21,7 @@ export interface WatchedConsumer {
   readonly partitions: () => readonly TopicPartition[] | undefined;
   /** The broker that serves them instead of their leaders. */
   readonly replicaId?: number | undefined;
-  readonly warn: (text: string) => void;
+  readonly warn: (text: Message) => void;
 }
 
 /**
@@ -94,7 +94,7 @@ export class ConsumerNotices {
   }
 
   /** Adds the command that starts a local node, when no failover can end the wait. */
-  #withHint({ text, awaited }: OutageNotice, clusterId: string | null): string {
+  #withHint({ text, awaited }: OutageNotice, clusterId: string | null): Message {
     const node = awaited && stoppedNodeOf(clusterId, awaited.id, this.#io.env);
     if (node === undefined) return text;
     const { all = 1, present = all } = localControllers(clusterId, this.#io.env) ?? {};

@@ -4,7 +4,7 @@
  */
 import { closestName } from '../../common/base/text/closest.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
-import { hintText, type Message, safeMessage } from '../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message, safeMessage } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, instanceLabel, isStaleInstance, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
 import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
@@ -36,7 +36,8 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
   const fallbackHint = isNodeId
     ? hintText`For one node of a cluster, run: [[ottla cluster stop ${name}]], or: [[ottla cluster start ${name}]]`
     : (customHint ?? `Instances: ${namesOf(all) || 'none'}`);
-  const hint = nearest === undefined || isNodeId ? fallbackHint : `Did you mean ${nearest}?`;
+  const hint =
+    nearest === undefined || isNodeId ? fallbackHint : joinMessages([`Did you mean ${nearest}?`, customHint], ' ');
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
   throw new CommandError('NOT_FOUND', message, { hint, outcome: 'refused' });
 }

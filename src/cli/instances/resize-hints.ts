@@ -49,8 +49,8 @@ function replacementFor(from: LocalInstance, brokers: number, all: readonly Loca
   const usesDefaults =
     sharesAddress(DEFAULT_ADDRESS, from.bootstrapServers ?? '') && all.every(({ name }) => name !== defaultName);
   const name = usesDefaults ? defaultName : unusedName(sizedName, all, env);
-  if (brokers === 1) return { name, line: usesDefaults ? 'ottla start' : `ottla serve -d --name ${name}` };
-  return { name, line: `ottla cluster up -d --brokers ${brokers}${usesDefaults ? '' : ` --name ${name}`}` };
+  if (brokers === 1) return { name, line: usesDefaults ? 'ottla start' : `ottla start --name ${name}` };
+  return { name, line: `ottla start${usesDefaults ? '' : ` ${name}`} --brokers ${brokers}` };
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { LocalInstance } from '../../instances/instance.ts';
-import { KIND_TEXT, kindAndName } from '../../instances/instance.ts';
+import { instanceLabel, KIND_TEXT } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
@@ -40,7 +40,7 @@ export function startedResult(
     };
   }
   const text = [
-    `${verb} ${kindAndName(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
+    `${verb} ${instanceLabel(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
     ...(url ? [`Web UI: ${url}`] : []),
     ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
   ];

@@ -1,11 +1,10 @@
 import { hintText, type Message } from '../../common/base/text/hint.ts';
-import { instanceLabel, isEphemeral, kindAndName, type LocalInstance } from '../../instances/instance.ts';
-import type { CommandContext } from '../framework/context.ts';
+import { instanceLabel, isEphemeral, type LocalInstance } from '../../instances/instance.ts';
 
 /** @param instance as it was before the stop */
-export function stoppedText(instance: LocalInstance, io: CommandContext): Message {
+export function stoppedText(instance: LocalInstance): Message {
   const { isRunning, nodes, startCommand } = instance;
-  const title = io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance);
+  const title = instanceLabel(instance);
   const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
   const restartHint = hasOptions
     ? hintText`To start it again: [[${startCommand}]]`

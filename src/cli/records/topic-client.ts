@@ -21,7 +21,8 @@ const TOPICS_TIMEOUT_MS = 10_000;
 const RETRY_BACKOFF_MS = 100;
 const NO_TOPICS_HINT = 'There are no topics yet.';
 const NO_VISIBLE_TOPICS_HINT = 'There are no topics, or none that you may see.';
-export const LIST_HINT = hintText`For a list, run: [[ottla topics]]`;
+export const listHint = (io: CommandContext): Message =>
+  hintText`For a list, run: [[${suggestOnTarget(io, 'ottla topics')}]]`;
 
 /** Timeouts that the user has configured override the default. */
 function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
@@ -49,7 +50,11 @@ export async function chooseTopic(properties: Properties, io: CommandContext): P
 }
 
 /** The error for a missing topic, with a similar name; undefined when it exists or is hidden. Rejects with KafkaError. */
-async function missingTopicError(client: KafkaClient, topic: string): Promise<CommandError | undefined> {
+async function missingTopicError(
+  client: KafkaClient,
+  topic: string,
+  io: CommandContext,
+): Promise<CommandError | undefined> {
   const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client), listInternal: true });
   if (topics.some(({ name }) => name === topic)) return undefined;
   const mayBeHidden = await aclsMayHideTopics(client);
@@ -59,14 +64,18 @@ async function missingTopicError(client: KafkaClient, topic: string): Promise<Co
   }
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const similar = closestName(topic, names);
-  const fallbackHint = names.length > 0 ? LIST_HINT : mayBeHidden ? NO_VISIBLE_TOPICS_HINT : NO_TOPICS_HINT;
+  const fallbackHint = names.length > 0 ? listHint(io) : mayBeHidden ? NO_VISIBLE_TOPICS_HINT : NO_TOPICS_HINT;
   const hint = similar === undefined ? fallbackHint : `Did you mean ${similar}?`;
   return new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `unknown topic ${JSON.stringify(topic)}`, { hint });
 }
 
 /** The same error as one line, for Kafka's tools. */
-export async function missingTopicText(client: KafkaClient, topic: string): Promise<Message | undefined> {
-  const error = await missingTopicError(client, topic);
+export async function missingTopicText(
+  client: KafkaClient,
+  topic: string,
+  io: CommandContext,
+): Promise<Message | undefined> {
+  const error = await missingTopicError(client, topic, io);
   return error && joinMessages([error.message, error.details.hint], '. ');
 }
 
@@ -99,6 +108,7 @@ export function missingPartitionText(topic: string, partition: number, count: nu
 export async function partitionCounts(
   client: KafkaClient,
   topics: readonly string[],
+  io: CommandContext,
   create?: number | true,
   onMissing?: (topic: string) => void,
 ): Promise<Map<string, number>> {
@@ -120,7 +130,7 @@ export async function partitionCounts(
         throw new KafkaError(error.errorName, `topic ${name}: ${error.message}`);
       else if (error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION' && !created.has(name)) {
         // Without an error the topic exists: it was created a moment ago.
-        const missing = create === undefined ? await missingTopicError(client, name) : undefined;
+        const missing = create === undefined ? await missingTopicError(client, name, io) : undefined;
         if (missing !== undefined || (create !== undefined && (await createTopic(client, name, create))))
           onMissing?.(name);
         if (missing !== undefined) throw missing;

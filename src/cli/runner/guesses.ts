@@ -101,7 +101,7 @@ export const GUESSES: readonly Guess[] = [
   [`${CREATE} ${USER}`, 'hint', 'users create NAME'],
   [`${CREATE} ${SCHEMA}`, 'hint', 'schemas create SUBJECT FILE'],
   [`${CREATE} ${GROUP}`, 'hint', 'consume TOPIC -g NAME'],
-  [`${CREATE} cluster`, 'hint', 'cluster up -d'],
+  [`${CREATE} cluster`, 'hint', 'start --brokers 3'],
   [`${CREATE} ${TOPIC}`, 'hint', 'topics create NAME'],
   [CREATE, 'hint', 'topics create NAME'],
   [`${DELETE} ${TOPIC}`, 'hint', 'topics delete NAME'],
@@ -110,14 +110,14 @@ export const GUESSES: readonly Guess[] = [
   [`${DELETE} ${USER}`, 'hint', 'users delete NAME'],
   [`${DELETE} ${SCHEMA}`, 'hint', 'schemas delete SUBJECT'],
   [`${DELETE} records`, 'hint', 'topics empty NAME'],
-  [`${DELETE} cluster`, 'hint', 'cluster purge'],
+  [`${DELETE} cluster`, 'hint', 'purge NAME'],
   ['delete', 'hint', 'topics delete NAME'],
   ['rm|remove|wipe|destroy', 'hint', 'purge'],
   [`${ALTER} ${BROKER}`, 'hint', 'configs set NAME=VALUE --broker ID'],
   [`${ALTER} ${TOPIC}`, 'hint', 'topics alter NAME -c CONFIG=VALUE'],
   [ALTER, 'hint', 'topics alter NAME -c CONFIG=VALUE'],
-  ['run|server', 'hint', 'serve'],
-  ['daemon', 'hint', 'start'],
+  ['server', 'hint', 'serve'],
+  ['run|daemon', 'hint', 'start'],
   ['kill', 'hint', 'cluster kill ID'],
   ['consumer|query|subscribe', 'hint', 'consume'],
   ['producer|send|write|publish|-P', 'hint', 'produce'],
@@ -130,8 +130,8 @@ export const GUESSES: readonly Guess[] = [
   ['offset|offsets|-Q', 'hint', 'get-offsets --topic NAME'],
   ['container stop', 'hint', 'stop'],
   ['container purge|rm', 'hint', 'purge'],
-  ['container start', 'hint', 'cluster up -d'],
-  ['container', 'hint', 'cluster up -d'],
+  ['container start', 'hint', 'start --brokers 3'],
+  ['container', 'hint', 'start --brokers 3'],
   ['info|node|nodes', 'hint', 'brokers'],
   ['check', 'hint', 'doctor'],
   ['console|web', 'hint', 'ui'],
@@ -154,6 +154,8 @@ interface FoundGuess {
 /** @param args the command line from the command's name on */
 export function findGuess(args: readonly string[]): FoundGuess | undefined {
   const [first = '', second] = args;
+  // Alone, it may also mean "wipe"; the root command has a hint for each meaning.
+  if (first === 'reset' && second === undefined) return undefined;
   if (
     first === 'consumer-groups' &&
     /^(?:list|ls|describe)$/.test(second ?? '') &&

@@ -5,21 +5,21 @@ import { option } from '../framework/options/option.ts';
 /** With the prompts before and after it, this fits a screen of 24 lines and 80 columns. */
 export const SHORT_HELP = `Examples:
   ottla start                        # run a broker on 127.0.0.1:9092
-  ottla serve                        # the same in the foreground
+  ottla start --brokers 3            # or a cluster; try ottla cluster kill 2
+  ottla compose up -d                # or the brokers of a compose file
+  ottla status                       # show its nodes and the URL of its web UI
   ottla topics create orders -p 3    # create a topic with three partitions
   ottla produce orders               # send each line that you type
+  ottla tail orders                  # print its newest records
   ottla consume orders -g billing    # read its records in a consumer group
   ottla topics                       # list topics with their consumer groups
   ottla groups                       # list consumer groups with their lag
-  ottla stop                         # stop it; also restart, status and logs
-  ottla cluster up -d                # run three brokers instead of one
-  ottla cluster kill 2               # crash one of them, and see a failover
   ottla doctor                       # diagnose problems
-  ottla ps                           # list the names for start, stop and purge
+  ottla stop                         # stop it; also restart, logs, ps, purge
 
 Usage: ottla <command> [options]
 
-More commands: brokers, configs, acls, users, schemas.
+More commands: serve (in the foreground), ui, configs, acls, users, schemas.
 Commands use the local broker; -b or --profile selects another cluster.
 Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.
 
@@ -42,8 +42,9 @@ export const ROOT = defineCommand({
   hints: {
     security: hintText`Use: [[ottla acls]], or: [[ottla users]]`,
     'registry schema-registry sr subject subjects': hintText`To list, get, create, check or delete schemas, see: [[ottla schemas --help]]`,
-    up: hintText`For a broker, use: [[ottla start]]. For a cluster, use: [[ottla cluster up -d]]. For a compose file, use: [[ottla compose up -d]]`,
-    down: hintText`For any instance, use: [[ottla stop]]. For a cluster, use: [[ottla cluster down]]. For a compose file, use: [[ottla compose down]]`,
+    up: hintText`For a broker, use: [[ottla start]]. For a cluster, use: [[ottla start --brokers 3]]. For a compose file, use: [[ottla compose up -d]]`,
+    reset: hintText`To delete an instance and its data: [[ottla purge NAME]]. To delete the records of a topic: [[ottla topics empty NAME]]. To rewind a group: [[ottla groups reset NAME --to start]]`,
+    down: hintText`For any instance, use: [[ottla stop]]. For a compose file, use: [[ottla compose down]]`,
   },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });

@@ -1,7 +1,7 @@
 /** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
 import { safeLine } from '../../common/base/text/escape.ts';
 import { isClassicClusterId } from '../../instances/classic-clusters.ts';
-import { DEFAULT_CLUSTER, hasProcessOf } from '../../instances/instance.ts';
+import { hasProcessOf } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -42,7 +42,7 @@ function shouldAnnounce(
   io: CommandContext,
 ): boolean {
   // No need to echo an explicit or unambiguous address.
-  if (origin === '--bootstrap-server' || origin === 'the only local broker') return false;
+  if (origin === '--bootstrap-server' || origin === '--profile' || origin === 'the only local broker') return false;
   if (!isInteractive(io)) return changesData && IMPLICIT_ORIGINS.includes(origin);
   // An exported variable may be stale. The file that ottla wrote for a local broker is safe, since it points only to
   // that broker.
@@ -79,8 +79,7 @@ function announcementText(target: Target, isDefaultAddress: boolean, io: Command
   const local = isExplicit && !isDefaultAddress ? undefined : localClusterOf(target, io);
   const name = profile?.name ?? (local && nameOf(local, io));
   if (name === undefined) return `Using ${bootstrapServers} (${isDefaultAddress ? 'default' : source})`;
-  const label = profile === undefined && name === DEFAULT_CLUSTER ? 'the default cluster' : `"${name}"`;
-  return `Using ${label} (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
+  return `Using "${name}" (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
 }
 
 async function promptForCluster(io: CommandContext): Promise<LocalBrokers | undefined> {

@@ -30,7 +30,7 @@ function settingsArgs({ origin, profile, commandConfig, connectTo }: Target, { e
 }
 
 /** Like {@link suggestedCommand}, with the target's options before the other arguments. */
-export function suggestOnTarget(io: CommandContext, command: string, args: readonly string[]): string {
+export function suggestOnTarget(io: CommandContext, command: string, args: readonly string[] = []): string {
   const { resolved: target, addressOption = '--bootstrap-server' } = io.target;
   if (target === undefined) return suggestedCommand(command, args);
   // A command with a Kafka tool's name must also work with Apache Kafka's tool.

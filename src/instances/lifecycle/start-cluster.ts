@@ -74,7 +74,7 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
   const hint =
     kind === 'compose'
       ? hintText`To create it again, run this in the directory of its compose file: [[ottla compose up -d]]`
-      : hintText`To create it again, add its options to: [[ottla cluster up -d --name ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}]]`;
+      : hintText`To create it again, add its options to: [[ottla start ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}]]`;
   return rejectionError(`the data of ${instanceLabel(instance)} is missing, and its options with it`, hint);
 }
 

@@ -304,7 +304,7 @@ export class ClusterLayout {
     if (this.exists()) return;
     throw hintedError(
       NotFoundError,
-      hintText`there is no cluster in ${this.directory}; start one with: [[ottla cluster up -d]]`,
+      hintText`there is no cluster in ${this.directory}; start one with: [[ottla start --brokers 3]]`,
     );
   }
 

@@ -196,7 +196,7 @@ function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!isMultiNode) return;
-  const hint = hintText`use Kafka's own properties (docs/guides/security.md), or give these options to: [[ottla cluster up -d]]`;
+  const hint = hintText`use Kafka's own properties (docs/guides/security.md), or give these options to: [[ottla start --brokers 3]]`;
   throw tagWithSettings(
     hintedKafkaError(
       'INVALID_CONFIG',

@@ -33,7 +33,7 @@ async function applyAndListNodes(
   if (target.nodes === undefined) {
     // With OTTLA_USE this throws the better error.
     target.brokers();
-    const launchers = 'startCluster, ottla exec, ottla cluster start or ottla compose up';
+    const launchers = 'startCluster, ottla exec, ottla start --brokers N or ottla compose up';
     throw new KafkaError(
       'UNSUPPORTED_VERSION',
       `only the nodes of ${launchers} can be listed, stopped and started; this is a standalone broker, so start several`,

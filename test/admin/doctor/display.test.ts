@@ -33,6 +33,15 @@ test('findings about another node, topic or group stay', () => {
   expect(findingsForDisplay(findings)).toEqual(findings);
 });
 
+test('a leniency is shown once, with the other groups that rely on it', () => {
+  const note = (group: string, leniency: string) => ({
+    ...found('relies-on-kindness', 'note', { group }),
+    evidence: [leniency],
+  });
+  const findings = findingsForDisplay([note('a', 'one'), note('b', 'one'), note('c', 'two')]);
+  expect(findings.map(({ evidence }) => evidence)).toEqual([['one', 'other groups: b'], ['two']]);
+});
+
 test('the state of a group is shown only on request, and skipped records always', () => {
   const findings = ['group-at-the-end', 'records-not-known', 'records-skipped'].map((rule) => found(rule, 'note'));
   expect(shown(findings)).toEqual(['note: records-skipped.']);

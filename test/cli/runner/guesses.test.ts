@@ -83,14 +83,14 @@ test.each([
 });
 
 test.each([
-  ['delete topic orders', 'Did you mean ottla topics delete orders?'],
-  ['kafka topic delete orders', 'Did you mean ottla topics delete orders?'],
-  ['delete consumer-group orders', 'Did you mean ottla groups delete orders?'],
+  ['delete topic orders', 'Did you mean: ottla topics delete orders\n'],
+  ['kafka topic delete orders', 'Did you mean: ottla topics delete orders\n'],
+  ['delete consumer-group orders', 'Did you mean: ottla groups delete orders\n'],
   ['get topics --delete --topic orders', 'unknown option --delete'],
   ['get topics delete orders', 'there is no topic delete'],
-  ['cat orders -e -g billing', 'Did you mean ottla consume orders -e -g billing?'],
-  ['kafka topic consume orders -e --group=billing', 'Did you mean ottla consume orders -e --group=billing?'],
-  ['-C -t orders -e -X group.id=billing', 'Did you mean ottla consume -t orders -e -X group.id=VALUE?'],
+  ['cat orders -e -g billing', 'Did you mean: ottla consume orders -e -g billing\n'],
+  ['kafka topic consume orders -e --group=billing', 'Did you mean: ottla consume orders -e --group=billing\n'],
+  ['-C -t orders -e -X group.id=billing', 'Did you mean: ottla consume -t orders -e -X group.id=VALUE\n'],
   ['restart --acls', 'A restart keeps the options'],
 ])('%s changes nothing', async (line, text) => {
   expect(await ottla(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
@@ -119,7 +119,7 @@ test.each([
   ['create group g', 'ottla consume TOPIC -g g'],
   ['reset group g --to end', 'ottla groups reset g --to end'],
   ['cluster delete --name lab', 'ottla cluster purge --name lab'],
-  ['start --name two --port 24002', 'ottla serve -d --name two --port 24002'],
+  ['start two --port 24002', 'ottla start --name two --port 24002'],
 ])('the hint for %s keeps what was typed', async (line, command) => {
   expect((await ottla(line)).stderr.replace(/\?\n$/, '\n')).toContain(` ${command}\n`);
 });
@@ -138,6 +138,6 @@ test.each([
   'start two --user=bob:4711',
 ])('the hint for %s has no password', async (line) => {
   const { stderr } = await ottla(line);
-  expect(stderr).toMatch(/(?:mean|run:) ottla /);
+  expect(stderr).toMatch(/(?:mean|run): ottla /);
   expect(stderr).not.toContain('4711');
 });

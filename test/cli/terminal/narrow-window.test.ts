@@ -117,7 +117,7 @@ test('the list of topics has only their names, as in Kafka', async () => {
 
 test('an empty list is reported in a sentence', async () => {
   expect(await at(80, topics, ['--list'], empty)).toBe(
-    'There are no topics yet. To create one:\n  kafka-topics --create --topic NAME\n',
+    `There are no topics yet. To create one:\n  kafka-topics --create --topic NAME --bootstrap-server ${empty.broker.bootstrapServers}\n`,
   );
   expect(await at(80, topics, ['--list', '--topic', 'x.*'])).toBe('No topic is named x.*.\n');
   expect(await at(80, consumerGroups, ['--list'], empty)).toBe('There are no consumer groups.\n');

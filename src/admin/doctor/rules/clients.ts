@@ -13,7 +13,7 @@ import type { Finding } from '../types.ts';
 import { aclFor, grantCommand } from './permissions.ts';
 
 const CONTAINER_HINT =
-  'In a container or on another machine, that address leads elsewhere. Restart ottla with --containers (serve, cluster start, exec or compose up), and give such clients the address that it prints.';
+  'In a container or on another machine, that address leads elsewhere. Restart ottla with --containers (start NAME, exec or compose up), and give such clients the address that it prints.';
 const LENIENCY_HINT = 'With --like-kafka (likeKafka: true in the library), ottla behaves like Kafka.';
 
 /** The rule for one kind of the client problems that a broker records. */
@@ -107,7 +107,7 @@ function fixFor(problem: ClientProblem, all: readonly ClientProblem[], { prefix,
     const found = aclFor(problem, denied, all);
     return found && fix(suggest('To grant the permission', grantCommand(found.acl, prefix)), found.hint);
   }
-  const start = `${prefix.command} ${cluster.nodes.size > 1 ? 'cluster start' : 'serve'} --containers`;
+  const start = `${prefix.command} start${cluster.nodes.size > 1 ? ` --brokers ${cluster.nodes.size}` : ''} --containers`;
   if (isAddressLocal) return fix(suggest('To start ottla with an address for containers', start), CONTAINER_HINT);
   return fix(suggest('To raise the quota tenfold', quota && raiseQuota(prefix, quota)), leniency && LENIENCY_HINT);
 }

@@ -1,6 +1,8 @@
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { hintText, type Message } from '../../../common/base/text/hint.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -25,9 +27,9 @@ async function previousTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): 
 }
 
 /** The message for an empty topic list. `command` is the command name as typed. */
-export async function noTopicsMessage(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<Message> {
+export async function noTopicsMessage(client: KafkaClient, command: string, io: CommandContext): Promise<Message> {
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
   return (await aclsMayHideTopics(client))
     ? 'There are no topics, or none that you may see.'
-    : hintText`There are no topics yet. To create one: [[${command} ${create} NAME]]${await previousTopicsNote(client, env)}`;
+    : hintText`There are no topics yet. To create one: [[${suggestOnTarget(io, `${command} ${create} NAME`)}]]${await previousTopicsNote(client, io.env)}`;
 }

@@ -10,6 +10,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { closestName } from '../../../common/base/text/closest.ts';
 import type { Message } from '../../../common/base/text/hint.ts';
+import type { CommandContext } from '../../framework/context.ts';
 import { missingPartitionText, missingTopicText } from '../../records/topic-client.ts';
 import { type GroupKind, groupKindOfListing } from '../../targeting/sibling-tools.ts';
 
@@ -25,6 +26,7 @@ export function didYouMean(name: string, names: readonly string[]): string {
 /** The message for a topic or partition that does not exist. */
 export async function unknownTopicMessage(
   client: KafkaClient,
+  io: CommandContext,
   topic: string,
   partition = 0,
 ): Promise<Message | undefined> {
@@ -32,7 +34,7 @@ export async function unknownTopicMessage(
   if (found === undefined) return undefined;
   if (found instanceof KafkaError) {
     if (found.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return undefined;
-    return missingTopicText(client, topic).catch(() => undefined);
+    return missingTopicText(client, topic, io).catch(() => undefined);
   }
   const count = found.partitions.length;
   return partition >= 0 && partition < count ? undefined : missingPartitionText(topic, partition, count);

@@ -73,7 +73,7 @@ async function lookUpTopic(
       logger: { ...silentLogger, warn: onProblem },
       guard: io.target.resolved?.guard,
     });
-    const text = await missingTopicText(client, topic);
+    const text = await missingTopicText(client, topic, io);
     if (text !== undefined) io.stderr.write(hintText`${text}\n${consequence}\n`);
   } catch {
     // The consumer itself reports problems with the cluster.

@@ -102,7 +102,7 @@ export async function failFastOnUnknownPartitions(
       .map((topicPartition) => [topicPartition.topic, topicPartition.partition]),
   );
   for (const [topic, partition] of lastPartitions) {
-    const text = await unknownTopicMessage(client, topic, partition);
+    const text = await unknownTopicMessage(client, io, topic, partition);
     if (text !== undefined) throw hintedKafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
 }
@@ -147,7 +147,7 @@ export async function withTopicName(
   const kafkaError = causesOf(error).find((cause) => cause instanceof KafkaError);
   if (!isTerminalOutput(io) || kafkaError?.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return error;
   for (const topic of new Set(topics)) {
-    const text = await unknownTopicMessage(client, topic);
+    const text = await unknownTopicMessage(client, io, topic);
     if (text !== undefined) return hintedKafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
   return error;

@@ -15,7 +15,7 @@ const SPEC: CommandLineSpec<typeof OPTIONS> = {
   summary: 'Run a broker from a server.properties',
   options: OPTIONS,
   usage: '[-daemon] server.properties [options]',
-  helpMessage: 'Runs a broker from a server.properties. ottla serve runs one without.',
+  helpMessage: 'Runs a broker from a server.properties. ottla start runs one without.',
   parserErrors: 'uncaught',
   examples: {
     'server.properties': 'Run a broker until Ctrl-C',

@@ -33,7 +33,7 @@ const EXAMPLES = {
 const HELP = {
   examples: EXAMPLES,
   description:
-    'Stops the nodes that ottla serve, kafka-server-start and ottla cluster started on this machine. Waits until they have ended. ottla stop NAME stops only one.',
+    'Stops the nodes that ottla and kafka-server-start have started on this machine. Waits until they have ended. ottla stop NAME stops only one.',
   usage: 'Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>] [server.properties ...]',
 };
 

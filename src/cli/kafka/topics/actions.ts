@@ -112,7 +112,7 @@ async function create({ line, admin, io }: ActionContext): Promise<void> {
 
 async function emptyListMessage({ admin, line, io }: ActionContext): Promise<Message> {
   const { aclsMayHideTopics, noTopicsMessage } = await import('../../connection/security/hidden-topics.ts');
-  if (!line.has('topic')) return noTopicsMessage(admin, io.calledAs, io.env);
+  if (!line.has('topic')) return noTopicsMessage(admin, io.calledAs, io);
   return `No topic ${(await aclsMayHideTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;
 }
 

@@ -25,7 +25,7 @@ export async function checkResourcesExist({ admin, parsed, io }: SubcommandConte
   const topic = parsed.valueOf('topic');
   const brokerId = parsed.numberOf('broker-id');
   const reason =
-    (topic === undefined ? undefined : await unknownTopicMessage(admin, topic, parsed.numberOf('partition'))) ??
+    (topic === undefined ? undefined : await unknownTopicMessage(admin, io, topic, parsed.numberOf('partition'))) ??
     (brokerId === undefined ? undefined : await unavailableBrokerMessage(admin, brokerId));
   if (reason !== undefined) throw new CommandError('NOT_FOUND', reason);
 }

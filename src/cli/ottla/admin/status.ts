@@ -13,7 +13,7 @@ import { hintText, joinMessages, type Message } from '../../../common/base/text/
 import type { CommandContext } from '../../framework/context.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
-import { commandPrefixFor } from '../../targeting/suggested-command.ts';
+import { commandPrefixFor, suggestOnTarget } from '../../targeting/suggested-command.ts';
 import type { AdminSession } from './session.ts';
 
 const MAX_STATUS_NOTES = 5;
@@ -46,7 +46,7 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
   const omittedCount = problems.length - lines.length;
   if (omittedCount > 0)
     lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
-  if (lines.length > 0) lines.push(hintText`For details and fixes, run: [[ottla doctor]]\n`);
+  if (lines.length > 0) lines.push(hintText`For details and fixes, run: [[${suggestOnTarget(io, 'ottla doctor')}]]\n`);
   return joinMessages([...lines, incompleteStatusNote(io)]);
 }
 

@@ -4,10 +4,11 @@ import { realDirectory } from '../../../common/base/system/files/real-directory.
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { DEFAULT_CLUSTER, instanceLabel } from '../../../instances/instance.ts';
-import { directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
+import { DEFAULT_CLUSTER, instanceLabel, isManagedCluster } from '../../../instances/instance.ts';
+import { directoryOfCluster } from '../../../instances/instance-names.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import type { ClusterLocation } from '../../../instances/lifecycle/start-cluster.ts';
+import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { requireDefaultDirectory } from '../../../local/cluster/layout.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
@@ -18,6 +19,7 @@ import {
   selectedInstance,
 } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import { execDirectory } from './inside-exec.ts';
 
 export interface SelectedCluster extends ClusterLocation {
@@ -71,13 +73,20 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   if (effect === 'create' && preferred === undefined) {
     const hint = hintText`Name the one that you mean: [[${commandFor(selected?.name ?? '')}]], or: [[${commandFor(DEFAULT_CLUSTER)}]]`;
     throw usageError(
-      `cluster "${selected?.name}" is selected, but this command would create the default cluster`,
+      `cluster "${selected?.name}" is selected, but this command would create another, named "${DEFAULT_CLUSTER}"`,
       hint,
     );
   }
   const isReadOnly = effect === 'read';
-  // A script always gets the default cluster, unless the command is read-only.
-  const candidates = preferred !== undefined || clusters.length > 1 ? clusters : [];
+  // A script always gets the default cluster, unless the command is read-only. At a terminal, the only cluster needs no name,
+  // unless it would be deleted or the user has selected something else.
+  const [sole, ...others] = all.filter(({ kind }) => kind !== 'broker');
+  const isSoleMeant =
+    canPrompt(io) &&
+    effect !== 'delete' &&
+    others.length === 0 &&
+    (selectedProfile(io.env) || sole?.name) === sole?.name;
+  const candidates = preferred !== undefined || clusters.length > 1 || isSoleMeant ? clusters : [];
   const choice = {
     names: [],
     all,
@@ -97,7 +106,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
   if (chosen !== undefined || other === undefined) return defaultDir;
   const hint = only
     ? hintText`For ${instanceLabel(only)}, run: [[${commandFor(only.name)}]]`
-    : hintText`For ${instanceLabel(other)}, run: [[ottla ${args[0] ?? 'status'} ${other.name}]]. To start a cluster: [[ottla cluster up -d]]`;
+    : hintText`For ${instanceLabel(other)}, run: [[ottla ${args[0] ?? 'status'} ${other.name}]]. To start a cluster: [[ottla start --brokers 3]]`;
   throw new CommandError('NOT_FOUND', `there is no cluster in ${safeLine(defaultDir)}`, { hint, outcome: 'refused' });
 }
 

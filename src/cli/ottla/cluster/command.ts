@@ -3,14 +3,15 @@ import { defineCommand } from '../../framework/declaration.ts';
 
 export const command = defineCommand({
   name: 'cluster',
-  summary: 'Run a local Kafka cluster, with one process per node',
+  summary: 'Kill, pause, isolate, add or restart nodes of a local cluster',
+  description: 'For a whole cluster, use ottla start --brokers 3, ottla status and ottla stop.',
   examples: {
-    'ottla cluster up -d': 'Run three brokers on 9092, 9093 and 9094 in the background',
-    'ottla cluster kill 2 && ottla cluster status --watch': 'Crash a node and watch the failover',
+    'ottla cluster kill 2 && ottla status': 'Crash a node and see the failover',
+    'ottla cluster start 2': 'Start it again',
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
   hints: {
-    'create new run': { meant: 'ottla cluster up -d' },
+    'create new run': { meant: 'ottla start --brokers 3' },
     'delete destroy remove rm reset': { meant: 'ottla cluster purge' },
     ARGUMENT: 'To name a cluster, use --name NAME.',
     unpause: { meant: 'ottla cluster resume' },

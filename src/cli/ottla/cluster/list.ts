@@ -45,7 +45,7 @@ export const list = defineCommand({
     // instances.
     if (json.length === 0 && (others.length === 0 || !io.terminal.stdout))
       text.push(
-        hintText`there is no cluster; start one with: [[ottla cluster ${io.terminal.stdout ? 'up -d' : 'start'}]]`,
+        hintText`there is no cluster; start one with: [[ottla ${io.terminal.stdout ? 'start --brokers 3' : 'cluster start'}]]`,
       );
     const hasNote =
       others.length > 0 && (io.terminal.stderr || (json.length === 0 && homeDirectory(io.env) !== undefined));

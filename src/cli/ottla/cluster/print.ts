@@ -153,13 +153,13 @@ function diskLines({ nodes }: ClusterStatus): Message {
   return joinMessages(problems.map((text) => hintText`${text}; for details, run [[ottla doctor]]\n`));
 }
 
-function summary(status: ClusterStatus): string {
+function summary(status: ClusterStatus, isTerminal: boolean): string {
   // `unaware` lists the brokers that do not know the active controller.
   const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
   const problem = problemOf(status);
   if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;
   return (
-    `${pluralize(status.topics, 'topic', String)}, ${pluralize(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
+    `${pluralize(status.topics, 'topic', String)}, ${pluralize(status.partitions, 'partition', String)}${isTerminal && status.topics > 0 ? ' (including internal topics)' : ''}, ${status.underReplicated} under-replicated, ` +
     `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
   );
 }
@@ -179,7 +179,7 @@ const PIPED_TITLES = [
 
 export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
   const rows = status.nodes.map((node) => nodeRow(node));
-  const footer = joinMessages([summary(status), diskLines(status)]);
+  const footer = joinMessages([summary(status, io.terminal.stdout), diskLines(status)]);
   if (!io.terminal.stdout) return (await tableText(PIPED_TITLES, rows.map(pipedCells), io)) + footer.toString();
   const table = await nodeTable(clusterRows(status), io.columns);
   const counts = status.unaware.length + status.underReplicated + status.withoutLeader;

@@ -15,7 +15,7 @@ import { type EventJson, eventResult, printNotes } from './print.ts';
 import { defineSubcommand, parseNodeId } from './subcommand.ts';
 
 function stoppedResult(instance: LocalInstance, io: CommandContext): CommandResult<EventJson> {
-  return { ...eventResult('stopped'), ...(io.terminal.stdout && { text: stoppedText(instance, io) }) };
+  return { ...eventResult('stopped'), ...(io.terminal.stdout && { text: stoppedText(instance) }) };
 }
 
 export const stop = defineSubcommand({

@@ -17,7 +17,7 @@ import { launchNodes, SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/
 import { killNodesWithLostData } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { keepingUptime } from '../../../instances/uptime.ts';
-import { ClusterError, type ClusterSpec } from '../../../local/cluster/layout.ts';
+import { ClusterError, type ClusterSpec, isBroker } from '../../../local/cluster/layout.ts';
 import { withLauncherLock } from '../../../local/cluster/processes/launcher-lock.ts';
 import { waitForMetadata } from '../../../local/cluster/readiness.ts';
 import { withFlags } from '../../../local/cluster/spec/plan.ts';
@@ -271,11 +271,13 @@ function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedC
   const unclaimed = planned.some(({ existing }) => existing === undefined) ? project.unclaimedClusters() : [];
   return [
     ...adopted.map(({ directory }) => `the project continues with the data in ${directory}`),
-    ...unclaimed.map(({ directory, serviceNames }) => {
+    ...unclaimed.map(({ cluster, directory, serviceNames }) => {
       const data = `${directory} has data of ${[...serviceNames.values()].join(', ')}, which may be another project's`;
       const name = basename(directory);
       const hint =
-        name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster up -d --data-dir DIR';
+        name === normalizeProjectName(name)
+          ? `ottla compose -p ${name} up`
+          : `ottla start --brokers ${cluster.nodes.filter(isBroker).length} --data-dir DIR`;
       return hintText`${data} and is not used; to open it, run down and then: [[${hint}]]`;
     }),
   ];

@@ -133,8 +133,7 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
     dropsFencedBrokers: true,
     replicaId: options.replica,
     onServed: (brokerId, partitions) => {
-      const isSourceRelevant =
-        fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
+      const isSourceRelevant = options.replica !== undefined || Boolean(properties.get('client.rack'));
       if (!io.terminal.stderr || !isSourceRelevant) return;
       io.stderr.write(fetchSourceText(brokerId, notices.onServed(brokerId, partitions)));
       // The line must come before the records.
@@ -188,11 +187,11 @@ async function read(session: ConsumeSession, notices: ConsumerNotices): Promise<
 
 /** Finds the partitions to read, and begins to watch their topics. */
 async function watchTopics(
-  { options, topicSelection, loop, warn }: ConsumeContext,
+  { options, topicSelection, io, loop, warn }: ConsumeContext,
   client: KafkaClient,
 ): Promise<TopicWatcher> {
   const { partition: partitionFilter, replica, group } = options;
-  const counts = await partitionCounts(client, await topicSelection.find(client));
+  const counts = await partitionCounts(client, await topicSelection.find(client, io), io);
   const watcher = new TopicWatcher(client, topicSelection, [...counts.keys()], partitionFilter);
   // It is enough that one of the topics of a pattern has the partition.
   const maxPartitionCount = Math.max(...counts.values());

@@ -3,6 +3,7 @@ import type { StartFlags } from '../../../node/options/table.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { startOptions } from '../../instances/start-options.ts';
+import { COMPOSE_EXEC_HINT } from './hints.ts';
 import { ADDRESS_VARIABLES, REGISTRY_VARIABLES } from './variables.ts';
 
 export const command = defineCommand({
@@ -27,6 +28,7 @@ export const command = defineCommand({
     'ottla exec --brokers 3 -- ./gradlew test': 'Use a cluster of three brokers',
     'ottla exec --user alice:secret --tls -- pytest': 'Require SASL and TLS',
   },
+  hints: { '-it -i -T --interactive --tty': COMPOSE_EXEC_HINT },
   exitCodes: {
     0: 'The command succeeded. Its other exit codes are passed on too',
     1: 'The broker did not start',

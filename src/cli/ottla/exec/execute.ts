@@ -3,6 +3,7 @@ import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { resolveStartOptions } from '../../instances/start-values.ts';
+import { notFoundHint } from './hints.ts';
 import { startTemporaryCluster, type TemporaryCluster } from './temporary-cluster.ts';
 
 const EXIT_NOT_FOUND = 127;
@@ -27,7 +28,7 @@ async function runCommand(
       const reason = code === 'EACCES' ? 'it is not an executable file' : message;
       throw new CommandError('FILE_ERROR', `${file} cannot be run: ${reason}`, { exitCode: EXIT_NOT_EXECUTABLE });
     }
-    const hint = /[\s=|&;]/.test(file) ? 'No shell reads the command, so pass each word as an argument.' : undefined;
+    const hint = notFoundHint(file, args);
     throw new CommandError('FILE_ERROR', `${file}: command not found`, { hint, exitCode: EXIT_NOT_FOUND });
   } finally {
     removeSignalHandler();

@@ -7,6 +7,7 @@ import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import type { CommandResult } from '../../framework/render.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { type Cell, terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
 import {
@@ -51,7 +52,9 @@ function statusCell({ status, state }: GroupOverview, io: CommandContext): Cell 
 async function rejectionNote(session: GroupsSession): Promise<Message> {
   const [first, ...others] = (await rejectedGroups(session)).values();
   const more =
-    others.length === 0 ? '' : hintText` For ${pluralize(others.length, 'more such group')}, run: [[ottla doctor]]`;
+    others.length === 0
+      ? ''
+      : hintText` For ${pluralize(others.length, 'more such group')}, run: [[${suggestOnTarget(session.io, 'ottla doctor')}]]`;
   return first === undefined ? '' : hintText`${safeMessage(first)}${more}\n`;
 }
 
@@ -69,7 +72,7 @@ async function listGroups(session: GroupsSession): Promise<CommandResult<ReturnT
     const isLimited = await aclsMayHideTopics(admin);
     const end = isLimited
       ? ', or none that you may see.'
-      : hintText` yet. To create one: [[ottla consume TOPIC -g NAME]]`;
+      : hintText` yet. To create one: [[${suggestOnTarget(io, 'ottla consume TOPIC -g NAME')}]]`;
     io.stderr.write(hintText`There are no groups${end}\n`);
   }
   const rows = groups.map((it) => {

@@ -17,6 +17,7 @@ import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, promptName } from '../../terminal/terminal.ts';
 import type { AdminOptions } from '../admin/options.ts';
 import { type AdminSession, requireWritable, subcommandHint, withSession } from '../admin/session.ts';
@@ -64,7 +65,8 @@ export function rejectedGroups({ admin, io, listings }: GroupsSession): Promise<
 export async function requireGroups(
   session: GroupsSession,
   names: readonly string[],
-  fallbackHint = subcommandHint(session) ?? hintText`For a list, run: [[${session.io.name}]]`,
+  fallbackHint = subcommandHint(session) ??
+    hintText`For a list, run: [[${suggestOnTarget(session.io, session.io.name)}]]`,
 ): Promise<GroupListing[]> {
   const { admin, incompleteReason, listings, initialMetadata } = session;
   const byName = new Map(listings.map((listing) => [listing.groupId, listing]));
@@ -77,7 +79,7 @@ export async function requireGroups(
     const cause = await explainUnavailableBrokers(admin, [...unresponsive, ...awaited]);
     const message = `${group} cannot be found now${cause === undefined ? `. ${incompleteReason}` : `, because ${cause}`}`;
     throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, {
-      hint: hintText`For details, run: [[ottla doctor]]`,
+      hint: hintText`For details, run: [[${suggestOnTarget(session.io, 'ottla doctor')}]]`,
     });
   }
   const rejection = (await rejectedGroups(session)).get(missing);
@@ -98,7 +100,11 @@ export async function selectGroups(
   subcommand: string,
 ): Promise<readonly string[]> {
   if (names.length > 0) return names;
-  if (!canPrompt(io)) throw usageError('the group is missing', hintText`Name it: [[${io.name} ${subcommand} NAME]]`);
+  if (!canPrompt(io))
+    throw usageError(
+      'the group is missing',
+      hintText`Name it: [[${suggestOnTarget(io, `${io.name} ${subcommand} NAME`)}]]`,
+    );
   if (listings.length === 0) throw new CommandError('GROUP_ID_NOT_FOUND', `there is no group to ${subcommand}`);
   const existing = listings.map(({ groupId }) => groupId);
   return [await promptName(`Group to ${subcommand}:`, existing)];

@@ -201,7 +201,7 @@ export class RecordSender {
     const { client } = this.producer;
     if (isPattern(topic)) throw usageError(`${safeLine(JSON.stringify(topic))} is a pattern`, 'Name one topic.');
     let isCreated = false;
-    const countsPromise = partitionCounts(client, [topic], create, () => {
+    const countsPromise = partitionCounts(client, [topic], io, create, () => {
       isCreated = create !== undefined;
       this.hasCreatedTopic ||= isCreated;
       if (!isCreated && io.terminal.stderr)

@@ -40,7 +40,7 @@ async function selectName(nameArg: string | undefined, io: CommandContext): Prom
 
 export const use = defineCommand({
   name: 'use',
-  summary: 'Select the default cluster',
+  summary: 'Select the cluster for later commands',
   arguments: { '[profile]': 'Profile, or instance from ottla ps' },
   options: () => [option('--none', 'Clear the selection, and use the local broker')],
   examples: { 'ottla profile use staging': 'Use a profile from now on', 'ottla profile use --none': 'Stop using it' },

@@ -4,7 +4,7 @@ import { remainingFilesMessage } from '../../../common/base/system/files/safe-re
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText, joinMessages } from '../../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { instanceLabel, kindAndName } from '../../../instances/instance.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { savedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
@@ -35,7 +35,7 @@ async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<Co
   const deselect = 'ottla profile use --none';
   const stillSelected = hintText`its name is still selected, until you run${io.terminal.stdout ? hintText`: [[${deselect}]]` : ` "${deselect}"`}`;
   const text = [
-    `Removed ${io.terminal.stdout ? instanceLabel(instance) : kindAndName(instance)}`,
+    `Removed ${instanceLabel(instance)}`,
     ...missing,
     ...(attempt(() => savedProfile(io.env)) === name ? [stillSelected] : []),
     ...retained.flatMap(([path, files]) => remainingFilesMessage(path, files) ?? []),

@@ -1,7 +1,7 @@
 import { hintText } from '../../../common/base/text/hint.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
-import { option } from '../../framework/options/option.ts';
+import { option, storedAs } from '../../framework/options/option.ts';
 import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import { startOptions } from '../../instances/start-options.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
@@ -11,12 +11,13 @@ export const command = defineCommand<ServeOptions & UnsetFlag, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
   description:
-    'An instance starts with the options that it had. Options of ottla serve or ottla cluster up add to them. To create a broker with a name, use ottla serve -d --name NAME.',
+    'An instance starts with the options that it had. Further ones add to them: see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; in a script, give it with --name.',
   arguments: { '[instance...]': 'Names from ottla ps (default: the default broker, which is created if needed)' },
   options: () => [
     option('-d, --detach'),
-    option('--name <instance>', undefined, notEmpty),
+    option('--name <instance>', 'Start this instance, and create it if needed', notEmpty),
     option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', integerInRange(1, 100)),
+    storedAs('brokers', option('-n, --nodes <n>', undefined, integerInRange(1, 100))),
     unsetOption(),
     [...startOptions('serve'), ...startOptions('cluster')]
       .filter(({ long }, i, all) => long !== '--brokers' && all.findIndex((other) => other.long === long) === i)
@@ -25,12 +26,11 @@ export const command = defineCommand<ServeOptions & UnsetFlag, StartedEvent>({
   examples: {
     'ottla start': 'Run the default broker on 127.0.0.1:9092',
     'ottla start --brokers 3': 'Run a cluster on 9092, 9093 and 9094',
-    'ottla start shop': 'Start the instance named shop again',
+    'ottla start shop': 'Run the instance named shop, with its own port and data',
   },
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
-    '--nodes -n': 'Did you mean --brokers?',
     '--all -a': hintText`Name the instances. For a list, run: [[ottla ps]]`,
   },
   run: async (names, options, io) => (await import('./start.ts')).start(names, options, io),

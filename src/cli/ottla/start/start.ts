@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
+import { closestName } from '../../../common/base/text/closest.ts';
 import { hintText, type Message } from '../../../common/base/text/hint.ts';
 import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
@@ -9,9 +10,10 @@ import {
   DEFAULT_CLUSTER,
   instanceLabel,
   isAlive,
+  isManagedCluster,
   withNamedNodes,
 } from '../../../instances/instance.ts';
-import { corruptRecordWarnings, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
+import { corruptRecordWarnings, directoryOfCluster } from '../../../instances/instance-names.ts';
 import { INSTANCE_NAME } from '../../../instances/instance-records.ts';
 import { startInstance } from '../../../instances/lifecycle/start.ts';
 import { hasLostData } from '../../../instances/lifecycle/stop.ts';
@@ -31,6 +33,7 @@ import { currentInstanceName, startedResult } from '../../instances/started-resu
 import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
 import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 
 type Flags = ServeOptions & UnsetFlag;
 
@@ -90,7 +93,7 @@ async function startManagedCluster(
   if (flag !== undefined)
     throw usageError(
       `${flag} is for a single broker, and not for a cluster`,
-      hintText`See: [[ottla cluster up --help]]`,
+      hintText`For the options of a cluster, run: [[ottla help cluster start]]`,
     );
   const context = lifecycleOf(io, flags);
   const directory =
@@ -108,21 +111,41 @@ async function startManagedCluster(
   return resultOfStart(instance.name, runningBefore === instance.nodes.length, io);
 }
 
-/** The hint for a name that no instance has. */
-function creationHint(name: string, names: readonly string[], io: CommandContext): Message | undefined {
-  const { env } = io;
-  const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach');
+/** The hint for a new name that does not stand for a new broker. */
+function otherMeaningHint(name: string, options: readonly string[], env: NodeJS.ProcessEnv): Message | undefined {
   const [corruptRecordWarning] = corruptRecordWarnings(env);
   if (corruptRecordWarning !== undefined) return corruptRecordWarning;
-  if (name === DEFAULT_CLUSTER) return hintText`To create it, run: [[${withTypedArgs('cluster up -d', options)}]]`;
+  if (name === DEFAULT_CLUSTER) return hintText`To create it, run: [[${withTypedArgs('start --brokers 3', options)}]]`;
   if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
   if (/\.properties$/.test(name))
-    return hintText`For a properties file, run: [[${suggestedCommand('ottla serve -d --config', [name])}]]`;
+    return hintText`For a properties file, run: [[${suggestedCommand('ottla start --config', [name])}]]`;
   if (/\.ya?ml$/.test(name))
     return hintText`For a compose file, run: [[${suggestedCommand('ottla compose -f', [name, 'up', '-d'])}]]`;
-  return INSTANCE_NAME.test(name)
-    ? hintText`To create a broker with this name, run: [[${withTypedArgs(`serve -d --name ${name}`, options)}]]`
-    : undefined;
+  return undefined;
+}
+
+/** The hint for a name that no instance has. */
+function creationHint(name: string, names: readonly string[], io: CommandContext): Message | undefined {
+  const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach');
+  const hint = hintText`To create a broker with this name, run: [[${withTypedArgs(`start --name ${name}`, options)}]]`;
+  return otherMeaningHint(name, options, io.env) ?? (INSTANCE_NAME.test(name) ? hint : undefined);
+}
+
+/**
+ * True when a start creates a broker with this name. Scripts rely on the error for an unknown argument, as in
+ * `ottla start shop || ottla serve -d --name shop --tls`, so they need `--name`. So does what may be a typo or a node ID.
+ */
+function createsBroker(
+  name: string,
+  isNameOption: boolean,
+  all: readonly LocalInstance[],
+  io: CommandContext,
+): boolean {
+  const known = withNamedNodes(all).map((instance) => instance.name);
+  if (known.includes(name) || !INSTANCE_NAME.test(name)) return false;
+  if (isNameOption) return name !== DEFAULT_CLUSTER;
+  const isAmbiguous = /^\d+$/.test(name) || closestName(name, known) || otherMeaningHint(name, [], io.env);
+  return canPrompt(io) && !isAmbiguous;
 }
 
 export async function start(
@@ -147,9 +170,16 @@ export async function start(
   const isNew = names.join() === DEFAULT_BROKER && all.every(({ name }) => name !== DEFAULT_BROKER);
   if (flags.port === 0 && io.terminal.stderr)
     io.stderr.write('A broker keeps its port until a start has another --port.\n');
-  if (hasCustomDirectory || isNew) {
+  const newName =
+    names.length === 1 && !hasCustomDirectory && !isNew
+      ? names.find((name) => createsBroker(name, name === nameOption, all, io))
+      : undefined;
+  if (hasCustomDirectory || isNew || newName !== undefined) {
     const { startQuietly } = await import('../../../instances/lifecycle/start-broker.ts');
-    const { name, announcement } = await startQuietly(flags, lifecycleOf(io, flags));
+    const { name, announcement } = await startQuietly(
+      { ...flags, ...(newName && { name: newName }) },
+      lifecycleOf(io, flags),
+    );
     return resultOfStart(name, announcement.ready.wasRunning === true, io);
   }
   const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));

@@ -23,7 +23,7 @@ async function stopOne(instance: LocalInstance, io: CommandContext): Promise<Com
   const { name, kind, isRunning } = instance;
   if (!(await stopInstance(instance, createLifecycleContext(io))))
     throw new ClusterError(`${instanceLabel(instance)} ${KILLED_TEXT}`);
-  return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text: stoppedText(instance, io) };
+  return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text: stoppedText(instance) };
 }
 
 export async function stop(

@@ -10,6 +10,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
 import { collectList } from '../../framework/options/values.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, integerValidator, promptChoice, promptName, promptText } from '../../terminal/terminal.ts';
 import {
   addHints,
@@ -128,8 +129,10 @@ async function alterTopics(session: AdminSession<Options>) {
     addHints({
       'fewer-partitions': '-p takes the new total.',
       'too-many-replicas': tooManyReplicas,
-      'no-leader': hintText`For details, run: [[ottla doctor]]`,
-      'unknown-config': configs.configSuggestion(resetConfigs) ?? hintText`For a list, run: [[${io.name} describe -c]]`,
+      'no-leader': hintText`For details, run: [[${suggestOnTarget(io, 'ottla doctor')}]]`,
+      'unknown-config':
+        configs.configSuggestion(resetConfigs) ??
+        hintText`For a list, run: [[${suggestOnTarget(io, `${io.name} describe -c`)}]]`,
     }),
   );
   const withAdjusted = async (report: AlterationReport) => {

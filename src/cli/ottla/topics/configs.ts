@@ -71,8 +71,11 @@ export function configHint(rawConfigs: RawConfigs, { failure, outcome }: ItemRep
 /** Suggests a config for a misspelt one. The broker decides what exists, because other distributions have more. */
 export function configSuggestion(names: Iterable<string>): string | undefined {
   const known: string[] = TOPIC_CONFIGS.map(({ name }) => name);
-  const [similar] = [...names].flatMap((name) => (known.includes(name) ? [] : closestNames(name, known)));
-  return similar && `Did you mean ${similar}?`;
+  const similar = Array.from(names, (name) => (known.includes(name) ? [] : closestNames(name, known))).find(
+    ({ length }) => length > 0,
+  );
+  // The shortest name is the closest to a prefix such as `retention`.
+  return similar && `Did you mean ${similar.sort((a, b) => a.length - b.length).join(' or ')}?`;
 }
 
 export function adjustedText(configs: AdjustedConfigs): string {

@@ -7,6 +7,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { promptForNewTopic, validateNewTopicName } from '../../terminal/new-topic.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
@@ -64,7 +65,7 @@ async function createTopics(session: AdminSession<Options>) {
   const { admin, io, initialMetadata, options } = session;
   const { names, rawConfigs } = splitConfigs(session.names, options.config);
   if (names.length === 0 && !canPrompt(io))
-    throw usageError('the topic is missing', hintText`Name it: [[${io.name} create NAME]]`);
+    throw usageError('the topic is missing', hintText`Name it: [[${suggestOnTarget(io, `${io.name} create NAME`)}]]`);
   for (const name of names) {
     const hint = validateNewTopicName(name, []);
     if (hint) throw new CommandError('INVALID_TOPIC_EXCEPTION', `invalid topic name ${nameText(name)}`, { hint });

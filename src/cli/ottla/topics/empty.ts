@@ -4,6 +4,7 @@ import { approxPrefix, pluralize } from '../../../common/base/text/counts.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { addHints, adminContextOf, applyChange, changeResult, nullIfOutcomeUnknown } from '../admin/changes.ts';
 import { type AdminOptions, topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
@@ -28,7 +29,9 @@ const withoutSizes = (logs: TopicPurge['logs']) => logs.map((log) => ({ ...log, 
 async function emptyTopics(session: AdminSession) {
   const topics = await selectTopics(session, 'empty', (topic) => `Delete all records of topic ${topic}?`);
   const names = topics.map(({ name }) => name);
-  const hints = addHints({ 'no-leader': hintText`For details, run: [[ottla doctor]]` });
+  const hints = addHints({
+    'no-leader': hintText`For details, run: [[${suggestOnTarget(session.io, 'ottla doctor')}]]`,
+  });
   const { items, apply } = await planTopicPurge(adminContextOf(session), names).catch(hints);
   const counter = new RecordCounter();
   if (items.every(({ validationError }) => validationError === undefined))

@@ -9,6 +9,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { aclsMayHideTopics, hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, confirmDeletion, promptName } from '../../terminal/terminal.ts';
 import { type AdminSession, subcommandHint } from '../admin/session.ts';
 
@@ -42,7 +43,7 @@ export async function requireTopics(session: AdminSession, names: readonly strin
     (similar.length > 0 ? `Did you mean ${similar.join(', ')}?` : undefined) ??
     (missing[0] === names[0] ? subcommandHint(session) : undefined) ??
     ((await aclsMayHideTopics(admin)) ? 'ACLs may hide it from you.' : undefined) ??
-    (io.terminal.stderr ? hintText`For a list, run: [[${io.name}]]` : undefined);
+    (io.terminal.stderr ? hintText`For a list, run: [[${suggestOnTarget(io, io.name)}]]` : undefined);
   throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.map(nameText).join(', ')}`, {
     hint,
   });
@@ -59,7 +60,11 @@ export async function selectTopics(
 ): Promise<TopicInfo[]> {
   const { admin, io, initialMetadata, names, options } = session;
   if (names.length > 0) return requireTopics(session, names);
-  if (!canPrompt(io)) throw usageError('the topic is missing', hintText`Name it: [[${io.name} ${subcommand} NAME]]`);
+  if (!canPrompt(io))
+    throw usageError(
+      'the topic is missing',
+      hintText`Name it: [[${suggestOnTarget(io, `${io.name} ${subcommand} NAME`)}]]`,
+    );
   const existing = [...initialMetadata.topics.values()]
     .flatMap(({ name, isInternal }) => (isInternal ? [] : name))
     .sort();

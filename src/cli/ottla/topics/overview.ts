@@ -33,7 +33,7 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
     outageNote,
     unavailable,
     estimates,
-    transactionsNote(topics, !isMetadataOnly(admin)),
+    transactionsNote(topics, !isMetadataOnly(admin), io),
     statusNotes(statuses, io),
   ]);
 }
@@ -55,6 +55,6 @@ export async function listTopics(
   );
   if (io.output === 'json') return { json: topics.map(topicOverviewJson) };
   const notes = await topicNotes(session, topics);
-  if (topics.length === 0) io.stderr.write(hintText`${await noTopicsMessage(admin, io.name, io.env)}\n`);
+  if (topics.length === 0) io.stderr.write(hintText`${await noTopicsMessage(admin, io.name, io)}\n`);
   return { view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io))), notes: () => notes };
 }

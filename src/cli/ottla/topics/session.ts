@@ -38,7 +38,7 @@ export function withTopics<Options extends AdminOptions, T>(
     const { subcommand: arg = '' } = options;
     if (isLegacyListing([arg, ...args], session)) {
       await printResult(io, await listTopics({ ...session, names: [arg, ...args] }));
-      const hint = hintText`To run the subcommand: [[${io.name} ${arg} -t TOPIC]]`;
+      const hint = hintText`To run the subcommand: [[${suggestOnTarget(io, `${io.name} ${arg} -t TOPIC`)}]]`;
       warn(io, hintText`a topic is named "${arg}", so topics were listed and nothing was changed.\n${hint}`);
       return undefined;
     }

@@ -2,6 +2,8 @@ import { retentionText, type TopicGroup, type TopicOverview } from '../../../adm
 import { durationText } from '../../../common/base/text/durations.ts';
 import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { countCell, lagText } from '../admin/status.ts';
 
@@ -64,7 +66,11 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
 }
 
 /** Explains what transactions do to the numbers of the table; empty when no topic has any. */
-export function transactionsNote(topics: readonly TopicOverview[], explainsEstimates: boolean): Message {
+export function transactionsNote(
+  topics: readonly TopicOverview[],
+  explainsEstimates: boolean,
+  io: CommandContext,
+): Message {
   const line = (matches: (topic: TopicOverview) => boolean, text: Message): Message => {
     const names = topics.filter(matches).map(({ topic }) => topic);
     return names.length === 0 ? '' : hintText`${names.join(', ')}: ${text}\n`;
@@ -76,7 +82,7 @@ export function transactionsNote(topics: readonly TopicOverview[], explainsEstim
     ),
     line(
       ({ openTransactions = 0 }) => openTransactions > 0,
-      hintText`a transaction is open, and read_committed consumers wait for it. To see it: [[ottla transactions list]]`,
+      hintText`a transaction is open, and read_committed consumers wait for it. To see it: [[${suggestOnTarget(io, 'ottla transactions list')}]]`,
     ),
   ]);
 }

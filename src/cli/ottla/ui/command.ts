@@ -7,7 +7,7 @@ import type { UiJson, UiOptions } from './ui.ts';
 export const command = defineCommand<UiOptions, UiJson>({
   name: 'ui',
   summary: 'Serve the web UI for any Kafka cluster',
-  description: 'The brokers of ottla serve have the web UI built in.',
+  description: 'Local brokers have the web UI built in; ottla status shows its URL.',
   options: () => [
     option(
       '--port <port>',

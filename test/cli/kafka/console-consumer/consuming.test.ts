@@ -142,7 +142,7 @@ test('a slow reader slows the consumer down', async () => {
   const most: number[] = [];
   let held = 0;
   io.stdout.write = (data) => {
-    held += data.length;
+    held += (data instanceof Uint8Array ? data : data.toString()).length;
     io.stdout.needsDrain = true;
     most.push(held);
   };

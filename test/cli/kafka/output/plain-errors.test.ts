@@ -139,8 +139,8 @@ test('an unexpected failure is also reported without Java class names', async ()
 });
 
 test.each([
-  ['-j', 'unknown option -j. Run ottla consume --help for a list.'],
-  ["--pasword=it's secret", 'unknown option --pasword. Run ottla consume --help for a list.'],
+  ['-j', 'unknown option -j. For a list, run: ottla consume --help'],
+  ["--pasword=it's secret", 'unknown option --pasword. For a list, run: ottla consume --help'],
   ['-Gx', 'unknown option -Gx. To join a consumer group, use -g GROUP.'],
   [
     '--from-follower',

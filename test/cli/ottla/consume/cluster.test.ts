@@ -49,8 +49,14 @@ test('--replica and --rack read from a follower, and a terminal is told so', asy
     expect(lines, stderr).toEqual(ALL);
     return stderr.match(/(?<=^Reading ).*/gm)?.sort();
   };
-  expect(await served('')).toEqual(['t-0 from broker 1 (leader)', 't-1 from broker 2 (leader)']);
-  for (const options of ['--replica 2', '--rack rack-2', '--replica 2 -g g', '--replica 2 --tail 4'])
+  expect(await served('')).toBeUndefined();
+  for (const options of [
+    '--replica 2',
+    '--rack rack-2',
+    '-X client.rack=rack-2',
+    '--replica 2 -g g',
+    '--replica 2 --tail 4',
+  ])
     expect(await served(options), options).toEqual(['t-0 from broker 2 (follower)', 't-1 from broker 2 (leader)']);
   expect(await run('consume t -e --replica 1')).toEqual({ code: 0, lines: ALL, stderr: '' });
   for (const option of ['--rack nope', '-X client.rack=nope']) {

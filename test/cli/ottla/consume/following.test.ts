@@ -192,7 +192,7 @@ describe('a pattern', () => {
   });
 
   test.each([
-    [['shop-*'], 'no topic matches "shop-*". Run ottla topics for a list.'],
+    [['shop-*'], 'no topic matches "shop-*". For a list, run: ottla topics'],
     [['shoppin.*'], 'no topic matches "shoppin.*". Only * is special'],
     [['^shop.+'], 'invalid topic name "^shop.+". Only * is special'],
     [['shop.*', '-p', '2'], 'shop.eu has no partition 2'],

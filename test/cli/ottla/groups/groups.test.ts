@@ -175,7 +175,7 @@ test.each([
   ['reset both --to start -p 0 -y', 'Name the topic with -t'],
   ['delete billing nope', 'there is no group nope'],
   ['delete billing -t orders', 'unknown option -t'],
-  ['rest billing', 'Did you mean ottla groups reset billing'],
+  ['rest billing', 'Did you mean: ottla groups reset billing'],
   ['seek billing --to-file f', '--from-file'],
   ['peek billing', 'ottla consume'],
   ['offset-delete billing -t orders', '--delete-offsets'],

@@ -87,7 +87,7 @@ test('the ready lines of serve lead in, and a later start without users is warne
   const unknown = await ottla('ottla', ['topics'], {
     env: { ...isolatedInstancesEnv(join(folder, 'other')), OTTLA_COMMAND_CONFIG: file },
   });
-  expect(unknown.stderr).toMatch(/Start one with: ottla start.* \(add the --user, --tls and --acls that it had\)/);
+  expect(unknown.stderr).toMatch(/Start one \(add the --user, --tls and --acls that it had\) with: ottla start/);
 });
 
 test('OTTLA_USERS names users, and the JSON names the files', async () => {

@@ -4,8 +4,9 @@ import type { SubscriptionRequest } from '../../../../client/consumer/group/subs
 import type { KafkaClient } from '../../../../client/index.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import { aclsMayHideTopics } from '../../../connection/security/hidden-topics.ts';
+import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError, usageError } from '../../../framework/error.ts';
-import { LIST_HINT } from '../../../records/topic-client.ts';
+import { listHint } from '../../../records/topic-client.ts';
 
 const WILDCARD_HINT = 'Only * is special in a pattern; it matches any text.';
 const REGEX_METACHARACTERS = /[?[\]^$|+\\(){}]/;
@@ -47,13 +48,13 @@ export class TopicSelection {
   }
 
   /** The named topics, and those that match now. Throws CommandError for a pattern that matches none. */
-  async find(client: KafkaClient): Promise<string[]> {
+  async find(client: KafkaClient, io: CommandContext): Promise<string[]> {
     if (!this.hasPatterns) return [...this.names];
     const all = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
     for (const [arg, matches] of this.#patterns) {
       if (all.some(matches)) continue;
       const visibilityNote = (await aclsMayHideTopics(client)) ? ' that you may see' : '';
-      const hint = arg.includes('.*') ? WILDCARD_HINT : LIST_HINT;
+      const hint = arg.includes('.*') ? WILDCARD_HINT : listHint(io);
       const message = `no topic${visibilityNote} matches ${safeLine(JSON.stringify(arg))}`;
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', message, { hint });
     }

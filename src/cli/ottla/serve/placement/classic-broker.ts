@@ -223,7 +223,7 @@ function checkCanJoin({ node, connect }: ClassicStartContext, members: readonly 
   if (node.properties.get('authorizer.class.name')?.trim() || node.security.flags.acls) {
     throw invalidConfigError(
       "the controller in ZooKeeper's place cannot check ACLs, so a broker with an authorizer cannot join it",
-      hintText`Remove authorizer.class.name, or start a cluster with ACLs: [[ottla cluster up -d --user NAME --acls]]`,
+      hintText`Remove authorizer.class.name, or start a cluster with ACLs: [[ottla start --brokers 3 --user NAME --acls]]`,
     );
   }
   const chrootOf = ({ node: { zooKeeper } }: LocalNode) => zooKeeper?.[0]?.replace(/^[^/]*/, '') ?? connect.chroot;

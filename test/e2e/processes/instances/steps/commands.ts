@@ -51,7 +51,7 @@ export async function runAction(
   const { selected } = run.model;
   const bypassed = setup === DEFAULT_CLUSTER && commands !== byName && selected !== instance ? selected : undefined;
   if (bypassed !== undefined && result.code === 0 && action !== 'start')
-    expect(result.stderr).toContain('Using the default cluster');
+    expect(result.stderr).toContain('Using cluster "cluster"');
   return { ...result, bypassed };
 }
 

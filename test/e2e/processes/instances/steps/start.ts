@@ -177,7 +177,7 @@ export const restartNode: Step = async (run, instance) => {
   const result = await machine.run([['ottla', setup.family, 'restart', ...target]], { cwd: project });
   expectSuccess(result);
   if (setup === DEFAULT_CLUSTER && (model.selected ?? instance) !== instance)
-    expect(result.stderr).toContain('Using the default cluster');
+    expect(result.stderr).toContain('Using cluster "cluster"');
   expect(await machine.nodes(['status', name])).toEqual(
     before.map((node) => (node.id === id ? expect.not.objectContaining({ pid: node.pid }) : node)),
   );

@@ -97,7 +97,7 @@ test('all clusters of a user are listed, and a port conflict names the cluster t
   const second = await run('start', '--detach', '--port', String(port), '--data-dir', folder);
   expect([second.code, second.stderr]).toEqual([
     1,
-    expect.stringContaining(`in use by the default cluster (data in ${listed}). `),
+    expect.stringContaining(`in use by cluster "cluster" (data in ${listed}). `),
   ]);
   await run('purge', '--yes');
 });
@@ -187,7 +187,7 @@ test('ports and properties can be changed while the cluster is stopped, and the 
   const port = await freePort();
   const change = ['--detach', '--port', String(port), '--override', 'num.partitions=6'];
   const refused = await verb('start', ...change);
-  expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('stop it first: ottla cluster stop')]);
+  expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('stop it first: ottla stop cluster')]);
   await verb('stop');
   const { code, stderr } = await verb('start', ...change, '--override', 'num.partitons=6');
   expect([code, stderr.split('\n').map((line) => line.replace('ottla cluster: ', ''))]).toEqual([

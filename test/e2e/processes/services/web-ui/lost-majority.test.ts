@@ -79,7 +79,7 @@ test('one controller dies, then the majority, then one comes back', { timeout: 1
   expect(lost.findings[0]?.sentence).toMatch(
     /^The cluster has no active controller: only 1 of 3 controllers answers, and 2 are needed\./,
   );
-  expect(lost.findings[0]?.command).toContain('cluster start --data-dir ');
+  expect(lost.findings[0]?.command).toContain('ottla start --brokers 3 --data-dir ');
 
   const response = await fetch(`http://${address}/_/topics`, { method: 'POST', body: '{"name":"late"}' });
   expect([response.status, await response.json()]).toEqual([

@@ -194,7 +194,7 @@ function SingleNodeHint({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   return (
     <section class="panel form">
       <p>To try failover, start a cluster of three nodes. Its web UI can kill, pause and isolate them.</p>
-      <CopyableCommand text={`${serverInfo.command} cluster up -d --port 0`} />
+      <CopyableCommand text={`${serverInfo.command} start --brokers 3 --port 0`} />
     </section>
   );
 }

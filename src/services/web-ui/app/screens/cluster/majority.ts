@@ -45,5 +45,5 @@ export function quorumLossWarning(
   if (undoButton === undefined || available.length !== majority || available.every((node) => node.id !== id))
     return undefined;
   const loss = `The quorum is lost: ${majority - 1} of ${controllers.length} voters left, ${majority} required.`;
-  return `${loss} Topics, leaders and configs cannot change, and the web UI may be stale. To recover, press ${undoButton}, or run ottla cluster start.`;
+  return `${loss} Topics, leaders and configs cannot change, and the web UI may be stale. To recover, press ${undoButton}, or run ottla start NAME.`;
 }

@@ -99,7 +99,7 @@ test('purge leaves the files of the user, links with their targets, and a folder
   user.env = { ...user.env, TMPDIR: user.path('precious') };
   expect(await states()).toEqual(['shop running']);
   expect((await user.run('cluster', 'list')).stderr).toMatch(
-    /^Single brokers, .*: shop\. Run ottla ps for all instances\.\n$/,
+    /^Single brokers, .*: shop\. For all instances, run: ottla ps\n$/,
   );
   await user.run('stop');
   symlinkSync(user.path('precious'), user.path('real', 'orders-0'), 'junction');

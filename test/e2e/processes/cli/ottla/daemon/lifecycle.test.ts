@@ -50,7 +50,7 @@ test('the default broker comes back with its options and variables, and new opti
   const { stdout } = await user.run('configs', '--describe', '--all', '--topic', 'orders');
   expect(stdout).toMatch(/ retention.ms=123456789 .* segment.bytes=2000000 /s);
   expect((await user.run('start', 'defualt')).stderr).toContain('Did you mean default?');
-  expect((await user.run('start', 'shop')).stderr).toContain('ottla serve -d --name shop');
+  expect((await user.run('start', 'shop')).stderr).toContain('ottla start --name shop');
 });
 
 test('clusters and compose projects start, restart and stop by their names', async () => {
@@ -66,7 +66,7 @@ test('clusters and compose projects start, restart and stop by their names', asy
   expect(await jsonOf('topics create orders --profile lab')).toMatchObject([{ partitions: 4 }]);
   for (const line of ['serve -d --name lab', 'cluster up -d --name shop', 'cluster up -d --name LAB'])
     expect((await user.run(...line.split(' '))).stderr).toContain('already exists');
-  expect((await user.run('start', 'lab', '--tls')).stderr).toContain('stop it first: ottla cluster stop --name lab');
+  expect((await user.run('start', 'lab', '--tls')).stderr).toContain('stop it first: ottla stop lab');
   await succeeds('stop --all');
   expect(await states()).toEqual(['lab stopped', 'shop stopped']);
   await succeeds('cluster down -v --name lab');
@@ -100,7 +100,7 @@ test('on a terminal, both status commands suggest how to bring a node back', asy
 
 test('a deletion beside a stopped broker names the default cluster as its target', async () => {
   for (const line of ['start --port 0', 'stop', 'cluster up -n 1 -d --port 0', 'topics create a']) await succeeds(line);
-  expect((await succeeds('topics delete a --yes')).stderr).toMatch(/^Using the default cluster \(/);
+  expect((await succeeds('topics delete a --yes')).stderr).toMatch(/^Using "cluster" \(/);
 });
 
 test('a line without a name says which instance it means, and never deletes one beside the selected one', async () => {
@@ -117,11 +117,11 @@ test('a line without a name says which instance it means, and never deletes one 
   expect((await user.runAtTerminal('status')).stderr).toBe('Using "lab" (cluster)\n');
   expect((await user.runAtTerminal('cluster', 'down', '--name', 'lab')).stdout).toContain('Stopped cluster "lab". To');
   for (const line of ['stop', 'cluster restart 1'])
-    expect((await succeeds(line)).stderr).toMatch(/^Using the default cluster in /);
+    expect((await succeeds(line)).stderr).toMatch(/^Using cluster "cluster" in /);
   expect(await states()).toEqual(['cluster running', 'lab stopped']);
   await succeeds('profile add staging -b localhost:1');
   await succeeds('profile use staging');
-  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using the default cluster in /);
+  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using cluster "cluster" in /);
   expect(await states()).toEqual(['cluster stopped', 'lab stopped']);
 });
 
@@ -157,7 +157,7 @@ test('the advice for going from one broker to three, and back, works when it is 
   await succeeds('topics create orders');
   const { stderr } = await run('topics create r3 -r 3');
   expect(stderr).toMatch(/\. To run 3 brokers instead of broker "default", which keeps its topics: ottla stop /);
-  expect((await user.run('cluster', 'status')).stderr).toMatch(/ottla status default\b.*ottla cluster up -d/);
+  expect((await user.run('cluster', 'status')).stderr).toMatch(/ottla status default\b.*ottla start --brokers 3/);
   const { stdout: table } = await user.runAtTerminal('brokers');
   expect(table).toMatch(/LEADS.*PID/);
   await expect.poll(async () => (await user.runAtTerminal('status')).stdout).toContain(table);
@@ -202,4 +202,10 @@ test('start repeats the options of a directory, and a plain serve says which one
   const broker = await serve([], { env: user.env, dataDir: user.path('data') });
   await broker.stop();
   expect(broker.process.stderr).toContain('--override (it had log.retention.ms=-1)');
+});
+
+test('the hint for a new name creates that broker', async () => {
+  await follow((await user.run('start', 'shop', '--port', '0')).stderr);
+  expect(await states()).toEqual(['shop running']);
+  expect((await user.runAtTerminal('topics', 'create', 't', '--profile', 'shop')).stderr).toBe('');
 });

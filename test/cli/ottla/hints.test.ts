@@ -1,0 +1,63 @@
+/** Goal: help and hints teach one way to run an instance, and a pasted hint reaches the cluster that was meant. */
+import { expect, test } from 'vitest';
+import { startBroker } from '../../../src/index.ts';
+import { clusterCommand } from '../../../src/instances/cluster-command.ts';
+import { DataHome } from '../../instances/data-home.ts';
+import { ottla } from '../../support/ottla.ts';
+
+test.each([
+  ['reset', /ottla purge NAME.*ottla topics empty NAME.*ottla groups reset NAME/],
+  ['reset billing', /: ottla groups reset billing --to start\n/],
+  ['exec -it kafka /bin/sh', /: ottla compose exec SERVICE sh\n/],
+  ['create cluster lab', /: ottla start --brokers 3 lab\n/],
+  ['start shop --port 0', /: ottla start --name shop --port 0\n/],
+])('"%s" fails with the hint %s', async (line, hint) => {
+  expect(await ottla(line, { env: new DataHome().env })).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(hint),
+  });
+});
+
+test("help --all lists Kafka's tools after ottla's own commands", async () => {
+  const [own, tools] = (await ottla('help --all')).stdout.split("\nKafka's tools:\n");
+  expect(own?.match(/^ {2}\S*groups/gm)).toEqual(['  groups']);
+  expect(tools).toContain('\n  consumer-groups ');
+});
+
+test('a hint keeps the address, and names each config with the given prefix', async () => {
+  await using broker = await startBroker();
+  const address = broker.bootstrapServers;
+  const stderrOf = async (line: string) => (await ottla(line, { address })).stderr;
+  expect(await stderrOf('groups')).toContain(`ottla consume TOPIC -g NAME -b ${address}\n`);
+  expect(await stderrOf('groups describe billing')).toContain(`ottla groups -b ${address}\n`);
+  expect(await stderrOf('topics')).toContain(`ottla topics create NAME -b ${address}\n`);
+  expect(await stderrOf('topics create t -c retention=1d')).toContain('Did you mean retention.ms or retention.bytes?');
+});
+
+test('a whole cluster is suggested by its name, and a node with ottla cluster', () => {
+  const home = new DataHome();
+  const { directory } = home.addCluster('lab');
+  expect(clusterCommand(directory, ['start', '-d'], home.env)).toBe('ottla start lab');
+  expect(clusterCommand(directory, ['stop'], home.env)).toBe('ottla stop lab');
+  expect(clusterCommand(directory, ['stop', '2'], home.env)).toMatch(/^ottla cluster stop 2 --data-dir /);
+});
+
+test.each(['shpo', '2'])('at a terminal, "start %s" creates no broker', async (name) => {
+  const home = new DataHome();
+  home.addBroker('shop');
+  expect(await ottla(['start', name], { env: home.env, terminal: true })).toMatchObject({ code: 1 });
+  expect(home.names()).toEqual(['shop']);
+});
+
+test('the only cluster needs no name at a terminal, except to delete it or while another instance is selected', async () => {
+  const home = new DataHome();
+  home.addCluster('lab');
+  home.addBroker('shop');
+  const stderrOf = async (line: string, terminal: boolean, env = {}) =>
+    (await ottla(`cluster ${line}`, { env: { ...home.env, ...env }, terminal })).stderr;
+  expect(await stderrOf('kill 1', true)).toMatch(/^Using "lab"/);
+  expect(await stderrOf('kill 1', false)).toContain('ottla cluster kill 1 --name lab\n');
+  expect(await stderrOf('kill 1', true, { OTTLA_PROFILE: 'shop' })).toContain('ottla cluster kill 1 --name lab\n');
+  expect(await stderrOf('purge --yes', true)).toContain('ottla cluster purge --name lab\n');
+  expect(home.names().sort()).toEqual(['lab', 'shop']);
+});
