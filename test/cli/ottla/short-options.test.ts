@@ -42,7 +42,7 @@ test('each letter has one meaning, except where it is that of docker compose or 
     const [, letter = '', long = ''] = /-(\w) --(.*)$/.exec(line) ?? [];
     return MEANINGS[letter]?.test(long) !== true;
   });
-  expect(others.sort()).toEqual(['cluster logs -f --follow', 'logs -f --follow']);
+  expect(others.sort()).toEqual(['cluster logs -f --follow', 'logs -f --follow', 'tail -f --follow']);
   expect(all).toEqual(
     expect.arrayContaining([
       'wait -g --group',

@@ -3,6 +3,7 @@ import type { ChalkInstance } from 'chalk';
 import { logDate } from '../../../common/base/java/log-date.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine, safeText } from '../../../common/base/text/escape.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { displayWidth } from '../../framework/display-width.ts';
@@ -73,7 +74,7 @@ function fullRecordCommand(
   const missing = [...(hasSettings ? ['-X settings'] : []), ...(hasCredentials ? ['--schema-registry'] : [])].join(
     ' and ',
   );
-  return `This shows all of it${missing && `, if you add your ${missing}`}:\n  ${suggestOnTarget(io, 'ottla consume', args)}`;
+  return hintText`This shows all of it${missing && `, if you add your ${missing}`}:\n  [[${suggestOnTarget(io, 'ottla consume', args)}]]`.toString();
 }
 
 interface TerminalSettings {

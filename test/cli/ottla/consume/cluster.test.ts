@@ -134,10 +134,10 @@ test('a rack without a replica gets a warning', async () => {
 test('a terminal gets one line when the broker of its partitions fails, and one when it is back', async () => {
   const { run, start, second } = await startCluster('1,2');
   await run('topics --create --topic __consumer_offsets --replica-assignment 1');
-  // The range assignor sorts the members by their client ids.
+  // The range assignor sorts the members by their client ids. With a rack, a member reports its first fetch.
   const lines = [
-    'consume t -g g -X client.id=a',
-    'consume t -g g -X client.id=b',
+    'consume t -g g -X client.id=a --rack rack-1',
+    'consume t -g g -X client.id=b --rack rack-2',
     'consume t',
     'console-consumer --topic t --from-beginning',
   ];
