@@ -293,7 +293,7 @@ export class FetchCall {
   #readAll(updatesFollower: boolean, validateOnly = false): LogReadResult[] {
     this.#context.quotaMeter?.resume();
     let bytesLeft = validateOnly ? 0 : this.#maxBytes;
-    let minOneMessage = !validateOnly;
+    let minOneMessage = !validateOnly && !this.#isCleaner;
     if (!this.#isSorted) this.#toRead.sort(byRank);
     return this.#toRead.map((requested) => {
       const result = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);

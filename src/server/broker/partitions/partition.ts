@@ -164,20 +164,26 @@ export class Partition {
   }
 
   /**
-   * Empties a new, incomplete replica of a compacted log before its first fetch from another leader. That one may have removed
-   * tombstones and markers before this replica existed, while the former leader still had their records. Throws KAFKA_STORAGE_ERROR.
+   * False when this new, incomplete replica of a compacted log has records of another leader, and so must {@link startOver}. The current
+   * leader may have removed tombstones and markers before this replica existed, while the former one still had their records.
    */
-  prepareFetch(): void {
+  prepareFetch(): boolean {
     const { leader } = this.#registration;
-    if (this.#initialSourceId === undefined || this.#initialSourceId === leader) return;
+    if (this.#initialSourceId === undefined || this.#initialSourceId === leader) return true;
     const { config, logStartOffset, logEndOffset } = this.log;
-    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) {
-      this.#environment.logger.info(
-        `${this}: the new replica is incomplete, fetching it from the start from broker ${leader}`,
-      );
-      this.log.truncateFullyAndStartAt(logStartOffset);
-    }
+    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) return false;
     this.#initialSourceId = leader;
+    return true;
+  }
+
+  /** Empties the log, unless the replica has become eligible to lead meanwhile. Throws KAFKA_STORAGE_ERROR. */
+  startOver(): void {
+    if (this.prepareFetch()) return;
+    this.#environment.logger.info(
+      `${this}: the new replica is incomplete, fetching it from the start from broker ${this.#registration.leader}`,
+    );
+    this.log.truncateFullyAndStartAt(this.log.logStartOffset);
+    this.onOffsetsChanged();
   }
 
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first

@@ -173,7 +173,8 @@ export class ReplicaFetcher {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const partition of this.#dirty) {
       const state = this.#states.get(partition);
-      if (state?.isSuspended === false && state.notBeforeMs <= nowMs) this.#prepare(partition, state);
+      if (state?.isSuspended === false && state.notBeforeMs <= nowMs && !partition.prepareFetch())
+        this.#startOver(partition, state);
       if (state === undefined || state.isSuspended) {
         this.#session.forget(partition);
         this.#dirty.delete(partition);
@@ -195,12 +196,23 @@ export class ReplicaFetcher {
     return nextMs;
   }
 
-  #prepare(partition: Partition, state: PartitionFetchState): void {
-    try {
-      partition.prepareFetch();
-    } catch (error) {
-      this.#appendFailed(partition, state, error);
-    }
+  // This may be the last copy of its records, so the leader must first show that it serves. A fetch could add the replica to the ISR.
+  #startOver(partition: Partition, state: PartitionFetchState): void {
+    state.isSuspended = true;
+    const resume = (delayMs: number): void => {
+      state.isSuspended = false;
+      this.#delay(state, delayMs);
+      this.#scheduleFetch(0);
+    };
+    const retry = (): void => resume(this.#leaderBackoffMs(state));
+    this.#listOffset(partition, state, LATEST, retry, () => {
+      try {
+        partition.startOver();
+        resume(0);
+      } catch (error) {
+        this.#appendFailed(partition, state, error);
+      }
+    });
   }
 
   // Delays all partitions, because the connection broke or the leader is unresponsive.

@@ -181,3 +181,35 @@ test.each([false, true])('a new replica does not mix the logs of two leaders (re
   await cluster.until('it is in sync', () => cluster.registration().isr.includes(3));
   await cluster.expectCleanOn(2, 3);
 });
+
+test('a new replica keeps its records until the next leader responds', async () => {
+  const cluster = await CompactedCluster.of([1, 2], ONE_BATCH_PER_FETCH);
+  cluster.start(3);
+  await cluster.deleteAndCompactOn(2);
+  cluster.reassign([1, 2, 3]);
+  await cluster.untilCopied(3);
+  cluster.separate(2, 3);
+  cluster.kill(1);
+  await cluster.until('it follows broker 2', () => cluster.get(3).partition().registration.leader === 2);
+  await cluster.run(CLEANING_MS);
+  expect(cluster.recordsOn(3)).toEqual(['deleted', 'aborted', 'replaced']);
+  cluster.heal();
+  await cluster.expectCleanOn(2, 3);
+});
+
+test('an idle cluster asks for no confirmations', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(1, 2);
+  await cluster.expectCleanOn(1, 2);
+  const follower = cluster.get(2);
+  expect(follower.received.splice(0)).not.toEqual([]);
+  await cluster.run(CLEANING_MS);
+  expect(follower.received).toEqual([]);
+});
+
+test('a confirmation transfers no records', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  const confirm = () => cluster.get(1).logManager.cleaner.otherReplicas.confirm(cluster.get(1).partition().log, 1);
+  await cluster.until('it is confirmed', confirm);
+  expect(cluster.get(2).partition().traffic.bytesOut).toBe(0);
+});
