@@ -56,6 +56,11 @@ interface TargetOffsets {
   readonly offsets: readonly number[];
 }
 
+interface CompactionInput extends CleanupInput, TargetOffsets {
+  /** True to keep the tombstones and markers that other replicas have not confirmed, instead of returning OFFSET_NOT_AVAILABLE. */
+  readonly keepsUnconfirmed?: boolean;
+}
+
 /** A new log start offset for a partition. */
 export interface LogStartOffsetUpdate {
   readonly topicId: string;
@@ -66,7 +71,7 @@ export interface LogStartOffsetUpdate {
 export interface LogOperations {
   viewTopic(topic: string): TopicView;
   /** Compacts all replicas on this broker. Returns the partitions that it leads. */
-  compact(input: CleanupInput & TargetOffsets): CleanedPartition[];
+  compact(input: CompactionInput): CleanedPartition[];
   /** Applies the retention to the partitions that this broker leads, and returns them. */
   applyRetention(input: CleanupInput): CleanedPartition[];
   /** Advances the log start offset of all replicas on this broker to that of their leaders. */
@@ -121,7 +126,7 @@ export function logOperations(
           registration.isr.length === registration.replicas.length &&
           !logManager.cleaner.otherReplicas.confirm(log, input.offsets[partition] ?? 0),
       );
-      if (unconfirmed !== undefined)
+      if (unconfirmed !== undefined && input.keepsUnconfirmed !== true)
         throw new KafkaError(
           'OFFSET_NOT_AVAILABLE',
           `not all replicas of ${unconfirmed} have confirmed its records to broker ${nodeId}`,

@@ -5,6 +5,9 @@ import type { AsyncOperations } from '../test-cluster.ts';
 import { callBroker, leaderOf, requireTopology, retryTransient } from './brokers.ts';
 import type { Cleanup } from './types.ts';
 
+/** Followers that are isolated from each other stay in the ISR, but never get each other's confirmation. */
+const CONFIRMATION_TIMEOUT_MS = 5000;
+
 /** Waits until all partitions have a leader, so that a call changes all of them or none. */
 function awaitLeaders(
   session: TestApiSession,
@@ -24,8 +27,11 @@ function resultOf(cleaned: readonly CleanedPartition[][]): Cleanup {
 
 export async function compact(session: TestApiSession, topic: string, afterMs: number): Promise<Cleanup> {
   const { brokers, highWatermarks: offsets } = await awaitLeaders(session, topic);
+  const deadlineMs = session.clock.monotonicMs() + CONFIRMATION_TIMEOUT_MS;
   const compactOn = (broker: AsyncOperations) =>
-    retryTransient(session, () => broker.compact({ topic, afterMs, offsets }));
+    retryTransient(session, () =>
+      broker.compact({ topic, afterMs, offsets, keepsUnconfirmed: session.clock.monotonicMs() >= deadlineMs }),
+    );
   return resultOf(await Promise.all(brokers.map(compactOn)));
 }
 

@@ -3,6 +3,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
+import { logOperations } from '../../../../../src/server/broker/force/log-operations.ts';
+import { compact } from '../../../../../src/services/test-api/force/cleanup.ts';
 import { batchesOf } from '../../../../e2e/simulation/checks/committed-partition.ts';
 import { keyAt } from '../../../../e2e/simulation/clients/simulated-record.ts';
 import { markerOutcome } from '../../../../e2e/simulation/transactions/read-committed.ts';
@@ -55,6 +57,25 @@ class CompactedCluster extends ReplicaCluster {
     await this.until('it is committed', () => logs.every((log) => log.highWatermark === logEndOffset));
     for (const log of logs) log.roll();
     await this.run(CLEANING_MS);
+  }
+
+  /** Runs the test API's `compact` with enough elapsed time for tombstones. */
+  async forceCompaction(): Promise<void> {
+    const brokers = this.alive.map(({ services, loader, replicaManager, logManager }) => ({
+      operations: logOperations({ ...services, loader } as never, replicaManager, logManager, {
+        countOf() {},
+      } as never),
+    }));
+    const session = {
+      clock: this.clock,
+      target: { brokers: () => brokers },
+      using: async (_: unknown, run: () => unknown) => run(),
+    };
+    let isDone = false;
+    const compaction = compact(session as never, 't', CLEANING_MS).finally(() => {
+      isDone = true;
+    });
+    await Promise.all([compaction, this.until('the compaction ends', () => isDone, 60_000)]);
   }
 
   reassign(replicas: number[]): void {
@@ -212,4 +233,18 @@ test('a confirmation transfers no records', async () => {
   const confirm = () => cluster.get(1).logManager.cleaner.otherReplicas.confirm(cluster.get(1).partition().log, 1);
   await cluster.until('it is confirmed', confirm);
   expect(cluster.get(2).partition().traffic.bytesOut).toBe(0);
+});
+
+test.each([
+  [false, CLEAN],
+  [true, HELD],
+])('a forced compaction with separated followers (%s) leaves %j', async (isSeparated, records) => {
+  const cluster = await CompactedCluster.of([1, 2, 3], { 'log.cleaner.backoff.ms': '600000' });
+  await cluster.deleteAndCompactOn();
+  if (isSeparated) cluster.separate(2, 3);
+  await cluster.forceCompaction();
+  expect(cluster.recordsOn(2).includes('tombstone')).toBe(isSeparated);
+  // A marker outlasts its records by two passes.
+  await cluster.forceCompaction();
+  expect(cluster.recordsOn(2)).toEqual(records);
 });
