@@ -12,11 +12,15 @@ vi.mock('../../../src/cli/instances/offline-nodes.ts', () => ({
 }));
 
 /** The notices within `elapsedMs` after the leader of the only partition has failed. */
-async function noticesOf(brokerIds: number[], replicaNodes: number[], elapsedMs: number): Promise<string[]> {
+async function noticesOf(
+  brokerIds: number[],
+  replicaNodes: number[],
+  elapsedMs: number,
+  error = new KafkaError('NETWORK_EXCEPTION'),
+): Promise<string[]> {
   const clock = new ManualClock();
   const notices = new ConsumerNotices(Object.assign(new InteractiveIo(), { clock }), {} as never);
   const brokers = new Map(brokerIds.map((id) => [id, { id, host: '127.0.0.1', port: id }]));
-  const error = new KafkaError('NETWORK_EXCEPTION');
   const client = {
     metadata: {
       isReady: true,
@@ -50,4 +54,8 @@ test.each([
   ['the last replica gets a hint', [1, 2, 3], [1], 3000, [WITH_HINT]],
 ])('%s', async (_, brokerIds, replicaIds, elapsedMs, expected) => {
   expect(await noticesOf(brokerIds, replicaIds, elapsedMs)).toEqual(expected);
+});
+
+test('a broker that rejects the credentials is not called down', async () => {
+  expect(await noticesOf([1], [1], 3000, new KafkaError('SASL_AUTHENTICATION_FAILED'))).toEqual([]);
 });

@@ -32,3 +32,9 @@ test.each<[string, Phase[], string[]]>([
   expect(texts).toEqual(expected);
   expect(tracker.needsMetadata).toBe(false);
 });
+
+test('metadata is needed after a leader change, which may be the start of a shutdown', () => {
+  const tracker = new OutageTracker();
+  for (const brokerId of [1, 2]) tracker.update([{ name: 't-0', brokerId, replicaIds: [1, 2] }], () => false, brokerId);
+  expect(tracker.needsMetadata).toBe(true);
+});

@@ -13,8 +13,8 @@ import { until } from '../../support/wait.ts';
 const DELIVERY_TIMEOUT_MS = 40_000;
 const THROTTLE_MS = 50_000;
 
-/** Delivers `a`, whose response throttles the connection, and lets `b` expire in flight. */
-async function withExpiredBatch(settings: Record<string, string> = {}) {
+/** Delivers `a`, whose response throttles the connection, and lets `b` expire in flight. `doomed` is sent just before, and must fail with it. */
+async function withExpiredBatch(settings: Record<string, string> = {}, doomed?: string) {
   const broker = await startBroker({ topics: [{ name: 't', partitions: 1 }] });
   onTestFinished(() => broker.close());
   let throttleTimeMs = 0;
@@ -53,8 +53,9 @@ async function withExpiredBatch(settings: Record<string, string> = {}) {
   const flushed = send('b');
   clock.advance(DELIVERY_TIMEOUT_MS - 1);
   expect(results).toEqual([]);
+  if (doomed !== undefined) void send(doomed);
   clock.advance(1);
-  expect(results).toEqual(['unknown']);
+  expect(results).toEqual(doomed === undefined ? ['unknown'] : ['unknown', 'REQUEST_TIMED_OUT']);
   await flushed;
   const endThrottle = () => clock.advance(THROTTLE_MS - DELIVERY_TIMEOUT_MS);
   const values = async () =>
@@ -81,6 +82,10 @@ test('close does not wait for the expired batch, and does not report it again', 
   const { producer, results } = await withExpiredBatch();
   await producer.close();
   expect(results).toEqual(['unknown']);
+});
+
+test('the queued batches of its transaction fail at once', async () => {
+  await withExpiredBatch({ 'transactional.id': 'x', 'max.in.flight.requests.per.connection': '1' }, 'c');
 });
 
 test('its transaction must abort, and the next one commits without it', async () => {

@@ -80,10 +80,15 @@ test.each<[string, string, unknown, unknown]>([
   ['long cannot be read as int', '1', 'long', 'int'],
   ['the field n has no default', '{}', record('Paid'), PAID],
   ['the union has no type Paid', '{"n":1}', PAID, [REFUNDED]],
+  ['the union has no type c.E', '{"n":1}', event('c.E'), [event('a.E'), event('b.E')]],
   ['the enum E has no symbol A', '"A"', symbols('A'), symbols('B')],
   ['the size of F is not 1', '"a"', fixed(1), fixed(2)],
 ])('Avro resolution fails because %s', (message, line, writer, reader) => {
   expect(() => resolve(writer, reader, line)).toThrow(message);
+});
+
+test('Avro resolution rejects a payload that does not fit its own schema', () => {
+  expect(() => avro('long').toConsoleJson(Buffer.from([2, 2]), {}, avro('int'))).toThrow('bytes left: 1');
 });
 
 test('another Protobuf version finds a message by name, and its fields by number', () => {

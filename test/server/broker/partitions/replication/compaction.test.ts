@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
+import { operationBit } from '../../../../../src/common/security/acls/authorizer.ts';
 import { logOperations } from '../../../../../src/server/broker/force/log-operations.ts';
 import { compact } from '../../../../../src/services/test-api/force/cleanup.ts';
 import { batchesOf } from '../../../../e2e/simulation/checks/committed-partition.ts';
@@ -76,6 +77,14 @@ class CompactedCluster extends ReplicaCluster {
       isDone = true;
     });
     await Promise.all([compaction, this.until('the compaction ends', () => isDone, 60_000)]);
+  }
+
+  /** Lets a broker ask the others for the first record. True when all have confirmed it. */
+  async confirmOn(id: number, rounds = 3): Promise<boolean> {
+    const { otherReplicas } = this.get(id).logManager.cleaner;
+    const { log } = this.get(id).partition();
+    for (let round = 0; round < rounds; round++) if (!otherReplicas.confirm(log, 1)) await this.run(CLEANING_MS);
+    return otherReplicas.replicatedOffset(log) >= 1;
   }
 
   reassign(replicas: number[]): void {
@@ -228,10 +237,9 @@ test('an idle cluster asks for no confirmations', async () => {
   expect(follower.received).toEqual([]);
 });
 
-test('a confirmation transfers no records', async () => {
+test('a confirmation comes only after a sync, and transfers no records', async () => {
   const cluster = await CompactedCluster.of([1, 2]);
-  const confirm = () => cluster.get(1).logManager.cleaner.otherReplicas.confirm(cluster.get(1).partition().log, 1);
-  await cluster.until('it is confirmed', confirm);
+  expect([await cluster.confirmOn(1, 1), await cluster.confirmOn(1, 1)]).toEqual([false, true]);
   expect(cluster.get(2).partition().traffic.bytesOut).toBe(0);
 });
 
@@ -247,4 +255,63 @@ test.each([
   // A marker outlasts its records by two passes.
   await cluster.forceCompaction();
   expect(cluster.recordsOn(2)).toEqual(records);
+});
+
+test.each([
+  ['CLUSTER_ACTION', true],
+  ['DESCRIBE', false],
+] as const)('a broker with only %s gets a confirmation: %s', async (operation, isConfirmed) => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  cluster.get(2).permissions = { authorizedOperations: () => operationBit(operation), allowsAny: () => false };
+  expect(await cluster.confirmOn(1)).toBe(isConfirmed);
+});
+
+test('a replica outside the ISR confirms nothing', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  cluster.separate(1, 3);
+  await cluster.compactOn(1);
+  expect(await cluster.confirmOn(2)).toBe(false);
+});
+
+test('a replica in another leader epoch confirms nothing', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  cluster
+    .get(2)
+    .partition()
+    .becomeFollower({ ...cluster.registration(), leaderEpoch: 9 });
+  expect(await cluster.confirmOn(1)).toBe(false);
+});
+
+test('a tombstone at the replicated offset stays, also when that offset falls during a pass', async () => {
+  const cluster = await CompactedCluster.of([1]);
+  const nextOffsets: number[] = [];
+  cluster.get(1).logManager.cleaner.otherReplicas = {
+    replicatedOffset: () => nextOffsets.pop() ?? 3,
+    confirm: () => false,
+  };
+  await cluster.deleteAndCompactOn(1);
+  nextOffsets.push(100);
+  await cluster.compactOn(1);
+  expect([nextOffsets, cluster.recordsOn(1)]).toEqual([[], HELD]);
+});
+
+test.each([
+  ['compact', {}, 0],
+  ['delete', {}, 3],
+  ['compact', { isr: [2, 3] }, 3],
+  ['compact', { elr: [3] }, 3],
+  ['compact', { lastKnownElr: [3] }, 3],
+])('a rebuilt replica with the policy %s, a new leader and %j keeps %d records', async (policy, change, count) => {
+  const cluster = await CompactedCluster.of([1, 2, 3], ONE_BATCH_PER_FETCH);
+  cluster.get(3).partition().log.truncateFullyAndStartAt(0);
+  cluster.kill(3);
+  await cluster.deleteAndCompactOn();
+  await cluster.untilInSync(2);
+  if (policy === 'delete') cluster.logConfig = {};
+  cluster.start(3);
+  await cluster.untilCopied(3);
+  const replica = cluster.get(3).partition();
+  replica.becomeFollower({ ...replica.registration, leader: 2, ...change });
+  replica.startOver();
+  expect(cluster.recordsOn(3)).toHaveLength(count);
 });

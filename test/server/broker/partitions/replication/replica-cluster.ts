@@ -12,7 +12,7 @@ import { listOffsetsRequest } from '../../../../../src/common/protocol/messages/
 import { Reader } from '../../../../../src/common/protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../../../src/common/protocol/schema.ts';
 import { Writer } from '../../../../../src/common/protocol/writer.ts';
-import { ALL_PERMISSIONS } from '../../../../../src/common/security/acls/authorizer.ts';
+import { ALL_PERMISSIONS, type Permissions } from '../../../../../src/common/security/acls/authorizer.ts';
 import { ANONYMOUS } from '../../../../../src/common/security/principal.ts';
 import { FetchCall, type FetchServices } from '../../../../../src/server/broker/handlers/fetch-call.ts';
 import { NetworkMemory } from '../../../../../src/server/broker/listeners/network-memory.ts';
@@ -72,6 +72,8 @@ export class SimulatedBroker {
   readonly #cluster: ReplicaCluster;
   readonly #inFlight = new Set<() => void>();
   brokerEpoch = -1;
+  /** Those of all who fetch from this broker. */
+  permissions = ALL_PERMISSIONS;
   isTakenUp = false;
   isAlive = true;
 
@@ -224,7 +226,8 @@ export class SimulatedBroker {
       noResponse: () => {},
       disconnect: () => {},
     });
-    new FetchCall(this.services, request, contextOf(FETCH_VERSION, this.clock.monotonicMs(), clientId), answer).run();
+    const context = contextOf(FETCH_VERSION, this.clock.monotonicMs(), clientId, this.permissions);
+    new FetchCall(this.services, request, context, answer).run();
   }
 
   #listOffsets({ topics }: DecodedFields<typeof listOffsetsRequest.fields>) {
@@ -269,7 +272,12 @@ function batchValues(chunk: Buffer): string[] {
   return [...chunk.toString('latin1').matchAll(/<<(\w+)>>/g)].map((match) => match[1] ?? '');
 }
 
-function contextOf(apiVersion: number, receivedAtMs: number, clientId: string): RequestContext {
+function contextOf(
+  apiVersion: number,
+  receivedAtMs: number,
+  clientId: string,
+  permissions: Permissions,
+): RequestContext {
   const listener = { name: 'PLAINTEXT', type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' } as const;
   return {
     header: { apiKey: 1, apiVersion, correlationId: 0, clientId },
@@ -295,7 +303,7 @@ function contextOf(apiVersion: number, receivedAtMs: number, clientId: string): 
     },
     listener,
     principal: ANONYMOUS,
-    access: new Access(ALL_PERMISSIONS, { TOPIC: -1, CLUSTER: -1 }),
+    access: new Access(permissions, { TOPIC: -1, CLUSTER: -1 }),
     isForwarded: false,
     requestSizeBytes: 0,
     receivedAtMs,
