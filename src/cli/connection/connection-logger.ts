@@ -23,7 +23,7 @@ export function connectionLogger(io: CommandContext): ClientLogger {
     const isNewOutage = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > OUTAGE_GAP_MS;
     lastFailureMs.set(address, nowMs);
     if (isNewOutage)
-      io.stderr.write(`${io.name}: the broker at ${address} does not answer; trying again until it does\n`);
+      io.stderr.write(`${io.name}: the broker at ${address} does not answer; trying again while it is needed\n`);
   };
   return { ...silentLogger, onConnectionEvent };
 }

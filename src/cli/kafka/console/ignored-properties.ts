@@ -1,4 +1,6 @@
 /** Warns of the properties of a schema console tool that have no effect. Confluent's tools ignore them silently. */
+import { producerDefinitions } from '../../../client/producer/config.ts';
+import { closestName } from '../../../common/base/text/closest.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import type { KeyOrValue } from '../../../schema-registry/serde/wire-format.ts';
@@ -20,6 +22,12 @@ function isListed(names: string, name: string, value: string): boolean {
   });
 }
 
+function unknownNameText(name: string, rules: readonly Rule[]): string {
+  const known = rules.flatMap(([names]) => names.split(' ')).filter((entry) => !/[=*]/.test(entry));
+  const closest = closestName(name, known);
+  return closest === undefined ? 'in this tool' : `in this tool; did you mean ${closest}?`;
+}
+
 function warnOfIgnored(properties: Properties, toolRules: readonly Rule[], io: CommandContext): void {
   const rules: Rule[] = [
     ...toolRules,
@@ -31,7 +39,7 @@ function warnOfIgnored(properties: Properties, toolRules: readonly Rule[], io: C
   if ([...properties.values()].some((value) => value.trim().toUpperCase() === 'SASL_INHERIT')) rules.push(['sasl.*']);
   for (const [name, value] of properties) {
     const matching = rules.filter(([names]) => isListed(names, name, value));
-    const ignored = matching.length === 0 ? 'in this tool' : matching.find(([, text]) => text)?.[1];
+    const ignored = matching.length === 0 ? unknownNameText(name, rules) : matching.find(([, text]) => text)?.[1];
     if (ignored) warn(io, `the property ${safeLine(name)} has no effect ${ignored}`);
   }
 }
@@ -57,6 +65,7 @@ export function warnOfIgnoredReaderProperties(
   const rules: Rule[] = [
     ['topic parse.key parse.headers ignore.error null.marker auto.register normalize.schemas'],
     ['value.serializer=io.confluent.kafka.serializers.*'],
+    [Object.keys(producerDefinitions).join(' '), 'here; set it with --command-property'],
     ['auto.register.schemas', overriddenBy(properties, 'auto.register')],
     ['headers.delimiter headers.separator headers.key.separator', unlessTrue(properties, 'parse.headers')],
     [`${keySchema} key.separator key.serializer key.subject.name.strategy`, unlessTrue(properties, 'parse.key')],

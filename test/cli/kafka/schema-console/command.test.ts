@@ -355,7 +355,8 @@ test('Latin-1 input gets a warning, and UTF-32 an error', async () => {
 });
 
 test.each([
-  ['acks=all', 'in this tool'],
+  ['acks=all', 'here; set it with --command-property'],
+  ['schema.registry.ulr=x', 'in this tool; did you mean schema.registry.url?'],
   ['print.key=true', 'in this tool'],
   ['latest.compatibility.strict=true', 'in this tool'],
   ['key.schema="int"', 'without parse.key=true'],
