@@ -125,6 +125,11 @@ test('a tail that does not reach the damage succeeds', async () => {
   expect(await run(tail, 'orders other -n 2')).toMatchObject({ code: 0, offsets: [1098, 1099], stderr: '' });
 });
 
+test('a tail fails only from the count on that reaches the damage', async () => {
+  expect(await run(tail, 'orders -n 100')).toMatchObject({ code: 0, offsets: INTACT.slice(-100), stderr: '' });
+  expect(await run(tail, 'orders -n 101')).toMatchObject({ code: 1, offsets: INTACT.slice(-101) });
+});
+
 test('a read without a filter stops at the damage', async () => {
   expect(await run(consume, 'orders -e')).toMatchObject({ code: 1, offsets: INTACT.slice(0, 100) });
 });

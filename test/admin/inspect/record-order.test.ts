@@ -12,7 +12,7 @@ import { ManualClock } from '../../support/clock.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { seedsOf } from '../../support/seeds.ts';
 
-/** The timestamps of each partition, by offset. */
+/** The timestamps of each partition, by offset. NaN is an offset without a record. */
 type Topic = readonly (readonly number[])[];
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +30,7 @@ function model(topic: Topic, onlyRare = false): string[] {
         const before = times.slice(Math.max(0, offset - 1000), offset).filter((it) => it <= NOW_MS + 30_000);
         return { partition, offset, time: Math.max(time, ...before), depth: times.length - offset };
       })
-      .filter(({ offset }) => !onlyRare || isRare(offset)),
+      .filter(({ offset, time }) => !Number.isNaN(time) && (!onlyRare || isRare(offset))),
   );
   return partitions.flat().map(() => {
     const [newest = expect.unreachable()] = partitions
@@ -43,6 +43,7 @@ function model(topic: Topic, onlyRare = false): string[] {
 
 async function tail(topic: Topic, count: number, onlyRare = false) {
   const cost = { requests: 0, records: 0 };
+  let copies = 0;
   const ranges = topic.map(({ length }, partition) => ({
     topic: 't',
     topicId: undefined,
@@ -56,11 +57,21 @@ async function tail(topic: Topic, count: number, onlyRare = false) {
     matches: onlyRare ? ({ offset }) => isRare(offset) : undefined,
     async read(step, visit) {
       cost.requests++;
-      const common = { topic: 't', timestampType: 'CreateTime', key: null, value: null, headers: [] } as const;
+      const common = { topic: 't', timestampType: 'CreateTime', key: null, headers: [] } as const;
       for (const { partition, from, to } of step)
         for (let offset = from; offset < to; offset++, cost.records++) {
           const time = topic[partition]?.[offset];
-          visit({ ...common, partition, offset, timestampMs: time === -1 ? undefined : time });
+          if (Number.isNaN(time)) continue;
+          visit({
+            ...common,
+            partition,
+            offset,
+            timestampMs: time === -1 ? undefined : time,
+            get value() {
+              copies++;
+              return null;
+            },
+          });
         }
       return true;
     },
@@ -71,7 +82,7 @@ async function tail(topic: Topic, count: number, onlyRare = false) {
       );
     },
   });
-  return { names: newest?.records.map(nameOf).reverse(), cost };
+  return { names: newest?.records.map(nameOf).reverse(), cost, copies };
 }
 
 function firstAt(times: readonly number[], timeMs: number): number | undefined {
@@ -81,14 +92,16 @@ function firstAt(times: readonly number[], timeMs: number): number | undefined {
 
 function logOf(times: readonly number[], partition: number): MemoryLog {
   const log = new MemoryLog(partition);
-  for (let from = 0; from < times.length; from += 50) {
-    const builder = new BatchBuilder();
-    for (const [i, time] of times.slice(from, from + 50).entries())
+  while (log.endOffset < times.length) {
+    const [from, builder] = [log.endOffset, new BatchBuilder()];
+    const count = [...times.slice(from, from + 50), Number.NaN].findIndex(Number.isNaN);
+    for (const [i, time] of times.slice(from, from + count).entries())
       builder.append(time, null, Buffer.from(isRare(from + i) ? 'rare' : ''));
-    log.append(builder.finish());
+    if (count === 0) log.endOffset++;
+    else log.append(builder.finish());
   }
   log.offsetForTimestamp = (timeMs) => firstAt(times, timeMs);
-  if (partition % 2 === 0) log.maxTimestampMs = Math.max(...times);
+  if (partition % 2 === 0) log.maxTimestampMs = Math.max(...times.filter(Number.isFinite));
   return log;
 }
 
@@ -113,6 +126,7 @@ const CLOCKS = {
   future: (timeMs: number) => timeMs + 3 * HOUR_MS,
   replayed: (timeMs: number) => timeMs - 72 * HOUR_MS,
   none: () => -1,
+  gap: () => Number.NaN,
 };
 
 /** Producers with these clocks take turns. Also returns the records in the order of their arrival. */
@@ -176,4 +190,9 @@ test('a record from the future does not hide the oldest records of its partition
 test('--tail reads no earlier records of partitions whose timestamps ascend', async () => {
   expect((await tail([ago(1, 5000), ago(1, 5000)], 10)).cost).toEqual({ requests: 2, records: 12 });
   expect((await tail([ago(1, 5000).reverse()], 10)).cost).toEqual({ requests: 1, records: 11 });
+});
+
+test('--tail does not copy the records that it reads only for their timestamps', async () => {
+  const topic = Array.from({ length: 50 }, () => [...ago(-1), ...ago(1, 200)]);
+  expect((await tail(topic, 100)).copies).toBeLessThan(1000);
 });

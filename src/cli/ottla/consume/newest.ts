@@ -27,7 +27,7 @@ export interface NewestOptions {
 export interface NewestRecords {
   /** Oldest first. */
   readonly records: DisplayRecord[];
-  /** By partition, the offset of the last match that is not among them. */
+  /** By partition, the last offset that is too old to be among them. */
   readonly olderOffsets: ReadonlyMap<string, number>;
 }
 
@@ -38,7 +38,7 @@ class PartitionTail implements MergeHead {
   readonly topic: string;
   readonly partition: number;
   readonly range: TopicRange;
-  /** Records from this offset on have been read. */
+  /** Records from this offset on have been searched for matches. */
   scannedFrom: number;
   /** No unread record changes the arrival times from this offset on. */
   settledFrom: number;
@@ -74,8 +74,12 @@ class PartitionTail implements MergeHead {
   }
 }
 
-/** The offset back to which each partition is read next. */
-type Step = Map<PartitionTail, number>;
+interface Step {
+  /** The offset back to which each partition is read next. */
+  readonly starts: ReadonlyMap<PartitionTail, number>;
+  /** The number of offsets of each partition whose matches are kept. Of earlier records, only the timestamps are used. */
+  readonly length: number;
+}
 
 /**
  * Finds the newest matching records of the ranges, in the order of `record-order.ts`. Partitions are read backwards in
@@ -89,12 +93,14 @@ export async function newestRecords(
   const tails = ranges.filter(({ from, to }) => from < to).map((range) => new PartitionTail(range));
   for (let length = Math.ceil(options.count / tails.length) + 1; ; ) {
     const { records, exhausted } = merge(tails, options.count);
-    let step: Step = new Map(exhausted.map((tail) => [tail, tail.scannedFrom - length]));
-    if (step.size > 0) length *= STEP_GROWTH_FACTOR;
+    let step: Step = { starts: new Map(exhausted.map((tail) => [tail, tail.scannedFrom - length])), length };
+    if (exhausted.length > 0) length *= STEP_GROWTH_FACTOR;
     else if (tails.length > 1) step = await lookbackStep(tails, options);
-    if (step.size === 0) {
-      const older = tails.map((tail) => [nameOfPartition(tail), tail.matches[tail.next]?.offset ?? -1] as const);
-      return { records, olderOffsets: new Map(older) };
+    if (step.starts.size === 0) {
+      const olderOffsets = new Map(tails.map((tail) => [nameOfPartition(tail), tail.matches[tail.next]?.offset ?? -1]));
+      const oldest = records.at(-options.count);
+      if (oldest !== undefined) olderOffsets.set(nameOfPartition(oldest), oldest.offset - 1);
+      return { records, olderOffsets };
     }
     if (!(await readStep(step, options))) return undefined;
   }
@@ -126,14 +132,15 @@ async function lookbackStep(tails: readonly PartitionTail[], options: NewestOpti
     return { topic, partition, timestamp: lookbackTimestamp(unsettled), tail };
   });
   const offsets = queries.length === 0 ? [] : await options.offsetsForTimes(queries);
-  const starts = queries.map(
-    ({ tail }, i) => [tail, Math.max(offsets[i] ?? 0, tail.settledFrom - LOOKBACK_OFFSETS)] as const,
-  );
-  return new Map(starts.filter(([tail, from]) => from < tail.scannedFrom));
+  const starts = queries
+    .map(({ tail }, i) => [tail, Math.max(offsets[i] ?? 0, tail.settledFrom - LOOKBACK_OFFSETS)] as const)
+    .filter(([tail, from]) => from < tail.scannedFrom);
+  // Memory use must not grow with the count times the number of partitions.
+  return { starts: new Map(starts), length: Math.ceil((STEP_GROWTH_FACTOR * options.count) / starts.length) };
 }
 
 async function readStep(step: Step, { count, matches, nowMs, read }: NewestOptions): Promise<boolean> {
-  const reads = Array.from(step, ([tail, from]) => ({
+  const reads = Array.from(step.starts, ([tail, from]) => ({
     tail,
     range: { ...tail.range, from: Math.max(tail.range.from, from), to: tail.scannedFrom },
     estimator: new ArrivalEstimator(nowMs),
@@ -147,7 +154,7 @@ async function readStep(step: Step, { count, matches, nowMs, read }: NewestOptio
       if (entry === undefined) return true;
       const { offset } = record;
       const arrivalMs = entry.estimator.add(offset, record.timestampMs ?? -1);
-      if (matches?.(record) === false) return true;
+      if (offset < entry.range.to - step.length || matches?.(record) === false) return true;
       if (entry.found.push({ offset, arrivalMs, record: copyRecord(record) }) > 2 * count) entry.found.splice(0, count);
       return true;
     },
@@ -155,7 +162,7 @@ async function readStep(step: Step, { count, matches, nowMs, read }: NewestOptio
   for (const { tail, range, estimator, found } of reads) {
     estimator.raise(tail.matches);
     tail.matches = found.concat(tail.matches).slice(-count - 1);
-    tail.scannedFrom = range.from;
+    tail.scannedFrom = Math.max(range.from, range.to - step.length);
   }
   return isComplete;
 }
