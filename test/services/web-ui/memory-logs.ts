@@ -82,7 +82,12 @@ export const decoder = new LazyDecoder(() => Promise.reject(new Error('no regist
 /** Lets all promises that are ready continue. */
 export const settle = () => new Promise((resolve) => setImmediate(resolve));
 
-export function liveRecordsOf(clock: Clock, logs: () => readonly ReadableLog[], isRemote = false): LiveRecords {
+export function liveRecordsOf(
+  clock: Clock,
+  logs: () => readonly ReadableLog[],
+  isRemote = false,
+  offlineLogs: readonly ReadableLog[] = [],
+): LiveRecords {
   return new LiveRecords({
     clock,
     decoder,
@@ -90,7 +95,7 @@ export function liveRecordsOf(clock: Clock, logs: () => readonly ReadableLog[], 
       isRemote,
       refresh: async (isWanted = () => true) => logs().filter(isWanted),
       unreadableTopics: [],
-      offlineLogs: [],
+      offlineLogs,
       partitionCounts: new Map(),
     },
     totals: async () => ({ recordCount: 0, recordsPerSecond: 0, topicCount: 0 }),

@@ -78,14 +78,13 @@ export type PartitionOffsets = Readonly<Record<string, number>>;
 export type Direction = 'older' | 'newer';
 
 /** The further fields of the event `records` of GET /_/records/live. */
-export interface LiveRecordsEvent extends RecordsEvent {
+export interface LiveRecordsEvent extends RecordsEvent, ReadProblems {
   /** The log end offsets that have changed since the last event. */
   readonly endOffsets: PartitionOffsets;
   /** The partitions that were created again or truncated: earlier records from these offsets on are gone. */
   readonly truncatedOffsets: PartitionOffsets;
   /** Set when the rate is too high to list all records: the position before `records`, where it is not the log end. */
   readonly sampleOffsets?: PartitionOffsets | undefined;
-  readonly error?: RecordPage['error'];
 }
 
 interface ListRequest extends Partial<ListOptions> {
@@ -106,10 +105,14 @@ export interface PageRequest extends ListRequest {
 }
 
 export interface ReadProblems {
-  /** Names a partition or offsets that could not be read. */
+  /** Describes all of the following. */
   readonly error?: string | undefined;
   /** The offsets that were skipped. */
-  readonly damaged?: readonly DamagedOffsets[];
+  readonly damaged?: readonly DamagedOffsets[] | undefined;
+  /** Names a partition whose read failed. Its position stays, so the next page retries it. */
+  readonly readError?: string | undefined;
+  /** Names the partitions that are left out, because they have no leader. */
+  readonly offlineError?: string | undefined;
 }
 
 export interface RecordPage extends ReadProblems {
@@ -156,7 +159,7 @@ export interface QueryProblem {
 }
 
 /** Event `status` of GET /_/records/live, once a second. */
-export interface LiveStatus {
+export interface LiveStatus extends Pick<ReadProblems, 'offlineError'> {
   /** The topic that the query names. */
   readonly topic?:
     | ({ readonly name: string } & Pick<LiveStatus, 'recordCount' | 'abortedCount' | 'isEstimate'>)

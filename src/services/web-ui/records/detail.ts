@@ -3,6 +3,7 @@ import { listedGroup, withOffsets } from '../../../admin/inspect/groups.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { type ConsumerRecordView, recordToJson } from '../../../client/record-json.ts';
+import { attempt } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { isJson } from '../../../common/base/text/json-reader.ts';
@@ -56,7 +57,7 @@ export async function findRecord(log: ReadableLog, offset: number): Promise<Foun
 export async function firstRecordFrom(log: ReadableLog, offset: number): Promise<FoundRecord | undefined> {
   let reads = 0;
   for await (const bytes of readRange({ log, from: offset, end: log.endOffset }, undefined, 1)) {
-    const found = firstRecordIn(log, bytes, offset);
+    const found = attempt(() => firstRecordIn(log, bytes, offset));
     if (found !== undefined || ++reads >= MAX_READS) return found;
   }
   return undefined;
@@ -77,9 +78,11 @@ async function offsetBefore(log: ReadableLog, offset: number): Promise<number | 
     const from = Math.max(log.startOffset, offset - distance);
     let found: number | undefined;
     for await (const bytes of readRange({ log, from, end: offset })) {
-      visitRecords(bytes, (cursor) => {
+      const visit = (cursor: RecordCursor): void => {
         if (cursor.offset >= log.startOffset && cursor.offset < offset) found = cursor.offset;
-      });
+      };
+      for (const at of batch.batchesIn(bytes))
+        attempt(() => visitRecords(bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)), visit));
       if (++reads >= MAX_READS) break;
     }
     if (found !== undefined) return found;

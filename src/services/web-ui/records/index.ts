@@ -22,6 +22,7 @@ import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { produceRecord, readNewRecord } from './produce-record.ts';
 import { producerOf } from './producer.ts';
 import { endOffsetsOf, isInQueryScope, offlineError, rangesFrom, rangesToScan, type ScanRange } from './ranges.ts';
+import { readProblems } from './read-problems.ts';
 import { readRows } from './rows.ts';
 import { type PageOptions, readPage } from './scan.ts';
 import { LazyDecoder } from './schema-decoding.ts';
@@ -132,7 +133,9 @@ class RecordRoutes {
     const query = await parseListQuery(body.query, body.nowMs, body).catch(rejectQuery);
     const options = this.#pageOptions(request, query, direction);
     const page = await readPage(rangesFrom(await this.#ranges(query, direction), offsets, direction), options);
-    return { json: { ...page, error: page.error ?? offlineError(query, this.#logs.offlineLogs) } };
+    return {
+      json: { ...page, ...readProblems({ ...page, offlineError: offlineError(query, this.#logs.offlineLogs) }) },
+    };
   }
 
   async #rows(request: RouteRequest): Promise<HttpResult> {

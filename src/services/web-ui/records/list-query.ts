@@ -127,8 +127,8 @@ export async function startOffsetsOf(
   logs: readonly ReadableLog[],
   endOffsets: PartitionOffsets,
 ): Promise<PartitionOffsets> {
-  const offsets = { ...endOffsets };
-  if (start.kind === 'newest') return offsets;
+  if (start.kind === 'newest') return endOffsets;
+  const offsets: Record<string, number> = {};
   await Promise.all(
     logs.map(async (log) => {
       const offset =

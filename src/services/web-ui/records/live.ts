@@ -15,6 +15,7 @@ import {
   rangesToScan,
   type ScanRange,
 } from './ranges.ts';
+import { readProblems } from './read-problems.ts';
 import { readPage } from './scan.ts';
 import type { LazyDecoder } from './schema-decoding.ts';
 import type { SearchCursors } from './search.ts';
@@ -109,8 +110,11 @@ export class LiveRecords {
     const { text, start, nowMs } = query;
     const direction = start.kind === 'newest' ? 'older' : 'newer';
     const inScope = await logs.refresh((log) => isInQueryScope(query, log), direction === 'older');
-    // Later records come with the next poll.
-    const endOffsets = Object.fromEntries(inScope.map((log) => [nameOfPartition(log), this.#endOffsets.get(log) ?? 0]));
+    // Later records come with the next poll, or with the first one after a partition has a leader again.
+    const offline = logs.offlineLogs.filter((log) => isInQueryScope(query, log) && this.#endOffsets.has(log));
+    const endOffsets = Object.fromEntries(
+      [...inScope, ...offline].map((log) => [nameOfPartition(log), this.#endOffsets.get(log) ?? 0]),
+    );
     const ranges = rangesFrom(await rangesToScan(query, inScope), endOffsets, 'older');
     const startOffsets = await startOffsetsOf(start, inScope, endOffsets);
     const options = { clock, decoder, timeSlicer, limit: HISTORY_RECORDS, budgetMs: HISTORY_BUDGET_MS };
@@ -118,7 +122,7 @@ export class LiveRecords {
     const hasCursor = direction === 'older' && page.scanned < page.total;
     return {
       ...page,
-      error: page.error ?? offlineError(query, logs.offlineLogs),
+      ...readProblems({ ...page, offlineError: offlineError(query, logs.offlineLogs) }),
       direction,
       columns: query.columns,
       startOffsets,
@@ -196,10 +200,13 @@ export class LiveRecords {
     const limit = hasFilter || countOffsets(ranges) <= MAX_RECORDS ? MAX_RECORDS : SAMPLE_RECORDS;
     const budgetMs = hasFilter ? FILTER_BUDGET_MS : Number.POSITIVE_INFINITY;
     const options = { clock, decoder, query, limit, budgetMs, timeSlicer: new TimeSlicer(clock) };
-    const { records, offsets, scanned, total, error } = await readPage(ranges, { ...options, direction: 'older' });
+    const { records, offsets, scanned, total, ...problems } = await readPage(ranges, {
+      ...options,
+      direction: 'older',
+    });
     const event: LiveRecordsEvent = {
       records,
-      error,
+      ...problems,
       skipped: total - scanned,
       endOffsets: endOffsetsOf(ranges),
       truncatedOffsets: Object.fromEntries(
@@ -229,6 +236,7 @@ export class LiveRecords {
         ...sums,
         topic: topics?.find((topic) => topic?.name === query.topic),
         unreadableTopics: logs.unreadableTopics,
+        offlineError: offlineError(query, logs.offlineLogs),
       };
       for (const { stream } of tabs) stream.send('status', status);
     }
@@ -246,7 +254,7 @@ function merge(earlier: LiveRecordsEvent, later: LiveRecordsEvent): LiveRecordsE
     truncatedOffsets[name] = Math.min(offset, truncatedOffsets[name] ?? offset);
   return {
     ...later,
-    error: later.error ?? earlier.error,
+    ...readProblems({ ...later, readError: later.readError ?? earlier.readError }, earlier),
     skipped: earlier.skipped + earlier.records.length + later.skipped,
     endOffsets: { ...earlier.endOffsets, ...later.endOffsets },
     truncatedOffsets,

@@ -1,9 +1,9 @@
-import { type DamagedOffsets, damagedText, joinDamaged } from '../../../admin/inspect/damaged-offsets.ts';
 import { mergePartitions } from '../../../admin/inspect/record-order.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
-import type { ReadProblems, RecordPage, RecordSummary } from '../api.ts';
+import type { RecordPage, RecordSummary } from '../api.ts';
 import { PartitionScan, type ScanOptions } from './partition-scan.ts';
 import { countOffsets, type ScanRange } from './ranges.ts';
+import { readProblems } from './read-problems.ts';
 
 /** These steps run even when the time budget is used up, which on a busy machine can happen at once. */
 const MIN_STEPS = 4;
@@ -46,15 +46,9 @@ export async function readPage(ranges: readonly ScanRange[], options: PageOption
     offsets: Object.fromEntries(started.map((scan) => [nameOfPartition(scan), scan.position])),
     scanned: scans.reduce((rest, { remaining }) => rest - remaining, total),
     total,
-    ...readProblems(
-      scans.flatMap(({ damaged }) => damaged),
-      scans.find(({ error }) => error !== undefined)?.error,
-    ),
+    ...readProblems({
+      damaged: scans.flatMap(({ damaged }) => damaged),
+      readError: scans.find(({ error }) => error !== undefined)?.error,
+    }),
   };
-}
-
-/** The fields that tell a client what is missing from its records. */
-export function readProblems(damaged: readonly DamagedOffsets[], error: string | undefined): ReadProblems {
-  if (damaged.length === 0) return { error };
-  return { error: error ?? `Skipped unreadable records: ${damagedText(damaged)}.`, damaged: joinDamaged(damaged) };
 }

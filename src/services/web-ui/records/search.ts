@@ -1,10 +1,10 @@
 /** GET /_/records/search: pages of older records as an event stream, for programs that keep no offsets themselves. */
-import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
 import { type Random, randomUuid } from '../../../common/base/random.ts';
 import { type EventStream, HttpError } from '../../../http/route.ts';
-import type { PartitionOffsets, SearchProgress } from '../api.ts';
+import type { PartitionOffsets, ReadProblems, SearchProgress } from '../api.ts';
 import { countOffsets, rangesFrom, type ScanRange } from './ranges.ts';
-import { type PageOptions, readPage, readProblems } from './scan.ts';
+import { readProblems } from './read-problems.ts';
+import { type PageOptions, readPage } from './scan.ts';
 
 /** A search pauses when it has found this many records. */
 const RECORDS_PER_SEARCH = 100;
@@ -53,7 +53,7 @@ export async function search(
 ): Promise<void> {
   const total = countOffsets(ranges);
   const offsets = { ...position.offsets };
-  const damaged: DamagedOffsets[] = [];
+  let problems: ReadProblems = {};
   for (let limit = RECORDS_PER_SEARCH, isFinished = false; limit > 0 && !isFinished && !stream.isClosed; ) {
     const page = await readPage(rangesFrom(ranges, offsets, 'older'), { ...options, limit });
     Object.assign(offsets, page.offsets);
@@ -63,9 +63,8 @@ export async function search(
     if (page.records.length > 0) stream.send('records', { records: page.records, skipped: 0 });
     const nextCursor = limit === 0 && !isFinished ? cursors.save({ ...position, offsets }) : null;
     const progress: SearchProgress = { scanned: total - page.total + page.scanned, total, isFinished, nextCursor };
-    damaged.push(...(page.damaged ?? []));
-    const error = page.damaged === undefined ? page.error : undefined;
-    stream.send('progress', { ...progress, ...readProblems(damaged, error ?? offlineError) });
+    problems = readProblems({ ...page, offlineError }, problems);
+    stream.send('progress', { ...progress, ...problems });
   }
   stream.end();
 }

@@ -62,7 +62,7 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
 
   test('columns come from the search and the open record, and the URL keeps them', async () => {
     await broker.produce('orders', [
-      { value: '{"total":199,"<b>, .":"<i>x</i>","tags":[1]}', headers: { trace: 't1' } },
+      { key: '{"id":7}', value: '{"total":199,"<b>, .":"<i>x</i>","tags":[1]}', headers: { trace: 't1' } },
     ]);
     await broker.produce('other', ['{"total":500}']);
     const page = await open('/?q=topic:orders');
@@ -83,10 +83,13 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     await firstCells(page).toEqual(['<i>x</i>', 't1', '[1]']);
     await page.goBack();
     await firstCells(page).toEqual(['199', '<i>x</i>', 't1', '[1]']);
+    await page.getByTitle('Show the fields of the key').click();
+    await page.getByTitle('Add column key.id').click();
+    await firstCells(page).toEqual(['199', '<i>x</i>', 't1', '[1]', '7']);
     if (IS_FULL_RUN) expect(await accessibilityFindings(page)).toEqual([]);
     await page.keyboard.press('Escape');
     await broker.produce('orders', ['{"total":200,"tags":null}']);
-    await firstCells(page).toEqual(['200', '', '', 'null']);
+    await firstCells(page).toEqual(['200', '', '', 'null', '']);
     await page.getByRole('searchbox').fill('partition:0 tags');
     await page.keyboard.press('Enter');
     await page.waitForURL(/topic=orders&partition=0&.*q=tags$/);
@@ -151,7 +154,7 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     await page.getByText('2021-03-04 23:50:00').waitFor();
   });
 
-  test('counts name aborted records, and paging continues after errors and keeps them', async () => {
+  test('counts name aborted records, and paging continues after errors and keeps those of damage', async () => {
     await produce('payments', 0, 1100);
     const producer = await RawProducer.start(broker.bootstrapServers, 'payments');
     await producer.untilWritten('payments', 'x');
@@ -160,14 +163,31 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     await page
       .getByText('50 records loaded, including 1 aborted · 1,100 records in payments, plus 1 aborted')
       .waitFor();
-    const errors = ['Offset 700 is unreadable.', 'Offset 200 is unreadable.'];
+    const problems = [700, 200].map((offset) => ({
+      damaged: [{ topic: 'payments', partition: 0, firstOffset: offset, lastOffset: offset }],
+      readError: 'Timeout.',
+    }));
     let pageCount = 0;
     await page.route('**/records/page', async (route) =>
-      route.fulfill({ json: { ...(await (await route.fetch()).json()), error: errors[pageCount++] } }),
+      route.fulfill({ json: { ...(await (await route.fetch()).json()), ...problems[pageCount++] } }),
     );
     await eventually(() => scrollTo(page, 99_999).then(() => page.getByRole('status').textContent())).toBe(
       '1,101 records found, including 1 aborted',
     );
-    expect(await page.getByRole('alert').locator('p').allTextContents()).toEqual(errors);
+    expect(await page.getByRole('alert').locator('p').allTextContents()).toEqual([
+      'Skipped unreadable records: offset 200 of payments-0, offset 700 of payments-0.',
+    ]);
+  });
+
+  test('when a partition has a leader again, its message goes and its records are listed', async () => {
+    await produce('returning', 0, 60);
+    const json = { records: [], offsets: {}, scanned: 0, total: 0, offlineError: 'No leader.' };
+    const page = await open('/?topic=returning', (it) =>
+      it.route('**/records/page', (route) => route.fulfill({ json }), { times: 1 }),
+    );
+    await topRow(page).toEqual([59, 0]);
+    await scrollTo(page, 9999);
+    await page.getByText('60 records found').waitFor();
+    expect(await page.getByRole('alert').count()).toBe(0);
   });
 });

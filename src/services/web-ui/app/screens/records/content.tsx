@@ -22,6 +22,8 @@ const BYTES_PER_LINE = 16;
 const PLAIN_FORMATS: Readonly<Record<string, string>> = { json: 'JSON', text: 'Text' };
 const VIEW_LABELS: Readonly<Record<string, string>> = { tree: 'Tree', text: 'Raw', bytes: 'Hex' };
 
+const hasMembers = (json: string): boolean => /^\s*[{[]/.test(json);
+
 interface TreeProps {
   readonly name?: string | number;
   /** Its name in the search language. */
@@ -36,7 +38,7 @@ function Tree({ name, path, text, levels }: TreeProps): JSX.Element {
   const limit = useSignal(MEMBERS_PER_PAGE);
   const isExpanded = useSignal(levels > 0);
   const label = name === undefined ? null : <span class="json-name">{name}</span>;
-  if (!/^\s*[{[]/.test(text)) {
+  if (!hasMembers(text)) {
     const isString = text.startsWith('"');
     return (
       <div class="json-line">
@@ -156,7 +158,7 @@ export function ContentView({ content }: { readonly content: RecordContent }): J
         )}
       </div>
       {problem !== null && <p class="problem">{problem}</p>}
-      {view === 'tree' && /^\s*[{[]/.test(text ?? '') && (
+      {view === 'tree' && hasMembers(text ?? '') && (
         <p class="faint column-hint">Click a field or header name to show it as a column.</p>
       )}
       <div class="content">
@@ -174,4 +176,18 @@ export function InlineContent({ content }: { readonly content: RecordContent | n
   if (content === null) return <span class="faint">null</span>;
   const { text, base64, format } = content;
   return <Payload text={text ?? hexOf(atob(base64))} format={format} />;
+}
+
+/** A key with fields expands to their tree. */
+export function KeyContent({ content }: { readonly content: RecordContent | null }): JSX.Element {
+  const line = <InlineContent content={content} />;
+  if (!content?.text || content.format === 'text' || !hasMembers(content.text)) return line;
+  return (
+    <details>
+      <summary title="Show the fields of the key">{line}</summary>
+      <div class="content">
+        <Tree key={content.base64} path="key" text={content.text} levels={MAX_LEVELS} />
+      </div>
+    </details>
+  );
 }

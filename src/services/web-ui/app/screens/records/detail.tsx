@@ -12,7 +12,7 @@ import { navigate, pathTo } from '../../route.ts';
 import { readOnlyReason, useFetch } from '../../server.ts';
 import { formatAgo, formatExactTime } from '../../times.ts';
 import { ColumnToggle } from './columns.tsx';
-import { ContentView, InlineContent } from './content.tsx';
+import { ContentView, InlineContent, KeyContent } from './content.tsx';
 import { RecordForm } from './form.tsx';
 
 const REFRESH_MS = 2000;
@@ -167,7 +167,7 @@ function RecordMetadata(props: MetadataProps): JSX.Element {
   return (
     <dl class="facts">
       <Field name="Key">
-        <InlineContent content={key} />
+        <KeyContent content={key} />
       </Field>
       {headers.map(({ name, value }, i) => (
         // Several headers may have the same name.

@@ -1,4 +1,5 @@
 /** The position of the record list in each entry of the browser's history. It holds offsets, and no record contents. */
+import type { ReadProblems } from '../../../api.ts';
 import type { ListAnchor } from '../../components/list.tsx';
 import type { SavedWindow } from './record-window.ts';
 
@@ -13,7 +14,7 @@ export interface ListPosition {
   readonly timeNotes: readonly string[];
   readonly pendingCount: number;
   readonly isPaging: boolean;
-  readonly readErrors: readonly string[];
+  readonly damaged: ReadProblems['damaged'];
 }
 
 /** By entry id, oldest first. */

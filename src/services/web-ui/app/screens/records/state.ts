@@ -7,6 +7,7 @@ import type {
   LiveStatus,
   PageRequest,
   QueryProblem,
+  ReadProblems,
   RecordLocation,
   RecordPage,
   RecordSummary,
@@ -15,6 +16,7 @@ import type {
   TransactionalRecord,
   TransactionState,
 } from '../../../api.ts';
+import { readProblems } from '../../../records/read-problems.ts';
 import type { ListAnchor } from '../../components/list.tsx';
 import { request } from '../../server.ts';
 import { inLocalZone } from '../../times.ts';
@@ -63,8 +65,8 @@ export class RecordList {
   readonly problem = signal<string | undefined>(undefined);
   /** Names a topic, partition or offset that does not exist. */
   readonly warning = signal<string | undefined>(undefined);
-  /** The distinct errors of the loaded pages. */
-  readonly readErrors = signal<readonly string[]>([]);
+  /** The damage of all loaded pages, and the other problems of the last one. */
+  readonly readProblems = signal<ReadProblems>({});
   /** The query's time bounds as the server parsed them, and its warnings. */
   readonly notes = signal<readonly string[]>([]);
   readonly loading = signal<Direction | undefined>(undefined);
@@ -81,8 +83,6 @@ export class RecordList {
   #history: RecordsHistory | undefined;
   /** The position whose records are awaited. Until then, the rows on the screen stay. */
   #restoring: ListPosition | undefined;
-  /** The error of a page without progress. It ends when a retry succeeds. */
-  #retriedError: string | undefined;
   #hold: Hold = { isPaused: false, isReading: false };
   #nowMs = 0;
   #window: RecordWindow | undefined;
@@ -99,9 +99,7 @@ export class RecordList {
   readonly handlers = {
     history: (event: RecordsHistory): void => batch(() => this.#onHistory(event)),
     records: (event: LiveRecordsEvent): void => batch(() => this.#onRecords(event)),
-    status: (event: LiveStatus): void => {
-      this.status.value = event;
-    },
+    status: (event: LiveStatus): void => batch(() => this.#onStatus(event)),
     remarks: (notes: readonly string[]): void => {
       this.notes.value = notes.map((note) => (isTimeNote(note) ? inLocalZone(note) : note));
     },
@@ -137,7 +135,7 @@ export class RecordList {
       timeNotes: this.notes.value.filter(isTimeNote),
       pendingCount: this.pendingCount.value,
       isPaging: this.isPaging.value || index + SAVED_RECORDS < this.#window.records.length,
-      readErrors: this.readErrors.value.filter((error) => error !== this.#retriedError),
+      damaged: this.readProblems.value.damaged,
     };
   }
 
@@ -158,7 +156,7 @@ export class RecordList {
     this.#window = undefined;
     this.notes.value = [];
     this.warning.value = undefined;
-    this.readErrors.value = [];
+    this.readProblems.value = {};
     this.pendingCount.value = 0;
     this.isSampling.value = false;
   }
@@ -229,7 +227,7 @@ export class RecordList {
     this.warning.value = event.warning;
     this.#history = event;
     if (this.#window?.records.length && !this.isLive && this.#restoring === undefined) {
-      this.#addError(event.error);
+      this.#addProblems(event);
       this.#countMissed(this.#window.reconnect(event.endOffsets), event);
       this.#show();
       return;
@@ -237,7 +235,7 @@ export class RecordList {
     this.#window = new RecordWindow(event);
     this.#nowMs = event.nowMs;
     this.#isStopped = false;
-    this.readErrors.value = event.error === undefined ? [] : [event.error];
+    this.readProblems.value = readProblems(event);
     this.isNewestFirst.value = event.direction === 'older';
     this.isPaging.value = this.#window.hasMore.newer;
     if (this.#restoring === undefined) this.#showStart(event);
@@ -280,7 +278,7 @@ export class RecordList {
     this.pendingCount.value = position.pendingCount;
     this.#countMissed(recordWindow.restore(position.window, records), history);
     this.isPaging.value = position.isPaging;
-    for (const error of position.readErrors) this.#addError(error);
+    this.readProblems.value = readProblems(this.readProblems.value, position);
     // If the first visible record is gone, the next newer one takes its place.
     const [saved, left] = [[...timestamps.keys()], new Set(records.map(keyOf))];
     const key = saved.slice(saved.indexOf(position.anchor.key)).find((it) => left.has(it)) ?? position.anchor.key;
@@ -290,9 +288,23 @@ export class RecordList {
     requestAnimationFrame(() => this.setHold(this.#hold));
   }
 
-  #addError(error: string | undefined): void {
-    if (error !== undefined && !this.readErrors.value.includes(error))
-      this.readErrors.value = [...this.readErrors.value, error];
+  /** Only a status event ends `offlineError`, because the list must then load what it has missed. */
+  #addProblems(latest: ReadProblems): void {
+    const earlier = this.readProblems.value;
+    this.readProblems.value = readProblems(
+      { ...latest, offlineError: earlier.offlineError ?? latest.offlineError },
+      earlier,
+    );
+  }
+
+  #onStatus(status: LiveStatus): void {
+    const earlier = this.readProblems.value;
+    this.status.value = status;
+    if (this.#window === undefined || status.offlineError === earlier.offlineError) return;
+    this.readProblems.value = readProblems({ ...earlier, offlineError: status.offlineError });
+    if (earlier.offlineError === undefined) return;
+    this.#window.hasMore[this.isNewestFirst.value ? 'older' : 'newer'] = true;
+    this.#show();
   }
 
   #onRecords(event: LiveRecordsEvent): void {
@@ -300,7 +312,7 @@ export class RecordList {
     if (recordWindow === undefined) return;
     const { records, skipped, sampleOffsets } = event;
     this.#eventCount++;
-    this.#addError(event.error);
+    if (event.error !== undefined) this.#addProblems(event);
     if (recordWindow.records.length === 0 && !recordWindow.hasMore.older) this.warning.value = undefined;
     if (recordWindow.truncate(event.truncatedOffsets)) this.#cancelLoad();
     const hasRoom = recordWindow.records.length + records.length <= MAX_WINDOW_RECORDS;
@@ -362,9 +374,7 @@ export class RecordList {
       found += page.records.length;
       scanned += page.scanned;
       isStuck = page.scanned === 0 && page.total > 0;
-      this.readErrors.value = this.readErrors.value.filter((error) => error !== this.#retriedError);
-      this.#retriedError = isStuck ? page.error : undefined;
-      this.#addError(page.error);
+      this.#addProblems(page);
       this.#show();
     }
     this.#cancelLoad();
@@ -414,6 +424,6 @@ function fetchPage(body: PageRequest): Promise<RecordPage> {
     offsets: {},
     scanned: 0,
     total: 1,
-    error: messageOf(error),
+    readError: messageOf(error),
   }));
 }

@@ -17,7 +17,7 @@ interface StatusLineProps {
 /** Shows whether the list is live, the record count and rate, and the button that jumps to the newest records. */
 export function StatusLine({ list, view, isPaused, isReading, showNewest }: StatusLineProps): JSX.Element {
   const { status, pendingCount, isPaging, isNewestFirst } = list;
-  const problems = [list.warning.value ?? [], list.readErrors.value].flat();
+  const problems = [list.warning.value ?? [], list.readProblems.value.error ?? []].flat();
   const progress = list.progress.value;
   const unreadableTopics = status.value?.unreadableTopics ?? [];
   const isLive = !isPaused && !isPaging.value && (isNewestFirst.value ? !isReading : !list.hasMore.value?.newer);
