@@ -21,9 +21,13 @@ export class ArrivalEstimator {
     this.#futureMs = nowMs + CLOCK_TOLERANCE_MS;
   }
 
+  isFuture(timestampMs: number): boolean {
+    return timestampMs > this.#futureMs;
+  }
+
   /** Returns the arrival time of the record. */
   add(offset: number, timestampMs: number): number {
-    if (timestampMs > this.#futureMs) return timestampMs;
+    if (this.isFuture(timestampMs)) return timestampMs;
     let length = this.#timestamps.length;
     for (; length > 0 && (this.#timestamps[length - 1] ?? 0) <= timestampMs; length--) {
       this.#offsets.pop();

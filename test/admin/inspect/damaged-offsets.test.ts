@@ -98,6 +98,16 @@ describe.each([
     expect(await (await fetch(`${url}/300`)).json()).toMatchObject({ previousOffset: 99, nextOffset: 301 });
   });
 
+  test('an export with skipDamaged has the intact records', async () => {
+    const text = await (await fetch(`${await serve()}/_/records/export?q=needle&skipDamaged`)).text();
+    expect(
+      text
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line).offset),
+    ).toEqual(NEEDLES);
+  });
+
   test('an export does not end like a complete one', async () => {
     await expect(fetch(`${await serve()}/_/records/export`).then((response) => response.text())).rejects.toThrow();
   });
@@ -111,6 +121,7 @@ async function run(command: Runnable, line: string) {
 test.each([
   ['consume', consume, 'orders --grep needle -e', NEEDLES],
   ['tail', tail, 'orders -n 750', INTACT.slice(-750)],
+  ['tail -n all', tail, 'orders -n all', INTACT],
 ])('ottla %s prints the intact records, names the others, and fails', async (_, command, line, offsets) => {
   expect(await run(command, line)).toMatchObject({
     code: 1,
@@ -131,7 +142,11 @@ test('a tail fails only from the count on that reaches the damage', async () => 
 });
 
 test('a read without a filter stops at the damage', async () => {
-  expect(await run(consume, 'orders -e')).toMatchObject({ code: 1, offsets: INTACT.slice(0, 100) });
+  expect(await run(consume, 'orders -e')).toMatchObject({
+    code: 1,
+    offsets: INTACT.slice(0, 100),
+    stderr: expect.stringContaining('-n all'),
+  });
 });
 
 test.each([5, 6, 7, 1000, 9_999_999, 10_000_000])('few probes find that damage ends at offset %i', async (end) => {

@@ -166,6 +166,13 @@ test.each(SEEDS)('late records leave the others in the order of their arrival, s
   expect(await pages(topic, () => 1 + random.int(5), 'rare')).toEqual(model(topic, true));
 });
 
+test.each(SEEDS)('newer pages reverse the order, also with late and single future records, seed %i', async (seed) => {
+  const random = seededRandom(seed);
+  const sometimesFuture = (timeMs: number) => (random.int(5) === 0 ? CLOCKS.future(timeMs) : timeMs);
+  const { topic } = generate(random, [CLOCKS.replayed, sometimesFuture], 150);
+  expect(await pages(topic, () => 1 + random.int(100), '', 'newer')).toEqual(model(topic).reverse());
+});
+
 const ago = (hours: number, count = 1) => Array.from({ length: count }, (_, i) => NOW_MS - hours * HOUR_MS + i);
 
 test.each([

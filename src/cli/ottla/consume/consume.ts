@@ -1,3 +1,4 @@
+import { isDamageError } from '../../../admin/inspect/damage-probe.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { LogEvent } from '../../../client/environment.ts';
@@ -108,7 +109,9 @@ export async function consume(
 async function reportEarlyEnd({ failure, unfinished }: ConsumeLoop, io: CommandContext): Promise<void> {
   const names = unfinished.join(', ');
   if (names !== '' && failure !== undefined && !(failure instanceof CommandError))
-    throw new CommandError('INCOMPLETE', `did not finish ${names}: ${(await toCommandError(failure)).message}`);
+    throw new CommandError('INCOMPLETE', `did not finish ${names}: ${(await toCommandError(failure)).message}`, {
+      hint: isDamageError(failure) ? 'The tail command with -n all skips damaged offsets.' : undefined,
+    });
   if (names !== '') printNote(io, `did not finish ${names}`);
   if (failure !== undefined) throw failure;
 }

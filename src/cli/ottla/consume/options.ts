@@ -10,6 +10,8 @@ import type { RecordFormat } from './format.ts';
 export interface ConsumeCommandOptions extends SchemaOptions {
   readonly fromBeginning?: boolean;
   readonly tail?: number;
+  /** Set by `tail -n all`, which streams the records instead of holding them for a merge. */
+  readonly skipsDamage?: boolean;
   readonly since?: ParsedTimestamp;
   readonly until?: ParsedTimestamp;
   readonly offset?: StartPosition;

@@ -53,8 +53,9 @@ export async function readPartitions(session: ConsumeSession, initialRanges: rea
     damagedCount += range.lastOffset - range.firstOffset + 1;
     session.warn(`skipped unreadable records: ${damagedText([range])}`);
   };
-  // Only a search goes on behind damage. A plain read stops there, so that a copy gets no hole.
-  const reader = loop.matches === undefined ? source : skippingDamage(session, fetcher, source, onDamage);
+  // Only a search or a tail goes on behind damage. A plain read stops there, so that a copy gets no hole.
+  const reader =
+    loop.matches === undefined && !options.skipsDamage ? source : skippingDamage(session, fetcher, source, onDamage);
   const untilNewRanges = session.wrapSource({
     poll: (timeoutMs, visit) => reader.poll(timeoutMs, visit),
     isAtEnd: () => lookup.hasNewRanges || (pendingPartitions.size === 0 && source.isAtEnd()),

@@ -24,7 +24,8 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
   ...consume,
   name: 'tail',
   summary: 'Print the newest records of topics',
-  description: 'The same as ottla consume --tail N, and without -f also --exit.',
+  description:
+    'The same as ottla consume --tail N, and without -f also --exit. With -n all, partitions are not merged by time.',
   options: (io) => [
     withAliases(
       option('-n, --lines <n>', `Number of records, or all (default: ${DEFAULT_COUNT})`, parseCount),
@@ -50,7 +51,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
     // As in `tail -5`.
     const shorthand = args.find((arg) => /^-\d{1,6}$/.test(arg));
     const count = lines ?? (shorthand === undefined ? DEFAULT_COUNT : parseCount(shorthand));
-    const start = Number.isFinite(count) ? { tail: count } : {};
+    const start = Number.isFinite(count) ? { tail: count } : { skipsDamage: true };
     const topics = args.filter((arg) => arg !== shorthand);
     return consume.run?.(topics, { ...options, ...start, exit: follow !== true }, io);
   },

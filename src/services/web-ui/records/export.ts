@@ -21,6 +21,7 @@ export async function exportRecords(
   decoder: LazyDecoder,
   clock: Clock,
   file: Download,
+  skipsDamage: boolean,
 ): Promise<void> {
   const timeSlicer = new TimeSlicer(clock);
   const damaged: DamagedOffsets[] = [];
@@ -37,7 +38,8 @@ export async function exportRecords(
   }
   await file.write(lines);
   // The format has no place for a warning, and an incomplete file must not look complete.
-  if (damaged.length > 0) throw new KafkaError('CORRUPT_MESSAGE', `the export lacks ${damagedText(damaged)}`);
+  if (damaged.length > 0 && !skipsDamage)
+    throw new KafkaError('CORRUPT_MESSAGE', `the export lacks ${damagedText(damaged)}`);
 }
 
 async function* recordsOf(

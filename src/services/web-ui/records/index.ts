@@ -201,7 +201,7 @@ class RecordRoutes {
     return {
       fileName: 'records.ndjson',
       contentType: 'application/x-ndjson; charset=utf-8',
-      write: (file) => exportRecords(ranges, query, this.#decoder, clock, file),
+      write: (file) => exportRecords(ranges, query, this.#decoder, clock, file, request.query.has('skipDamaged')),
     };
   }
 

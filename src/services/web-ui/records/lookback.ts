@@ -13,13 +13,14 @@ import { MAX_BATCH_BYTES, readRange } from './read-range.ts';
 
 type Timestamps = (readonly [offset: number, timestampMs: number])[];
 
-/** Reads the timestamps ahead of a backward scan, each of them once. */
+/** Reads the timestamps before the steps of a scan. A backward scan reads each of them once. */
 export class Lookback {
   readonly #nowMs: number;
   readonly #timeSlicer: TimeSlicer;
-  /** Those of the unscanned records from {@link #from} on. */
+  /** Those of the unscanned records from {@link #from} to {@link #end}. */
   #timestamps: Timestamps = [];
   #from = Number.POSITIVE_INFINITY;
+  #end = 0;
 
   constructor(nowMs: number, timeSlicer: TimeSlicer) {
     this.#nowMs = nowMs;
@@ -28,8 +29,9 @@ export class Lookback {
 
   /** Corrects the arrival times of the records that follow the unscanned range. */
   async raise(records: readonly Arrival[], { log, from, end }: ScanRange): Promise<void> {
-    this.#timestamps = this.#timestamps.filter(([offset]) => offset < end);
-    this.#from = Math.min(this.#from, end);
+    this.#from = end > this.#end ? end : Math.min(this.#from, end);
+    this.#end = end;
+    this.#timestamps = this.#timestamps.filter(([offset]) => offset >= this.#from && offset < end);
     const limit = Math.max(from, end - LOOKBACK_OFFSETS);
     const start = limit < this.#from ? Math.max(limit, await offsetAt(log, lookbackTimestamp(records))) : limit;
     if (start < this.#from) {

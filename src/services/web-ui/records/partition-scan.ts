@@ -41,7 +41,9 @@ interface Step extends ScanRange {
   sizeBytes: number;
   /** The first and the last record, whether they match or not. */
   first?: Arrival;
-  lastArrivalMs?: number;
+  last?: Arrival;
+  /** The last record whose timestamp is not in the future. */
+  lastPlausible?: Arrival;
 }
 
 /** Reads the matching records of one partition in offset order, or in reverse. It holds the summaries of one step at most. */
@@ -124,7 +126,7 @@ export class PartitionScan implements MergeHead {
       const step = await (this.#isForward ? this.#readForward() : this.#readBackward());
       this.hasReadRecords ||= step.sizeBytes > 0;
       const matches = await withTransactionStates(this.#log, step.matches);
-      if (this.#isForward) this.#moveForward(step, matches);
+      if (this.#isForward) await this.#moveForward(step, matches);
       else await this.#moveBackward(step, matches);
       if (matches.length * STEP_GROWTH <= MAX_STEP_MATCHES && step.sizeBytes * STEP_GROWTH <= MAX_STEP_BYTES)
         this.#stepOffsets *= STEP_GROWTH;
@@ -133,17 +135,23 @@ export class PartitionScan implements MergeHead {
     }
   }
 
-  #moveForward({ end, arrivals, lastArrivalMs }: Step, matches: RecordSummary[]): void {
-    this.#from = end;
-    this.#matches = matches.reverse();
-    this.#arrivals = arrivals.reverse();
-    this.#unreadArrivalMs = lastArrivalMs ?? this.#unreadArrivalMs;
-    // A record from the future must not hold back those after it.
-    let laterMs = lastArrivalMs ?? 0;
-    for (const arrival of arrivals) {
-      laterMs = Math.min(laterMs, arrival.arrivalMs);
-      arrival.arrivalMs = laterMs;
+  async #moveForward(step: Step, matches: RecordSummary[]): Promise<void> {
+    // A record from the future must not hold back those after it, so it is placed in one step with them.
+    const last = step.end < this.#end ? (step.lastPlausible ?? step.last) : step.last;
+    const end = last === undefined || last === step.last ? step.end : last.offset + 1;
+    const arrivals = step.arrivals.filter(({ offset }) => offset < end);
+    if (last !== undefined) {
+      await this.#lookback?.raise([...arrivals, last], { log: step.log, from: step.log.startOffset, end: step.from });
+      this.#unreadArrivalMs = last.arrivalMs;
+      let laterMs = last.arrivalMs;
+      for (const arrival of arrivals.reverse()) {
+        laterMs = Math.min(laterMs, arrival.arrivalMs);
+        arrival.arrivalMs = laterMs;
+      }
     }
+    this.#from = end;
+    this.#matches = matches.slice(0, arrivals.length).reverse();
+    this.#arrivals = arrivals;
   }
 
   async #moveBackward({ log, from, first, arrivals }: Step, matches: RecordSummary[]): Promise<void> {
@@ -199,15 +207,16 @@ export class PartitionScan implements MergeHead {
           return;
         }
         step.sizeBytes += cursor.end - cursor.start;
-        const arrivalMs = step.estimator.add(cursor.offset, cursor.timestamp);
-        step.first ??= { offset: cursor.offset, arrivalMs };
-        step.lastArrivalMs = arrivalMs;
+        const arrival = { offset: cursor.offset, arrivalMs: step.estimator.add(cursor.offset, cursor.timestamp) };
+        step.first ??= arrival;
+        step.last = arrival;
+        if (!step.estimator.isFuture(cursor.timestamp)) step.lastPlausible = arrival;
         const record = new LogRecord(this.topic, this.partition, cursor);
         const decoded = record.decode(decoder);
         if (decoded !== undefined) await decoded;
         if (query.matches(record)) {
           step.matches.push(record.summary(producerId, query.fields));
-          step.arrivals.push({ offset: cursor.offset, arrivalMs });
+          step.arrivals.push(arrival);
         }
         if (count % RECORDS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
       }

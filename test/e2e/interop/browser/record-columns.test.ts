@@ -177,6 +177,9 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     expect(await page.getByRole('alert').locator('p').allTextContents()).toEqual([
       'Skipped unreadable records: offset 200 of payments-0, offset 700 of payments-0.',
     ]);
+    expect(await page.getByRole('link', { name: 'Export intact records' }).getAttribute('href')).toContain(
+      '&skipDamaged',
+    );
   });
 
   test('when a partition has a leader again, its message goes and its records are listed', async () => {

@@ -30,6 +30,7 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
   const { list, connection } = useRecords(view, hold);
   const search = queryStringOf(view, { paused: query.value.get('paused') });
   const chosenTopic = onlyTopicOf(view);
+  const showsDamage = list.readProblems.value.damaged !== undefined;
 
   const openProduceForm = dialog.opener('write');
   const togglePause = (): void => setQuery('paused', isPaused ? '' : '1');
@@ -66,8 +67,8 @@ export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JS
         </button>
         <span class="space wide" />
         <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={openProduceForm} />
-        <a class="button" href={apiPathOf('export', view)} download>
-          Export
+        <a class="button" href={apiPathOf('export', view) + (showsDamage ? '&skipDamaged' : '')} download>
+          {showsDamage ? 'Export intact records' : 'Export'}
         </a>
       </div>
       <SearchBar text={view.query} problem={list.problem.value} />
