@@ -108,6 +108,10 @@ describe.each([
     ).toEqual(NEEDLES);
   });
 
+  test('an export of another topic is complete', async () => {
+    expect(await (await fetch(`${await serve()}/_/records/export?topic=other`)).json()).toMatchObject({ value: 'old' });
+  });
+
   test('an export does not end like a complete one', async () => {
     await expect(fetch(`${await serve()}/_/records/export`).then((response) => response.text())).rejects.toThrow();
   });
@@ -162,4 +166,15 @@ test.each([5, 6, 7, 1000, 9_999_999, 10_000_000])('few probes find that damage e
 test('an unavailable partition is not taken for a damaged one', async () => {
   const error = new KafkaError('LEADER_NOT_AVAILABLE', 'no leader');
   await expect(nextReadableOffset(0, 9, () => Promise.reject(error))).rejects.toBe(error);
+});
+
+test('damaged ranges are joined within their partition, and ten are named', () => {
+  const ranges = Array.from({ length: 12 }, (_, partition) => ({
+    topic: 't',
+    partition,
+    firstOffset: 1,
+    lastOffset: 9,
+  }));
+  expect(joinDamaged([...ranges, { topic: 't', partition: 0, firstOffset: 2, lastOffset: 3 }])).toEqual(ranges);
+  expect(damagedText(ranges)).toMatch(/, offsets 1 to 9 of t-9 and 2 more$/);
 });

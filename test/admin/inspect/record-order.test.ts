@@ -1,6 +1,6 @@
 /** Goal: `--tail` and the pages of the web UI list records in one order, which a plain model defines. */
 import { expect, test } from 'vitest';
-import { newestRecords } from '../../../src/cli/ottla/consume/newest.ts';
+import { type NewestOptions, newestRecords } from '../../../src/cli/ottla/consume/newest.ts';
 import { TimeSlicer } from '../../../src/common/base/async/time-slicer.ts';
 import { type Random, seededRandom } from '../../../src/common/base/random.ts';
 import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
@@ -41,7 +41,7 @@ function model(topic: Topic, onlyRare = false): string[] {
   });
 }
 
-async function tail(topic: Topic, count: number, onlyRare = false) {
+async function tail(topic: Topic, count: number, onlyRare = false, overrides: Partial<NewestOptions> = {}) {
   const cost = { requests: 0, records: 0 };
   let copies = 0;
   const ranges = topic.map(({ length }, partition) => ({
@@ -77,12 +77,11 @@ async function tail(topic: Topic, count: number, onlyRare = false) {
     },
     async offsetsForTimes(queries) {
       cost.requests++;
-      return queries.map(
-        ({ partition, timestamp }) => firstAt(topic[partition] ?? [], timestamp) ?? Number.POSITIVE_INFINITY,
-      );
+      return queries.map(({ partition, timestamp }) => firstAt(topic[partition] ?? [], timestamp) ?? -1);
     },
+    ...overrides,
   });
-  return { names: newest?.records.map(nameOf).reverse(), cost, copies };
+  return { names: newest?.records.map(nameOf).reverse(), cost, copies, olderOffsets: newest?.olderOffsets };
 }
 
 function firstAt(times: readonly number[], timeMs: number): number | undefined {
@@ -202,4 +201,35 @@ test('--tail reads no earlier records of partitions whose timestamps ascend', as
 test('--tail does not copy the records that it reads only for their timestamps', async () => {
   const topic = Array.from({ length: 50 }, () => [...ago(-1), ...ago(1, 200)]);
   expect((await tail(topic, 100)).copies).toBeLessThan(1000);
+});
+
+const same = (count: number, timeMs = NOW_MS): number[] => Array(count).fill(timeMs);
+
+test('a record that is newer by 1 ms counts, also when the time lookup fails', async () => {
+  for (const overrides of [{}, { offsetsForTimes: async () => [] }])
+    expect((await tail([[NOW_MS + 1, ...same(20)], same(20)], 2, false, overrides)).names).toEqual(['0:20', '0:19']);
+});
+
+test('a stopped --tail has no result', async () => {
+  expect((await tail([ago(1, 50)], 2, false, { read: async () => false })).names).toBeUndefined();
+});
+
+test('--tail crosses a long offset gap in few requests', async () => {
+  const { names, cost } = await tail([[NOW_MS, ...same(2000, Number.NaN)]], 1);
+  expect([names, cost.requests]).toEqual([['0:0'], 6]);
+});
+
+test('--tail knows from which offsets on damage affects its result', async () => {
+  const { olderOffsets = [] } = await tail([ago(1, 50), ago(2, 50)], 2);
+  expect(Object.fromEntries(olderOffsets)).toEqual({ 't-0': 47, 't-1': 49 });
+});
+
+test('a future record before equal timestamps keeps its place at the boundary of a step', async () => {
+  const topic = [[...ago(-1), ...same(16)], same(20)];
+  expect(await pages(topic, () => 500)).toEqual(model(topic));
+});
+
+test('newer pages place a replay by the record before it, which is on an earlier page', async () => {
+  const topic = [[...ago(1), ...ago(72, 100)], ago(1, 1), ago(2, 5)];
+  expect(await pages(topic, () => 7, '', 'newer')).toEqual(model(topic).reverse());
 });

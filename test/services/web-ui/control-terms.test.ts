@@ -67,3 +67,12 @@ test('only the times of conditions are replaced', () => {
     '(after:T or before:T) "after:d" key = start:e',
   );
 });
+
+test('the text that a cursor saves stays within the pickers', async () => {
+  const { text } = await parseListQuery('a or b', 0, { topic: 'orders' });
+  expect((await parseListQuery(text, 0)).matchesPartition({ topic: 'other', partition: 0 })).toBe(false);
+});
+
+test('a picked internal topic is searched', async () => {
+  expect((await parseListQuery('a', 0, { topic: '__consumer_offsets' })).hasInternalTopics).toBe(true);
+});

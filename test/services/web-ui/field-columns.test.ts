@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { formatField } from '../../../src/admin/inspect/search/field-names.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type { RecordSummary, RecordsEvent, RecordsHistory } from '../../../src/services/web-ui/api.ts';
+import { readListOptions } from '../../../src/services/web-ui/records/list-options.ts';
 import { parseListQuery } from '../../../src/services/web-ui/records/list-query.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { sharedSetup } from '../../support/shared-setup.ts';
@@ -36,6 +37,7 @@ test.each([
   ['{"a":"null"}', 'value.a', 'json "null"'],
   ['{"a":""}', 'value.a', 'json ""'],
   [`{"a":"x${'🍵'.repeat(99)}"}`, 'value.a', `string x${'🍵'.repeat(59)}…`],
+  ['{"a":"x "}', 'value.a', 'json "x "'],
   ['{}', 'value.constructor', null],
   ['text', 'value.a', null],
   [null, 'value.a', null],
@@ -98,6 +100,14 @@ test('hidden, invalid and surplus columns are left out, the last two with a note
   const { columns, notes } = await parseListQuery('value["a"] > 1 value.a < 5 value.b:*', 0, options);
   expect(columns.map(({ name }) => name)).toEqual(['value.a', ...many.slice(0, 9)]);
   expect(notes).toEqual(['"total" is not a field', 'at most 250', 'first 10'].map((it) => expect.stringContaining(it)));
+});
+
+test('a URL may spell a column in any way, and only those of the search are marked', async () => {
+  const options = readListOptions(new URLSearchParams('hide=value["a"]&column=value["c"]'));
+  expect((await parseListQuery('value.a:1 value.b:1', 0, options)).columns).toEqual([
+    { name: 'value.b', isSearched: true },
+    { name: 'value.c', isSearched: false },
+  ]);
 });
 
 test('tabs with the same search get new records with their own columns', async () => {

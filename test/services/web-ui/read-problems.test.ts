@@ -81,7 +81,11 @@ test('a stream names an offline partition until it returns, and has the offset t
     await settle();
     return tab.events.findLast(({ name }) => name === 'status')?.data;
   };
+  offline.push(logOf('.', 2));
   await live.open(query, first);
+  // An end offset that is unknown must not look like a truncation.
+  expect(first.events[0]?.data).not.toHaveProperty('endOffsets.orders-2');
+  offline.pop();
   offline.push(...online.splice(1));
   await live.open(query, tab);
   const offlineError = 'Partitions without a leader are not listed: orders-1.';

@@ -20,8 +20,10 @@ export interface NewestOptions {
   readonly nowMs: number;
   /** Reads the ranges to their ends. False when the command was stopped. */
   read(ranges: readonly TopicRange[], visit: DisplayRecordVisitor): Promise<boolean>;
-  /** The first offset with at least each timestamp: Infinity when there is none, and 0 when that is unknown. */
-  offsetsForTimes(queries: readonly (TopicPartition & { readonly timestamp: number })[]): Promise<number[]>;
+  /** The first offset with at least each timestamp: -1 when there is none, and undefined when that is unknown. */
+  offsetsForTimes(
+    queries: readonly (TopicPartition & { readonly timestamp: number })[],
+  ): Promise<(number | undefined)[]>;
 }
 
 export interface NewestRecords {
@@ -134,7 +136,7 @@ async function lookbackStep(tails: readonly PartitionTail[], options: NewestOpti
   const offsets = queries.length === 0 ? [] : await options.offsetsForTimes(queries);
   const starts = queries
     .map(({ tail }, i) => [tail, Math.max(offsets[i] ?? 0, tail.settledFrom - LOOKBACK_OFFSETS)] as const)
-    .filter(([tail, from]) => from < tail.scannedFrom);
+    .filter(([tail, from], i) => offsets[i] !== -1 && from < tail.scannedFrom);
   // Memory use must not grow with the count times the number of partitions.
   return { starts: new Map(starts), length: Math.ceil((STEP_GROWTH_FACTOR * options.count) / starts.length) };
 }

@@ -39,8 +39,7 @@ export async function printTail(
       const found = successfulResults(
         await listOffsets(fetcher.client, queries, { timeoutMs: TIME_LOOKUP_TIMEOUT_MS }),
       );
-      const offsets = queries.map((query) => found.get(nameOfPartition(query))?.offset ?? 0);
-      return offsets.map((offset) => (offset < 0 ? Number.POSITIVE_INFINITY : offset));
+      return queries.map((query) => found.get(nameOfPartition(query))?.offset);
     },
   });
   await introduction;

@@ -300,3 +300,4 @@ export interface RecordLocation {
 
 // GET /_/records/export?q=QUERY downloads the matching records as NDJSON, the format of `ottla consume --output json`.
 // With list=QUERY instead of q, here and in GET /_/records/live, the query may have `start:` and ListOptions.
+// An export that meets damage is aborted at its end, unless it has the parameter skipDamaged.

@@ -85,9 +85,9 @@ class RecordRoutes {
   /** `list` is a search that may have `start:`. In `q`, which programs of earlier releases use, that is text. */
   #parseQuery({ query }: RouteRequest): Promise<ListQuery> {
     const [list, nowMs] = [query.get('list'), this.#context.clock.nowMs()];
-    return list === null
+    return list === null && query.has('q')
       ? parseSearch(query.get('q') ?? '', nowMs)
-      : parseListQuery(list, nowMs, readListOptions(query));
+      : parseListQuery(list ?? '', nowMs, readListOptions(query));
   }
 
   /** Opens a stream. EventSource cannot read an error response, so an error in the query is sent as an event. */
