@@ -229,7 +229,7 @@ test('a future record before equal timestamps keeps its place at the boundary of
   expect(await pages(topic, () => 500)).toEqual(model(topic));
 });
 
-test('newer pages place a replay by the record before it, which is on an earlier page', async () => {
-  const topic = [[...ago(1), ...ago(72, 100)], ago(1, 1), ago(2, 5)];
-  expect(await pages(topic, () => 7, '', 'newer')).toEqual(model(topic).reverse());
+test('newer pages of a search place a replay by the record before it, which is on an earlier page', async () => {
+  const topic = [[...ago(1), ...ago(72, 100)], ago(2, 100)];
+  expect(await pages(topic, () => 1, 'rare', 'newer')).toEqual(model(topic, true).reverse());
 });

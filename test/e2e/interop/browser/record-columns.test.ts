@@ -94,6 +94,10 @@ describe.skipIf(isSkipped)('the record browser', { timeout: 90_000 }, () => {
     await page.keyboard.press('Enter');
     await page.waitForURL(/topic=orders&partition=0&.*q=tags$/);
     expect(await page.getByRole('searchbox').inputValue()).toBe('tags');
+    await page.getByRole('searchbox').fill('start:oldest');
+    await page.keyboard.press('Enter');
+    await eventually(() => page.getByRole('searchbox').inputValue()).toBe('');
+    expect(await page.getByLabel('Search syntax').count()).toBe(0);
   });
 
   test('Back, Forward, a reload and a new column keep the position', async () => {

@@ -119,7 +119,6 @@ export function SearchBar({
   readonly problem: string | undefined;
 }): JSX.Element {
   const typed = useSignal(text);
-  const hasFocus = useSignal(false);
   const timer = useRef(0);
   const searched = useRef(text);
   const isUnsent = useRef(false);
@@ -139,13 +138,14 @@ export function SearchBar({
     changeView((view) => ({ ...view, query, hiddenColumns: query === '' ? [] : view.hiddenColumns }), true);
   };
   // The help must not cover the results of what is being typed.
-  const isEdited = useSignal(false);
-  const showsHelp = hasFocus.value && problem === undefined && (!isEdited.value || typed.value === '');
+  const wantsHelp = useSignal(false);
+  const showsHelp = wantsHelp.value && problem === undefined;
   return (
     <form
       class="tools record-search"
       onSubmit={(event) => {
         event.preventDefault();
+        wantsHelp.value = false;
         search();
         changeView((view) => {
           const moved = moveTermsToPickers(view);
@@ -154,11 +154,10 @@ export function SearchBar({
         }, true);
       }}
       onFocusIn={() => {
-        hasFocus.value = true;
-        isEdited.value = false;
+        wantsHelp.value = true;
       }}
       onFocusOut={({ currentTarget }) => {
-        hasFocus.value = false;
+        wantsHelp.value = false;
         if (currentTarget.isConnected) search();
       }}
     >
@@ -169,7 +168,7 @@ export function SearchBar({
         onInput={(input) => {
           typed.value = input;
           isUnsent.current = true;
-          isEdited.value = true;
+          wantsHelp.value = input === '';
           clearTimeout(timer.current);
           timer.current = window.setTimeout(search, SEARCH_DEBOUNCE_MS);
         }}
