@@ -1,7 +1,9 @@
 /**
- * The order of records across partitions, for `--tail` and the web UI. Kafka stores no arrival time, so it is estimated:
- * a record arrived after those before it in its partition, and so counts as at least as new as they are. A timestamp in
- * the future is known to be wrong, and counts only for its own record.
+ * The order of records across partitions, for `--tail` and the web UI. Kafka stores no arrival time, so it is estimated.
+ *
+ * When a record is older than some before it in its partition, either it is late, or their clock was ahead. A late record
+ * counts as new as the newest of them. It is late if the difference is too large for clock skew, or if they are not
+ * outvoted by the records since. A timestamp in the future is known to be wrong, and counts only for its own record.
  */
 import { comparePartitions, type TopicPartition } from '../../common/base/topic-partition.ts';
 
@@ -9,13 +11,48 @@ import { comparePartitions, type TopicPartition } from '../../common/base/topic-
 export const LOOKBACK_OFFSETS = 1000;
 /** The reader's own clock may be behind by this much. */
 const CLOCK_TOLERANCE_MS = 30_000;
+const MAX_SKEW_MS = 5 * 60_000;
+/** Within the skew, each newer record outvotes this many offsets after the last of them. */
+const VOTES_PER_NEWER_RECORD = 2;
+
+/** The estimated arrival of a record. It can only rise as earlier records become known. */
+export class Arrival {
+  readonly offset: number;
+  readonly timestampMs: number;
+  arrivalMs: number;
+  #newestMs: number;
+  #newerCount = 0;
+  #firstNewerOffset: number;
+  #lastNewerOffset: number | undefined;
+
+  constructor(offset: number, timestampMs: number) {
+    this.offset = offset;
+    this.timestampMs = timestampMs;
+    this.arrivalMs = timestampMs;
+    this.#newestMs = timestampMs;
+    this.#firstNewerOffset = offset;
+  }
+
+  /** Takes the earlier records in descending offset order, and ignores those that it has seen. */
+  compareWith(offset: number, timestampMs: number): void {
+    if (timestampMs <= this.timestampMs || offset >= this.#firstNewerOffset) return;
+    this.#firstNewerOffset = offset;
+    this.#lastNewerOffset ??= offset;
+    this.#newerCount++;
+    this.#newestMs = Math.max(this.#newestMs, timestampMs);
+    const isOutvoted = this.offset - this.#lastNewerOffset <= VOTES_PER_NEWER_RECORD * this.#newerCount;
+    if (isOutvoted || this.#newestMs - this.timestampMs >= MAX_SKEW_MS) this.arrivalMs = this.#newestMs;
+  }
+}
 
 /** Estimates arrival times from the records of one partition, which are added in offset order. */
 export class ArrivalEstimator {
   readonly #futureMs: number;
-  /** The records within the lookback that are newer than all later ones. */
+  /** The last added records, without those from the future. */
   readonly #offsets: number[] = [];
   readonly #timestamps: number[] = [];
+  /** The maximum timestamp up to each of them, which ends a comparison early. */
+  readonly #maxima: number[] = [];
 
   constructor(nowMs: number) {
     this.#futureMs = nowMs + CLOCK_TOLERANCE_MS;
@@ -25,36 +62,24 @@ export class ArrivalEstimator {
     return timestampMs > this.#futureMs;
   }
 
-  /** Returns the arrival time of the record. */
-  add(offset: number, timestampMs: number): number {
-    if (this.isFuture(timestampMs)) return timestampMs;
-    let length = this.#timestamps.length;
-    for (; length > 0 && (this.#timestamps[length - 1] ?? 0) <= timestampMs; length--) {
-      this.#offsets.pop();
-      this.#timestamps.pop();
-    }
+  add(offset: number, timestampMs: number): void {
+    if (this.isFuture(timestampMs)) return;
+    if (this.#offsets.length === 2 * LOOKBACK_OFFSETS)
+      for (const values of [this.#offsets, this.#timestamps, this.#maxima]) values.splice(0, LOOKBACK_OFFSETS);
     this.#offsets.push(offset);
     this.#timestamps.push(timestampMs);
-    return this.#newestFor(offset);
+    this.#maxima.push(Math.max(timestampMs, this.#maxima.at(-1) ?? timestampMs));
   }
 
-  /** Corrects the estimates of later records, in offset order, which were made without the added ones. */
-  raise(records: Iterable<Arrival>): void {
-    for (const record of records) record.arrivalMs = Math.max(record.arrivalMs, this.#newestFor(record.offset));
-  }
-
-  #newestFor(offset: number): number {
-    while ((this.#offsets[0] ?? offset) < offset - LOOKBACK_OFFSETS) {
-      this.#offsets.shift();
-      this.#timestamps.shift();
+  /** Compares the last added record, or a later one, with the added ones. */
+  estimate<T extends Arrival>(record: T): T {
+    for (let i = this.#offsets.length - 1; i >= 0 && (this.#maxima[i] ?? 0) > record.timestampMs; i--) {
+      const offset = this.#offsets[i] ?? 0;
+      if (offset < record.offset - LOOKBACK_OFFSETS) break;
+      record.compareWith(offset, this.#timestamps[i] ?? 0);
     }
-    return this.#timestamps[0] ?? Number.NEGATIVE_INFINITY;
+    return record;
   }
-}
-
-export interface Arrival {
-  readonly offset: number;
-  arrivalMs: number;
 }
 
 /**

@@ -27,8 +27,12 @@ function model(topic: Topic, onlyRare = false): string[] {
   const partitions = topic.map((times, partition) =>
     times
       .map((time, offset) => {
-        const before = times.slice(Math.max(0, offset - 1000), offset).filter((it) => it <= NOW_MS + 30_000);
-        return { partition, offset, time: Math.max(time, ...before), depth: times.length - offset };
+        const before = times.slice(Math.max(0, offset - 1000), offset);
+        const isNewer = (other: number) => other > time && other <= NOW_MS + 30_000;
+        const newer = before.filter(isNewer);
+        const distance = before.length - before.findLastIndex(isNewer);
+        const isLate = Math.max(...newer) - time >= 300_000 || distance <= 2 * newer.length;
+        return { partition, offset, time: isLate ? Math.max(...newer) : time, depth: times.length - offset };
       })
       .filter(({ offset, time }) => !Number.isNaN(time) && (!onlyRare || isRare(offset))),
   );
@@ -188,6 +192,18 @@ test.each([
   expect((await pages(topic, () => 500)).slice(0, 3).join(' ')).toBe(expected);
 });
 
+test.each([
+  ['one record 6 s ahead', [NOW_MS + 6000, ...ago(0.001, 20)], '1:49 1:48 1:47'],
+  ['one record whose clock was 4 minutes ahead', [NOW_MS, ...ago(4 / 60, 3)], '1:49 1:48 1:47'],
+  ['three records that are 6 minutes late', [NOW_MS, ...ago(0.1, 3)], '0:3 0:2 0:1'],
+  ['two records from a clock that is behind', [NOW_MS, ...ago(0.01, 2)], '0:2 0:1 0:0'],
+  ['fifty of those in a busy partition', [...ago(0, 25), ...ago(0.01, 50)], '0:74 0:73 0:72'],
+])('with %s, the majority decides which clock is right', async (_, times, expected) => {
+  const topic = [times, ago(0.0005, 50)];
+  expect((await tail(topic, 3)).names?.join(' ')).toBe(expected);
+  expect((await pages(topic, () => 500)).slice(0, 3).join(' ')).toBe(expected);
+});
+
 test('a record from the future does not hide the oldest records of its partition', async () => {
   const topic = [[...ago(-1), ...ago(2, 2)], ago(1, 2)];
   expect((await pages(topic, () => 50, '', 'newer')).join(' ')).toBe('0:0 0:1 0:2 1:0 1:1');
@@ -207,7 +223,10 @@ const same = (count: number, timeMs = NOW_MS): number[] => Array(count).fill(tim
 
 test('a record that is newer by 1 ms counts, also when the time lookup fails', async () => {
   for (const overrides of [{}, { offsetsForTimes: async () => [] }])
-    expect((await tail([[NOW_MS + 1, ...same(20)], same(20)], 2, false, overrides)).names).toEqual(['0:20', '0:19']);
+    expect((await tail([[...same(10, NOW_MS + 1), ...same(20)], same(20)], 2, false, overrides)).names).toEqual([
+      '0:29',
+      '0:28',
+    ]);
 });
 
 test('a stopped --tail has no result', async () => {

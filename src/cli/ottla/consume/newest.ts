@@ -1,5 +1,5 @@
 import {
-  type Arrival,
+  Arrival,
   ArrivalEstimator,
   LOOKBACK_OFFSETS,
   lookbackTimestamp,
@@ -33,7 +33,14 @@ export interface NewestRecords {
   readonly olderOffsets: ReadonlyMap<string, number>;
 }
 
-type Match = Arrival & { readonly record: DisplayRecord };
+class Match extends Arrival {
+  readonly record: DisplayRecord;
+
+  constructor(record: DisplayRecord) {
+    super(record.offset, record.timestampMs ?? -1);
+    this.record = copyRecord(record);
+  }
+}
 
 /** The end of a partition, as far as it has been read. */
 class PartitionTail implements MergeHead {
@@ -155,14 +162,14 @@ async function readStep(step: Step, { count, matches, nowMs, read }: NewestOptio
       const entry = byName.get(nameOfPartition(record));
       if (entry === undefined) return true;
       const { offset } = record;
-      const arrivalMs = entry.estimator.add(offset, record.timestampMs ?? -1);
+      entry.estimator.add(offset, record.timestampMs ?? -1);
       if (offset < entry.range.to - step.length || matches?.(record) === false) return true;
-      if (entry.found.push({ offset, arrivalMs, record: copyRecord(record) }) > 2 * count) entry.found.splice(0, count);
+      if (entry.found.push(entry.estimator.estimate(new Match(record))) > 2 * count) entry.found.splice(0, count);
       return true;
     },
   );
   for (const { tail, range, estimator, found } of reads) {
-    estimator.raise(tail.matches);
+    for (const match of tail.matches) estimator.estimate(match);
     tail.matches = found.concat(tail.matches).slice(-count - 1);
     tail.scannedFrom = Math.max(range.from, range.to - step.length);
   }

@@ -40,7 +40,7 @@ export class Lookback {
     }
     const estimator = new ArrivalEstimator(this.#nowMs);
     for (const [offset, timestampMs] of this.#timestamps) estimator.add(offset, timestampMs);
-    estimator.raise(records);
+    for (const record of records) estimator.estimate(record);
   }
 
   /** Leaves out damaged records, which the scan reports when it reaches them. */

@@ -1,5 +1,5 @@
 import type { DamagedOffsets } from '../../../admin/inspect/damaged-offsets.ts';
-import { type Arrival, ArrivalEstimator, type MergeHead } from '../../../admin/inspect/record-order.ts';
+import { Arrival, ArrivalEstimator, type MergeHead } from '../../../admin/inspect/record-order.ts';
 import type { Query } from '../../../admin/inspect/search/query.ts';
 import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
 import type { Clock } from '../../../common/base/clock.ts';
@@ -207,7 +207,8 @@ export class PartitionScan implements MergeHead {
           return;
         }
         step.sizeBytes += cursor.end - cursor.start;
-        const arrival = { offset: cursor.offset, arrivalMs: step.estimator.add(cursor.offset, cursor.timestamp) };
+        step.estimator.add(cursor.offset, cursor.timestamp);
+        const arrival = step.estimator.estimate(new Arrival(cursor.offset, cursor.timestamp));
         step.first ??= arrival;
         step.last = arrival;
         if (!step.estimator.isFuture(cursor.timestamp)) step.lastPlausible = arrival;
