@@ -19,7 +19,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   'disk-full': [PW, 'A log directory is full, or almost full.'],
   'disk-failed': [P, 'A log directory is offline.'],
   'controller-missing': [W, 'A voter is offline, or lags by more than 5 seconds.'],
-  'storage-damaged': [PWN, 'A broker has found [damaged or missing files](broker.md#corrupt-or-lost-data).'],
+  'storage-damaged': [PWN, 'A broker has found [damaged or missing files](storage-damage.md).'],
   'records-lost': [PW, 'A broker started without records that it had. A warning if another replica has them.'],
   'records-truncated': [W, 'An unclean leader election or a failover dropped acknowledged records.'],
   'writes-lost': [WN, 'Rejected records never arrived later. A note while the producer may still retry.'],

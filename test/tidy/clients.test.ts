@@ -20,7 +20,7 @@ test('docs/reference/clients.md lists the tested clients', () => {
   const [table = ''] = /^\| library .*?\n\n/ms.exec(read('docs/reference/clients.md')) ?? [];
   const rows = table.trim().split('\n').slice(2);
   const documented = rows.flatMap((row) => {
-    const [, library = '', versions = '', setting = '', , kafka4] = row.split('|').map((cell) => cell.trim());
+    const [, library = '', versions = '', setting = '', kafka4] = row.split('|').map((cell) => cell.trim());
     return versions.split(', ').map((version) => [nameOf({ library, version, setting }), kafka4 === 'works']);
   });
   const tested = [

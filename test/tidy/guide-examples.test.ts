@@ -36,8 +36,6 @@ const OTHER_BLOCKS: Record<string, readonly string[]> = {
   ],
   'other-languages.md': [
     'ottla exec -- go test',
-    // This one is complete, but CI cannot install xUnit. The guide says that it has never been run.
-    'using System.Text.Json.Nodes;',
     'ottla exec --user',
     'ottla serve',
     'OTTLA_USE=',

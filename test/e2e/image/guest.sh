@@ -9,7 +9,16 @@
 #   guest.sh steps DIR NAME...  runs these steps of .github/workflows/image.yml.
 #   guest.sh stop DIR           ends the guest. Every start begins with an empty engine.
 #
-# Run it as root. docs/internals/releasing.md has the whole sequence.
+# Run it as root, with a Node 24 binary as NODE. The step .NET is left out, because it needs a network:
+#
+#   guest=test/e2e/image/guest.sh dir=/var/tmp/ottla-guest
+#   $guest build $dir && $guest base $dir NODE && $guest image $dir && $guest steps $dir Libraries
+#   ip netns add guest && ip -n guest link set lo up
+#   guest=$guest dir=$dir ip netns exec guest bash
+#   eval "$($guest start $dir)" && $guest load $dir
+#   $guest steps $dir Tags 'Without variables, and a clean stop' Volumes Java Go Python Node
+#   $guest stop $dir; exit
+#   ip netns delete guest
 #
 # The guest's only network is a tap device, so it can pull nothing. Its engine asks for no login, which is why `start` refuses a
 # network namespace with other devices than loopback. Published ports are at the guest's address; 9092 is also at localhost.

@@ -37,7 +37,7 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
   let ports: string[] = [];
   try {
     for (const line of LINES) {
-      const isStart = /^ottla start|--detach/.test(line);
+      const isStart = line.startsWith('ottla start');
       const typed = isStart ? `${line} --port 0` : line.replaceAll(`:${FIRST_PORT}`, `:${ports[0]}`);
       const { code, stdout } = await run(
         'script',

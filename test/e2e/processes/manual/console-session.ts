@@ -20,7 +20,7 @@ type Ports = Map<string, string>;
 
 /** A port of the host. In `"9092:9092"`, the second is the container's. */
 const PAGE_PORT = /\b2?909\d\b(?!")/g;
-const STARTS_BROKERS = /^ottla start$|--detach/;
+const STARTS_BROKERS = /^ottla start\b/;
 /** Replicas take a moment to catch up, and a lag shows its age from one second on. These commands only read, so they are repeated. */
 const CHANGES_WITH_TIME = / describe |^ottla doctor$/;
 const PATIENT = { timeout: 60_000, interval: 100 };
