@@ -78,7 +78,7 @@ describe('topics and records', () => {
     ['topics empty orders', { 'orders:0': 3, 'orders:1': 3 }],
     ['kafka-delete-records --offset-json-file two.json', { 'orders:1': 2 }],
     ['kafka-delete-records --offset-json-file all.json', { 'orders:1': 3 }],
-  ])('%s', async (line, changes) => {
+  ])('%s changes exactly what it names', async (line, changes) => {
     expect(await changesBy(() => outputOf(line), startOffsets)).toEqual(changes);
   });
 
@@ -145,7 +145,7 @@ describe('groups', () => {
     ['kafka-consumer-groups --delete-offsets --group app --topic t:1', { 'app t:1': GONE }],
     [`${RESET} --topic t:1 --execute`, { 'app t:1': 3 }],
     [`${RESET} --all-topics`, {}],
-  ])('%s', async (line, changes) => {
+  ])('%s changes exactly what it names', async (line, changes) => {
     expect(await changesBy(() => outputOf(line), committedOffsets)).toEqual(changes);
   });
 
@@ -201,7 +201,7 @@ describe('configs', () => {
     ['configs set retention.ms=1h --topic t', { 'topic t retention.ms': '3600000' }],
     ['topics alter t --delete-config retention.ms', { 'topic t retention.ms': GONE }],
     ['kafka-configs --alter --topic t --delete-config retention.ms', { 'topic t retention.ms': GONE }],
-  ])('%s', async (line, changes) => {
+  ])('%s changes exactly what it names', async (line, changes) => {
     expect(await changesBy(() => outputOf(line), overrides)).toEqual(changes);
   });
 });
@@ -254,7 +254,7 @@ describe('schemas', () => {
     ['s --version latest --permanent', { 's v2': GONE }],
     ['s --version 3 --permanent', { 's v3': GONE }],
     ['s --version 4 --permanent --if-exists', {}],
-  ])('schemas delete %s', async (line, changes) => {
+  ])('schemas delete %s changes exactly what it names', async (line, changes) => {
     expect(await changesBy(() => outputOf(`schemas delete ${line}`), versions)).toEqual(changes);
   });
 

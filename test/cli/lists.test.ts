@@ -152,7 +152,7 @@ test.each([
   'kafka-topics topic a,b warns',
   'kafka-topics replica-assignment 1:2,2:1 works',
   'kafka-topics config cleanup.policy=compact,delete works',
-])('%s with blanks', async (row) => {
+])('a list with blanks works or warns: %s', async (row) => {
   const [tool = '', name = '', value = '', effect] = row.split(' ');
   const withBlanks = value.replaceAll(',', ' ');
   expect(received(tool, name, value)).toEqual([value, 0]);

@@ -75,7 +75,7 @@ test('a request that the broker lacks is named', async () => {
   expect(stdout + stderr).toContain('does not support LIST_TRANSACTIONS');
 });
 
-test('the page gets configs without their documentation', async () => {
+test('the web UI gets configs without their documentation', async () => {
   await run('kafka-topics --create --if-not-exists --topic t --partitions 1 --replication-factor 1');
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
   const resources = [{ type: ConfigResourceType.TOPIC, name: 't' }];

@@ -165,7 +165,7 @@ test('kafka-console-consumer waits for a topic', async () => {
   expect((await reading).stdout).toBe('v0\n');
 });
 
-test('the server of ottla ui refuses every change, and tells its page', async () => {
+test('the server of ottla ui refuses every change, and tells its web UI', async () => {
   const before = await everything();
   const io = new TestIo();
   const serving = run('ui --port 0', io);

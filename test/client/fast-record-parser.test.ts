@@ -78,7 +78,7 @@ function generalRecords(line: Buffer): unknown[] {
   return records;
 }
 
-test.each(seedsOf(1, 3))('generated lines, seed %i', (seed) => {
+test.each(seedsOf(1, 3))('the fast parser agrees with the general one on generated lines, seed %i', (seed) => {
   const random = seededRandom(seed);
   const usual = new FastRecordParser();
   const part = (start: number, length: number) => (length < 0 ? null : usual.bytes.subarray(start, start + length));

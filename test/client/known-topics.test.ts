@@ -44,7 +44,7 @@ test('waits for a leader that has not opened its log', async () => {
   expect(errors).toEqual([]);
 });
 
-test('a refusal ends the wait, and brokers that are not named are not asked', async () => {
+test('an error response ends the wait, and brokers that are not named are not asked', async () => {
   const { client, answerFirst } = await start();
   answerFirst([ErrorCode.TOPIC_AUTHORIZATION_FAILED]);
   await waitUntilTopicsKnown(client, ['orders'], { brokerIds: [1, 2] });

@@ -39,10 +39,13 @@ function isSent(request: MessageSchema, version: number, body: object): boolean 
   return hasBytes;
 }
 
-test.each([...apis.values()].map(({ request }) => [request.name, request] as const))('%s', (name, request) => {
-  for (let version = request.versions.min; version <= request.versions.max; version++)
-    expect(isSent(request, version, isReadOnlyApi(name) ? {} : { validateOnly: true })).toBe(isReadOnlyApi(name));
-});
+test.each([...apis.values()].map(({ request }) => [request.name, request] as const))(
+  '%s is sent only if its API is read-only',
+  (name, request) => {
+    for (let version = request.versions.min; version <= request.versions.max; version++)
+      expect(isSent(request, version, isReadOnlyApi(name) ? {} : { validateOnly: true })).toBe(isReadOnlyApi(name));
+  },
+);
 
 test('an API that is not known is refused', () => {
   expect(readOnlyGate('staging')('DescribeNews', 0, {})?.message).toContain('"staging" is read-only');

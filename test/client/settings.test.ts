@@ -44,7 +44,7 @@ describe('settings', () => {
       { 'bootstrap.servers': 'a:1', 'request.timeout.ms': '5000', 'default.api.timeout.ms': '4000' },
       'The specified value of default.api.timeout.ms must be no smaller than the value of request.timeout.ms.',
     ],
-  ])('%j', (settings, message) => {
+  ])("%j gives Kafka's ConfigException", (settings, message) => {
     let error: unknown;
     try {
       configOf(settings);
@@ -89,7 +89,7 @@ describe('bootstrap addresses', () => {
     ['localhost:', undefined],
     [':9092', { host: 'localhost', port: 9092 }],
     ['a b:9092', undefined],
-  ])('%s', (url, expected) => {
+  ])('%s is parsed as %j', (url, expected) => {
     expect(parseHostPort(url)).toEqual(expected);
   });
 

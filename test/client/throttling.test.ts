@@ -78,7 +78,7 @@ test('only the refused topics are requested again, unless retries are turned off
   expect(once.get('b')).toMatchObject({ errorName: 'THROTTLING_QUOTA_EXCEEDED' });
 });
 
-test('the refusal is the result when the pause is longer than the call may take', async () => {
+test('the error response is the result when the pause is longer than the call may take', async () => {
   const { broker, client } = await stingyBroker();
   // The calls of this client have all the time they need, until the broker has refused.
   const { clock } = client.environment;

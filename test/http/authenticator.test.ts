@@ -71,7 +71,7 @@ test('only so many guesses from many addresses may wait', async () => {
   expect({ refused, checks: state.checks }).toEqual({ refused: 744, checks: 256 });
 });
 
-test('a flood of guesses does not learn which password is remembered, and does not end a login', async () => {
+test('a flood of guesses does not learn which password is remembered, and does not end a session', async () => {
   const { logins } = setUp();
   const tab = from('127.0.0.1');
   await logins.authenticate(tab, guess('secret'));
@@ -87,6 +87,6 @@ test.each([
   [`Basic ${Buffer.from('no colon').toString('base64')}`, undefined],
   ['Digest abc', undefined],
   ['', undefined],
-])('the header "%s"', (header, credentials) => {
+])('the header "%s" gives the credentials %j', (header, credentials) => {
   expect(credentialsOf(header)).toEqual(credentials);
 });

@@ -92,7 +92,7 @@ describe('requests of other websites', () => {
     expect(await written()).toEqual([]);
   });
 
-  test('the data of the page is refused, too', async () => {
+  test('the data of the web UI is refused, too', async () => {
     expect(statusOf(await http('GET', '/_/hello', [here(), 'Sec-Fetch-Site: cross-site']))).toBe(403);
   });
 

@@ -11,7 +11,7 @@ test.each([
   ['a long array', long, 3],
   ['nested objects', { gone: undefined, 'a"b': { long, date: new Date(0), none: null }, long }, 6],
   ['an object with toJSON', { long, toJSON: () => 1 }, 0],
-])('%s', (_, value, yieldCount) => {
+])('%s gives the text of JSON.stringify', (_, value, yieldCount) => {
   expect(runStepsSync(stringifyInSteps(value))).toBe(JSON.stringify(value));
   expect([...stringifyInSteps(value)]).toHaveLength(yieldCount);
 });

@@ -5,7 +5,7 @@ import { NO_SECURITY } from '../../src/common/security/setup/security-options.ts
 import { getJson } from '../../src/http/client.ts';
 import { startNode } from '../../src/node/start-node.ts';
 
-test('this machine gets the registry and the doctor, but not the page', async () => {
+test('this machine gets the registry and the doctor, but not the web UI', async () => {
   const node = await startNode({
     properties: new Map([['listeners', 'PLAINTEXT://0.0.0.0:0']]),
     dataDirectory: { isEphemeral: true },

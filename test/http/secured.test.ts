@@ -30,7 +30,7 @@ import { until } from '../support/wait.ts';
 const { start } = brokers();
 const SCHEMA = { schema: '"string"' };
 
-describe('a listener with TLS, logins and ACLs', () => {
+describe('a listener with TLS, authentication and ACLs', () => {
   let broker: Broker;
   let admin: KafkaClient;
   const ask = (path: string, options?: HttpOptions) => http(`https://${broker.bootstrapServers}${path}`, options);
@@ -47,7 +47,7 @@ describe('a listener with TLS, logins and ACLs', () => {
   });
 
   test.each(['/', '/_/hello', '/_/clients/live', '/metrics', '/subjects', '/healthz/../_/hello', '/not-yet-known'])(
-    '%s asks for a login, and refuses a user without permissions',
+    '%s asks for credentials, and refuses a user without permissions',
     async (path) => {
       const { status, headers } = await ask(path);
       expect([status, headers['www-authenticate']]).toEqual([401, 'Basic realm="ottla", charset="UTF-8"']);
@@ -62,7 +62,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     expect(await statusOf('/metrics', { headers: { Authorization: 'Bearer a.b.' } })).toBe(401);
   });
 
-  test('health needs no login', async () => {
+  test('health needs no authentication', async () => {
     expect(await ask('/healthz')).toMatchObject({ status: 200, text: 'ok\n' });
     expect(await statusOf('/readyz')).toBe(200);
   });
@@ -85,7 +85,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     expect(text).toMatch(/ --command-config YOUR\.properties\n$/);
   });
 
-  test('metrics need DESCRIBE on the cluster, which does not open the page', async () => {
+  test('metrics need DESCRIBE on the cluster, which does not open the web UI', async () => {
     expect((await ask('/metrics', { user: 'bob' })).text).toContain(
       '--allow-principal User:bob --operation Describe --cluster',
     );
@@ -130,7 +130,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     await until('bob adds a schema', async () => (await bob('POST', '/subjects/b/versions', SCHEMA)) === 200);
   });
 
-  test('a website cannot use the login that a browser remembers', async () => {
+  test('a website cannot use the credentials that a browser remembers', async () => {
     const from = (headers: Record<string, string>) => statusOf('/_/hello', { user: 'admin', headers });
     expect(await from({ Origin: `https://${broker.bootstrapServers}` })).toBe(200);
     expect(await from({ Origin: `http://${broker.bootstrapServers}` })).toBe(403);
@@ -175,7 +175,7 @@ test('on an SSL listener the client certificate names the user', async () => {
   expect((await http(url)).text).toContain('User:ANONYMOUS may not');
 });
 
-describe('a listener with SCRAM and OAUTHBEARER beside one without logins', () => {
+describe('a listener with SCRAM and OAUTHBEARER beside one without authentication', () => {
   let broker: Broker;
   let port: number;
   sharedSetup(async () => {

@@ -50,7 +50,7 @@ test.for([
   [{ KAFKA_LOG_DIR: 'a' }, { ephemeral: true }, /KAFKA_LOG_DIR is overruled.* from --ephemeral/],
   [{ KAFKA_LISTENERS: 'PLAINTEXT://:1' }, { port: 2 }, /KAFKA_LISTENERS is overruled.* from --port/],
   [{ KAFKA_LISTENERS: 'SSL://:1' }, { port: 2 }, /^shop remembers .*KAFKA_LISTENERS/],
-] as const)('%j with the options %j', ([shell, options, expected]) => {
+] as const)('%j with the options %j gets one notice', ([shell, options, expected]) => {
   const resolved = brokerConfigs(options, { env: { ...shell, XDG_DATA_HOME: '/d', LOCALAPPDATA: '/d' }, cwd: '/' });
   expect(noticeTexts(resolved, 'shop')).toEqual([expect.stringMatching(expected)]);
 });

@@ -5,7 +5,7 @@ import { ManualClock } from '../support/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { until } from '../support/wait.ts';
 
-test('a timer waits again for the time without a processor, and can be cancelled meanwhile', () => {
+test('a timer waits again for the time without CPU, and can be cancelled meanwhile', () => {
   const real = new ManualClock();
   let usedMs = 0;
   const clock = loadTolerantClock(real, () => usedMs);

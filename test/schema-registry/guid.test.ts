@@ -8,11 +8,11 @@ import { guidOf } from '../../src/schema-registry/guid.ts';
 const text = '"int"';
 const nothing = { references: [], metadata: undefined, ruleSet: undefined };
 
-test('the text alone', () => {
+test('a schema with only a text has its known GUID', () => {
   expect(guidOf({ text, ...nothing })).toBe('ef524ea1-b91e-7317-3d93-8ade36c1db32');
 });
 
-test('references, metadata and rules; the order of keys and of members of sets does not count', () => {
+test('references, metadata and rules count for the GUID; the order of keys and of members of sets does not', () => {
   const references = [{ name: 'Money', subject: 'money', version: 2 }];
   const metadata = { properties: { b: '2', a: '1' }, sensitive: ['s2', 's1'], tags: { t: ['y', 'x'] } };
   const rule = {

@@ -8,7 +8,7 @@ import { clientOf } from '../support/secured-http.ts';
 
 afterAll(() => endRun());
 
-test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
+test("the registry's address is in broker.url and in SCHEMA_REGISTRY_URL", async () => {
   const project = registerOptions({ schemaRegistry: true });
   await startRun();
   await prepareFile(project);

@@ -43,7 +43,7 @@ test.each([
   ['server/broker/handlers/00-a.ts', "import { b } from './01-b.ts';", 'another handler'],
   ['cli/kafka/acls/a.ts', "import { b } from '../topics/b.ts';", 'another command'],
   ['cli/kafka/group-tools/a.ts', "import type { B } from '../groups/b.ts';", 'another command'],
-])('in %s, %j: %s', (path, text, violation) => {
+])('in %s, %j has the violation: %s', (path, text, violation) => {
   expect(importsOf({ path, text }).map(violationOf)).toEqual([violation]);
 });
 

@@ -44,7 +44,7 @@ function run(line: string, settings: Record<string, string>, terminal = true) {
   return ottla(line, { address: broker.bootstrapServers, args, stdin: 'one\n', terminal });
 }
 
-test('refusals by HTTP are problems, but the first request of a browser is not', async () => {
+test('authorization failures over HTTP are problems, but the first request of a browser is not', async () => {
   await ask('/');
   await ask('/metrics', { headers: { Accept: 'text/html' } });
   await ask('/', { user: 'bob' });
@@ -66,7 +66,7 @@ test('refusals by HTTP are problems, but the first request of a browser is not',
   expect(warnings.join()).not.toContain('swordfish');
 });
 
-test('tools that succeed leave no refusal and give no advice', async () => {
+test('tools that succeed cause no authorization failure and give no advice', async () => {
   expect((await run('produce orders', saslSettingsOf('bob'), false)).code).toBe(0);
   expect(await run('topics', saslSettingsOf('bob'))).toMatchObject({ code: 0, stderr: '' });
   expect((await run('doctor', saslSettingsOf('bob'))).code).toBe(0);
@@ -76,7 +76,7 @@ test('tools that succeed leave no refusal and give no advice', async () => {
   expect(await findings()).toMatchObject([{ command: expect.stringMatching(/DescribeConfigs --topic orders$/) }]);
 });
 
-test('ottla ui says what its user may not read, and leaves no refusal', async () => {
+test('ottla ui says what its user may not read, and causes no authorization failure', async () => {
   await run('produce orders', saslSettingsOf('bob'), false);
   const url = await servePage(broker.bootstrapServers, saslSettingsOf('bob'));
   const first = async <T>(path: string, event: string): Promise<T> => {

@@ -57,7 +57,7 @@ async function lookAround({ port }: Broker): Promise<void> {
 test.each([
   ['wrong.test', 'does not resolve here'],
   ['127.0.0.1', 'is unreachable from here'],
-])('the page finds a wrong address at %s, and the client that was told it', async (host, why) => {
+])('the web UI finds a wrong address at %s, and the client that was told it', async (host, why) => {
   const address = `${host}:${await freePort()}`;
   const broker = await startWith(address);
   const { findings, checked } = await diagnose(broker);
@@ -70,7 +70,7 @@ test.each([
   ]);
 });
 
-test('the page finds the address of another cluster', async () => {
+test('the web UI finds the address of another cluster', async () => {
   const other = await startWith(undefined);
   const broker = await startWith(`127.0.0.1:${other.port}`);
   expect((await diagnose(broker)).findings).toMatchObject([{ rule: 'other-cluster' }]);
@@ -105,15 +105,18 @@ test('serve warns of the address of another machine, and does not connect to it'
   expect(connections).toBe(0);
 });
 
-test.each(['the address at which they came', 'a proxy'])('clients that look around and are told %s', async (told) => {
-  const proxy = createServer((socket) => socket.destroy());
-  const port = await freePort();
-  await new Promise<void>((resolve) => proxy.listen(port, '127.0.0.1', resolve));
-  onTestFinished(() => void proxy.close());
-  const broker = await startWith(told === 'a proxy' ? `127.0.0.1:${port}` : undefined);
-  await lookAround(broker);
-  expect((await diagnose(broker)).findings).toEqual([]);
-});
+test.each(['the address at which they came', 'a proxy'])(
+  'clients that only fetch metadata and are told %s are no finding',
+  async (told) => {
+    const proxy = createServer((socket) => socket.destroy());
+    const port = await freePort();
+    await new Promise<void>((resolve) => proxy.listen(port, '127.0.0.1', resolve));
+    onTestFinished(() => void proxy.close());
+    const broker = await startWith(told === 'a proxy' ? `127.0.0.1:${port}` : undefined);
+    await lookAround(broker);
+    expect((await diagnose(broker)).findings).toEqual([]);
+  },
+);
 
 test.each([
   ['localhost', 'leaves', true, true],
@@ -121,15 +124,18 @@ test.each([
   ['kafka.test', 'stays', true, true],
   ['kafka.test', 'stays', false, false],
   ['192.0.2.1', 'stays', true, false],
-])('a client on another machine is told %s and %s; needs this broker: %s', (host, end, mustConnect, isLost) => {
-  const problems = new ClientProblems(systemClock);
-  const place = { localAddress: '192.0.2.1', localPort: 9092, remoteAddress: '192.0.2.2', listener: {} };
-  const connection = { ...place, clientSoftwareName: 'unknown', connectedMs: 0 } as ConnectionView;
-  const context = { connection, clientId: 'billing' } as RequestContext;
-  for (let i = 0; i < 9; i++)
-    checkAdvertisedAddress({ listeners: { problems } } as BrokerServices, context, { host, port: 9092 }, mustConnect);
-  const check = new AddressCheck({} as BrokerView, systemClock);
-  expect(
-    problems.all().some((problem) => check.isStuckAfterBootstrap(problem, end === 'stays' ? [connection] : [])),
-  ).toBe(isLost);
-});
+])(
+  'a remote client that is told %s and %s (needs this broker: %s) counts as stuck: %s',
+  (host, end, mustConnect, isLost) => {
+    const problems = new ClientProblems(systemClock);
+    const place = { localAddress: '192.0.2.1', localPort: 9092, remoteAddress: '192.0.2.2', listener: {} };
+    const connection = { ...place, clientSoftwareName: 'unknown', connectedMs: 0 } as ConnectionView;
+    const context = { connection, clientId: 'billing' } as RequestContext;
+    for (let i = 0; i < 9; i++)
+      checkAdvertisedAddress({ listeners: { problems } } as BrokerServices, context, { host, port: 9092 }, mustConnect);
+    const check = new AddressCheck({} as BrokerView, systemClock);
+    expect(
+      problems.all().some((problem) => check.isStuckAfterBootstrap(problem, end === 'stays' ? [connection] : [])),
+    ).toBe(isLost);
+  },
+);

@@ -59,7 +59,7 @@ test('a healthy broker has no findings, and says what was checked', async () => 
   expect(checked).toContain('clients and listeners agree on TLS');
 });
 
-test('a TLS client on a plain port', async () => {
+test('a TLS client on a plain port is reported', async () => {
   const { broker, log } = await startWithLog();
   const socket = connectTls({ host: '127.0.0.1', port: broker.port, rejectUnauthorized: false });
   await new Promise((resolve) => socket.on('error', resolve));
@@ -74,7 +74,7 @@ test('a TLS client on a plain port', async () => {
   expect(log.join('\n')).toContain(sentence.slice(1, -1));
 });
 
-test('a client that asks for a topic with a misspelled name again and again', async () => {
+test('a client that asks for a topic with a misspelled name again and again is reported', async () => {
   const { broker, log } = await startWithLog();
   const connection = await connect(broker);
   const ask = () =>
@@ -113,7 +113,7 @@ test('a Streams application that asks for its internal topics before it creates 
   expect(findings[0]?.sentence).toContain('do not create it by hand');
 });
 
-test('a client that looks for another broker at this address', async () => {
+test('a client that looks for another broker at this address is reported', async () => {
   const { broker, log } = await startWithLog();
   const connection = await connect(broker);
   await connection.send(apiVersionsRequest, apiVersionsResponse, 5, {
@@ -131,7 +131,7 @@ test('a client that looks for another broker at this address', async () => {
 test.each([
   ['is too large', Buffer.from([0, 1, 0, 1]), 'larger than socket.request.max.bytes (65536)'],
   ['has an unknown key', Buffer.from([0, 0, 0, 10, 3, 231, 0, 0, 0, 0, 0, 1, 0, 0]), 'serves no request with key 999'],
-])('a client whose request %s, but not a stranger with the same bytes', async (_, bytes, cause) => {
+])('a client whose request %s is reported, but not an unknown peer with the same bytes', async (_, bytes, cause) => {
   const { broker } = await startWithLog({ config: { 'socket.request.max.bytes': 65536 } });
   const [stranger, client] = [await connect(broker), await connect(broker)];
   stranger.socket.write(bytes);
@@ -145,7 +145,7 @@ test.each([
   ]);
 });
 
-test('a client with more connections than max.connections.per.ip allows', async () => {
+test('a client with more connections than max.connections.per.ip allows is reported', async () => {
   const { broker } = await startWithLog({ config: { 'max.connections.per.ip': 8 } });
   const connections = [];
   for (let count = 0; count < 9; count++) connections.push(await connect(broker));
@@ -157,7 +157,7 @@ test('a client with more connections than max.connections.per.ip allows', async 
   );
 });
 
-test('two processes with one group.instance.id', async () => {
+test('two processes with one group.instance.id are reported', async () => {
   const { broker } = await startWithLog();
   const connection = await connect(broker);
   await until('the group has a coordinator', async () => {
@@ -185,7 +185,7 @@ test('two processes with one group.instance.id', async () => {
   );
 });
 
-test('a client that cannot reach the advertised address', async () => {
+test('a client that cannot reach the advertised address is reported', async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const { broker } = await startWithLog({ config: { 'advertised.listeners': `PLAINTEXT://${address}` } });
   const kafka = createKafka(`127.0.0.1:${broker.port}`, {
@@ -218,7 +218,7 @@ test('clients that reach the advertised address are healthy, also when they come
   await producer.disconnect();
 });
 
-test('clients with a wrong login, without one, and with one that is not needed', async () => {
+test('clients with wrong, missing or needless credentials are each reported', async () => {
   const port = await freePort();
   const config = {
     listeners: `PLAINTEXT://localhost:0,AUTH://localhost:${port}`,
@@ -248,7 +248,7 @@ test('clients with a wrong login, without one, and with one that is not needed',
   ]);
 });
 
-test('a member that is lost again and again', async () => {
+test('a member that is lost again and again is reported', async () => {
   const config = { 'group.initial.rebalance.delay.ms': 0, 'group.min.session.timeout.ms': 50 };
   const { broker, log } = await startWithLog({ config });
   const connection = await connect(broker);
@@ -271,7 +271,7 @@ test('a member that is lost again and again', async () => {
   expect(crashes?.sentence).toMatch(/^Group invoices lost the member .* 3 times in \d+ seconds?\./);
 });
 
-test('a member that is alive and does not fetch', async () => {
+test('a member that is alive and does not fetch is reported', async () => {
   const folder = createTempDir();
   const properties = new Map([
     ['listeners', 'PLAINTEXT://localhost:0'],
@@ -307,7 +307,7 @@ test('a member that is alive and does not fetch', async () => {
   }
 });
 
-test('a reader with assign() is at work while it is connected, and a client that only sets offsets is no reader', async () => {
+test('a consumer with assign() is at work while it is connected, and a client that only sets offsets is no consumer', async () => {
   const { broker } = await startWithLog({ topics: [{ name: 'orders', records: ['a', 'b', 'c'] }] });
   const settings = new Map([
     ['bootstrap.servers', broker.bootstrapServers],

@@ -15,7 +15,7 @@ const clock = fastForwardClock();
 const { startAll } = clusters(clock);
 const { call } = practice(clock);
 
-test('a broker that stopped: replicas, producers with acks=all, partitions and the quorum', async () => {
+test('a stopped broker is reported with its effects on replicas, producers with acks=all, partitions and the quorum', async () => {
   const nodes = await startAll(THREE_COMBINED);
   const addresses = [1, 2].map((id) => nodes.get(id)?.bootstrapServers ?? '').join(',');
   const { client, doctor } = await call(addresses);
@@ -98,15 +98,18 @@ test.each([
   ['has not received the record', [1, 2], 5, 2],
   ['has received the record', [1, 2], 6, undefined],
   ['has no partition on that broker', [1], 5, undefined],
-])('a broker is down, and a stalled consumer %s', (_, replicas, sentOffset, node) => {
-  const place = { topic: 'orders', partition: 0, offset: 5 };
-  const status = { group: 'g', rule: 'group-stands-still', severity: 'warning', place, client: null, command: null };
-  const partitions = [{ ...place, memberId: 'm', fetchHistories: [{ closedMs: null, sentOffset }] }];
-  const facts = {
-    cluster: clusterWith({ leader: 1, replicas, isr: [1] }),
-    statuses: new Map([['g', status]]),
-    evidence: [{ groupId: 'g', history: {}, partitions }],
-  } as unknown as RuleContext;
-  const findings = runRules(facts, { groupId: 'g' } as DoctorGroupInfo, GROUP_STATUS_RULES);
-  expect(findings.map(({ about }) => about.node)).toEqual([node]);
-});
+])(
+  'an offline broker is blamed only if it can be the cause: a stalled consumer %s',
+  (_, replicas, sentOffset, node) => {
+    const place = { topic: 'orders', partition: 0, offset: 5 };
+    const status = { group: 'g', rule: 'group-stands-still', severity: 'warning', place, client: null, command: null };
+    const partitions = [{ ...place, memberId: 'm', fetchHistories: [{ closedMs: null, sentOffset }] }];
+    const facts = {
+      cluster: clusterWith({ leader: 1, replicas, isr: [1] }),
+      statuses: new Map([['g', status]]),
+      evidence: [{ groupId: 'g', history: {}, partitions }],
+    } as unknown as RuleContext;
+    const findings = runRules(facts, { groupId: 'g' } as DoctorGroupInfo, GROUP_STATUS_RULES);
+    expect(findings.map(({ about }) => about.node)).toEqual([node]);
+  },
+);

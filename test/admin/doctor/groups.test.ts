@@ -37,7 +37,7 @@ test('a healthy group has only notes, and the note tells when the last commit ca
   expect(await doctor.examineGroup('unknown')).toEqual([]);
 });
 
-test('a group without members', async () => {
+test('a group without members gets a warning', async () => {
   const { broker, client, doctor } = await scene(ORDERS);
   await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 1 }]);
   const [finding] = await doctor.examineGroup('invoices');
@@ -47,7 +47,7 @@ test('a group without members', async () => {
   expect(fromOutside?.sentence).toMatch(/Its application is stopped, or it uses assign\(\) and commits later\.$/);
 });
 
-test('more members than partitions', async () => {
+test('more members than partitions are reported', async () => {
   const { broker, doctor } = await scene(ORDERS);
   await consume(broker, 'invoices', 'orders');
   await consume(broker, 'invoices', 'orders');
@@ -56,7 +56,7 @@ test('more members than partitions', async () => {
   expect(finding.command).toBe(`ottla topics alter orders -p 2 -b ${broker.bootstrapServers}`);
 });
 
-test('two applications with one group id', async () => {
+test('two applications with one group id are reported', async () => {
   const { broker, doctor } = await scene(ORDERS, EMPTY);
   await consume(broker, 'service', 'orders');
   await consume(broker, 'service', 'empty');
@@ -69,7 +69,7 @@ test('two applications with one group id', async () => {
 });
 
 describe('a topic with a misspelled name', () => {
-  test('that does not exist', async () => {
+  test('that does not exist is reported with the similar name', async () => {
     const { broker, client, doctor } = await scene(ORDERS);
     const connection = await connect(broker);
     // The first group makes the topic of the coordinator.
@@ -87,7 +87,7 @@ describe('a topic with a misspelled name', () => {
     expect(finding?.sentence).toBe('Group g subscribes to topic ordres, which does not exist. Did you mean orders?');
   });
 
-  test('that was created by the mistake', async () => {
+  test('that was created by the mistake is reported with the similar name', async () => {
     const { broker, doctor } = await scene(ORDERS);
     await consume(broker, 'invoices', 'ordres');
     const { sentence } = await findingOf('topic-misspelled', () => doctor.examineGroup('invoices'));
@@ -98,7 +98,7 @@ describe('a topic with a misspelled name', () => {
 });
 
 describe('a committed offset without a record', () => {
-  test('because the records were deleted', async () => {
+  test('is reported when the records were deleted', async () => {
     const { client, doctor, broker } = await scene(ORDERS);
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
     await deleteRecords(client, [{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
@@ -112,7 +112,7 @@ describe('a committed offset without a record', () => {
     );
   });
 
-  test('because the topic was created anew', async () => {
+  test('is reported when the topic was recreated', async () => {
     const { client, doctor } = await scene(ORDERS);
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 90 }]);
     const { sentence } = await findingOf('offset-out-of-range', () => doctor.examineGroup('invoices'));
@@ -120,7 +120,7 @@ describe('a committed offset without a record', () => {
   });
 });
 
-test('a group that stands still', async () => {
+test('a stalled group is reported until it continues', async () => {
   const { broker, doctor, skip } = await scene(ORDERS);
   const { eachMessage, reached, open } = barrier(1);
   await consume(broker, 'invoices', 'orders', eachMessage);
@@ -144,7 +144,7 @@ test('a group that stands still', async () => {
   await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
 });
 
-test('a rebalance that waits for a member which ended while the broker was down', async () => {
+test('a rebalance that waits for a member which ended while the broker was down gets a warning', async () => {
   const dataDir = createTempDir();
   onTestFinished(() => removeTempDir(dataDir));
   const join = async ({ bootstrapServers }: { bootstrapServers: string }) => {
@@ -173,7 +173,7 @@ test('a rebalance that waits for a member which ended while the broker was down'
   }
 });
 
-test('a group that has never committed', async () => {
+test('a group that has never committed is reported', async () => {
   const { broker, doctor, skip } = await scene(ORDERS);
   const { eachMessage, reached, open } = barrier(0);
   await consume(broker, 'invoices', 'orders', eachMessage);
@@ -207,7 +207,7 @@ test('a group has not read everything while records wait in a partition without 
   expect((await readers())?.map(({ lag, isLagPartial }) => [lag, isLagPartial])).toEqual([[0, undefined]]);
 });
 
-test('a group that falls behind on another Kafka', async () => {
+test('a group that falls behind on another Kafka is reported', async () => {
   const { broker } = await scene({
     ...ORDERS,
     records: ['a', 'b', 'c'].map((value) => ({ value, timestamp: Date.now() - 20_000 })),

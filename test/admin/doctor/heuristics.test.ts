@@ -8,7 +8,7 @@ const { start } = brokers();
 const { consume, call } = practice();
 const ORDERS = { name: 'orders', records: ['a'] };
 
-test('names that differ by a slip, and names of siblings', () => {
+test('names that differ by a typo are similar, and names of siblings are not', () => {
   const among = (pairs: string): string[] =>
     pairs.split(', ').filter((pair) => isTypo(...(pair.split(' ') as [string, string])));
   const slips =
@@ -31,7 +31,7 @@ test('a similar name is a warning when a client has made the topic by naming it'
   ]);
 });
 
-test('a shared group id that leaves records unread stands before the verdict', async () => {
+test('a shared group id that leaves records unread comes before the status', async () => {
   const broker = await start({ topics: [ORDERS, { name: 'mails', records: ['b'] }] });
   await consume(broker, 'service', 'orders');
   await consume(broker, 'service', 'mails');
@@ -48,7 +48,7 @@ test('a shared group id that leaves records unread stands before the verdict', a
   expect(first?.severity).not.toBe('note');
 });
 
-test('a pattern that matches no topic', async () => {
+test('a pattern that matches no topic gets a warning', async () => {
   const broker = await start({ topics: [ORDERS] });
   await consume(broker, 'panel', /^sensor-/);
   const { severity, sentence } = await findingOf('member-without-topics', () => broker.doctor());

@@ -9,7 +9,7 @@ import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { foundBy } from './harness.ts';
 
-test('a single broker whose folder was removed, until the topic is deleted', async () => {
+test('a single broker reports a removed partition directory until the topic is deleted', async () => {
   const dataDir = createTempDir();
   const first = await startBroker({ dataDir, topics: ['orders', 'kept'] });
   for (const topic of ['orders', 'kept']) await first.produce(topic, [{ value: 'a' }, { value: 'b' }]);
@@ -40,15 +40,18 @@ test.each<[ReplicaLoss['state'], number[], string, string]>([
   ['waiting', [], 'problem', 'It does not lead while another replica may have them.'],
   ['copying', [], 'warning', 'It is fetching them from the leader.'],
   ['restored', [], 'warning', 'It is back in sync.'],
-])('in a cluster: %s, for the brokers %j', (state, awaited, severity, outcome) => {
-  const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
-  const facts = {
-    prefix: { command: 'ottla', bootstrapServers: 'localhost:9092' },
-    brokerView: { nodeId: 2, lostReplicas: () => losses },
-  } as unknown as RuleContext;
-  const [finding, ...others] = foundBy('records-lost', facts);
-  expect(others).toEqual([]);
-  expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });
-  expect(finding?.sentence).toMatch(/^Broker 2 has lost records of t-0 and t-4: /);
-  expect(finding?.sentence).toContain(outcome);
-});
+])(
+  'in a cluster, a loss in the state %s for the brokers %j is one finding with its outcome',
+  (state, awaited, severity, outcome) => {
+    const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
+    const facts = {
+      prefix: { command: 'ottla', bootstrapServers: 'localhost:9092' },
+      brokerView: { nodeId: 2, lostReplicas: () => losses },
+    } as unknown as RuleContext;
+    const [finding, ...others] = foundBy('records-lost', facts);
+    expect(others).toEqual([]);
+    expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });
+    expect(finding?.sentence).toMatch(/^Broker 2 has lost records of t-0 and t-4: /);
+    expect(finding?.sentence).toContain(outcome);
+  },
+);

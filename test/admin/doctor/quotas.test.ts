@@ -8,7 +8,7 @@ import { until } from '../../support/wait.ts';
 
 const { start, connect } = brokers();
 
-test('a slow producer and a consumer that gets nothing', async () => {
+test('a slow producer and a consumer that gets nothing are reported', async () => {
   const broker = await start({ page: true, topics: ['t'] });
   const client = async (clientId: string) => new QuotaClient(await connect(broker), clientId);
   const get = (path: string) => fetch(`http://127.0.0.1:${broker.port}${path}`);

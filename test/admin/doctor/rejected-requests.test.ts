@@ -111,7 +111,7 @@ test('a request that closes its connection is a finding', async () => {
   ]);
 });
 
-test('a refused join and a refused commit are the verdicts on their groups, and each is found once', async () => {
+test('a rejected join and a rejected commit are the statuses of their groups, and each is found once', async () => {
   const { broker, connection } = await withTopic();
   await coordinatorOf(broker.bootstrapServers, 'mixed', 0);
   await consume(broker, 'mixed', 't');

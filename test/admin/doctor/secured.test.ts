@@ -82,8 +82,8 @@ async function diagnose(user: string, ...argv: string[]): Promise<Diagnosis & { 
   return { ...diagnosis, rules: diagnosis.findings.map(({ rule }) => rule) };
 }
 
-describe('a doctor that is let in', () => {
-  test('a super user gets the findings of the broker itself, over https with the same login', async () => {
+describe('a doctor that authenticates', () => {
+  test('a super user gets the findings of the broker itself, over https with the same credentials', async () => {
     const { code, stdout } = await run(saslSettingsOf('admin'));
     expect(code).toBe(0);
     expect(stdout).toMatch(/All is well\./);
@@ -109,7 +109,7 @@ describe('a doctor that is let in', () => {
     expect((await diagnose('eve', '--group', 'payroll')).rules[0]).toBe('group-not-examined');
   });
 
-  test('hidden topics and groups are counted, and the offered command opens them', async () => {
+  test('hidden topics and groups are counted, and the suggested command opens them', async () => {
     await allow(admin, 'bob', 'DESCRIBE', 'CLUSTER', 'kafka-cluster');
     await allow(admin, 'bob', 'DESCRIBE', 'TOPIC', 'orders');
     const { findings, checked } = await diagnose('bob');
@@ -187,7 +187,7 @@ describe('a doctor that is let in', () => {
   }
 });
 
-describe('a doctor that is not let in', () => {
+describe('a doctor that cannot authenticate', () => {
   const SSL = { 'security.protocol': 'SSL', ...TRUST_STORE };
   const cases: readonly (readonly [rule: string, port: keyof typeof ports | 'clients', Record<string, string>])[] = [
     ['tls-port', 'clients', {}],
@@ -204,7 +204,7 @@ describe('a doctor that is not let in', () => {
   ];
 
   const patient = { 'request.timeout.ms': '60000', 'default.api.timeout.ms': '60000' };
-  test.concurrent.for(cases)('%s on the listener %s', async ([rule, name, settings], { expect }) => {
+  test.concurrent.for(cases)('reports %s on the listener %s', async ([rule, name, settings], { expect }) => {
     const { code, stdout } = await run(
       { ...patient, ...settings },
       ['--output', 'json'],
@@ -216,7 +216,7 @@ describe('a doctor that is not let in', () => {
   });
 });
 
-test('ottla ui does not lend a login to other machines', async () => {
+test('ottla ui does not lend credentials to other machines', async () => {
   const connection = [
     '--bootstrap-server',
     broker.bootstrapServers,

@@ -76,7 +76,7 @@ test('the command of the doctor allows dead letters in a topic that exists', asy
   await expect.poll(problems).toEqual([]);
 });
 
-test('a record that keeps coming back', async () => {
+test('a record that keeps coming back is reported', async () => {
   const { queue, member, problems } = await scene();
   await queue.produce([1]);
   for (let delivery = 1; delivery <= 3; delivery++) {
@@ -107,7 +107,7 @@ test('dead letters are dropped until their topic is created', async () => {
 test.each([
   ['read_committed', [{ rule: 'held-by-transaction', command: expect.stringContaining('--transactionalId payer') }]],
   ['read_uncommitted', [{ rule: 'group-unclear', severity: 'note' }]],
-])('an open transaction and share.isolation.level=%s', async (level, expected) => {
+])('an open transaction is blamed only under read_committed: share.isolation.level=%s', async (level, expected) => {
   const { bootstrapServers, member } = await scene({ 'share.isolation.level': level });
   await (await RawProducer.start(bootstrapServers, 'payer')).untilWritten('jobs', 'open');
   await member.fetch({ maxWaitMs: 0 });

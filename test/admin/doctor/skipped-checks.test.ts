@@ -101,7 +101,7 @@ test('a broker that does not tell its clients takes "All is well" away', async (
   expect(findings).toMatchObject([{ rule: 'clients-not-examined', sentence: expect.stringContaining('1 broker') }]);
 });
 
-test('a broker that greets and then is late does not ask for a login', async ({ onTestFinished }) => {
+test('a broker that greets and then is late does not ask for authentication', async ({ onTestFinished }) => {
   const cluster = await FakeCluster.start(1);
   onTestFinished(() => cluster.close());
   cluster.broker(1).on(describeClusterRequest, describeClusterResponse, () => 'silence');

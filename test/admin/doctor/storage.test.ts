@@ -180,7 +180,7 @@ test.each([
   ['__transaction_state', 'restart their producers', 'payments'],
   ['_schemas', 'The schema registry cannot load', '"subject":"b"'],
   ['__cluster_metadata', 'are undone', 'kept'],
-])('damage in %s', async (topic, effect, output) => {
+])('damage in %s is reported with its effect and a command that works', async (topic, effect, output) => {
   const it = await CorruptibleBroker.start(['kept']);
   for (const name of ['a', 'b']) {
     await ottla('groups reset billing --create -t kept --to 0 -y', { address: it.address });

@@ -44,7 +44,7 @@ test('a healthy first start has no problem, also before the first commit after 3
   expect(await doctor.examineGroup('wc')).toMatchObject([{ rule: 'nothing-committed', severity: 'note' }]);
 });
 
-test('a missing source topic', async () => {
+test('a missing source topic is reported', async () => {
   const { heartbeat, problems, bootstrapServers } = await scene();
   await heartbeat();
   const command = `ottla topics create lines -b ${bootstrapServers}`;
@@ -54,7 +54,7 @@ test('a missing source topic', async () => {
 test.each([
   ['wc-counts-repartition', 'topics delete wc-counts-repartition'],
   ['wc-counts-changelog', '--delete-all-internal-topics'],
-])('%s has the wrong number of partitions', async (name, command) => {
+])('%s with the wrong number of partitions is a problem', async (name, command) => {
   const { heartbeat, problems } = await scene(LINES, { name, partitions: 1 });
   await heartbeat();
   const findings = await problems();
@@ -63,7 +63,7 @@ test.each([
   expect(findings[0]?.command).toContain(command);
 });
 
-test('a group that stays not ready without a visible reason', async () => {
+test('a group that stays not ready without a visible reason gets a warning', async () => {
   const { heartbeat, problems, skip } = await scene(LINES);
   await heartbeat();
   await problems();
@@ -71,7 +71,7 @@ test('a group that stays not ready without a visible reason', async () => {
   expect(await problems()).toMatchObject([{ rule: 'streams-not-ready', severity: 'warning', command: null }]);
 });
 
-test('a stopped application with waiting records', async () => {
+test('a stopped application with waiting records is reported', async () => {
   const { client, heartbeat, run, problems } = await scene(LINES);
   await run();
   await heartbeat({ memberEpoch: -1 });

@@ -83,7 +83,7 @@ test('offsets in the open transaction of a dead producer hold back their group, 
   expect(await doctor.examineGroup('invoices')).toMatchObject(unknown);
 });
 
-test('a group that has only the marker of a transaction before it does not stand still', async () => {
+test('a group that has only the marker of a transaction before it is not stalled', async () => {
   const { client, producer, join, lookTwice, skip } = await scene();
   await producer.untilWritten('orders', 'committed');
   await producer.end(true);

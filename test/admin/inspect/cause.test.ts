@@ -138,7 +138,7 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
     { fenced: [3], offsetsFactor: 4 },
     'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
-])('%j after %s in %j', (subject, refusal, scene, text) => {
+])('the wait for %j after %s in %j has the cause %j', (subject, refusal, scene, text) => {
   const wait = new OperationWait(subject, 0).recordError(refusal && namedError(refusal));
   expect(findBlockingCause(wait, surveyOf(scene), undefined)?.text).toBe(text);
 });

@@ -25,7 +25,7 @@ function impatient(address = ''): Map<string, string> {
   return new Map([['bootstrap.servers', address], ...times]);
 }
 
-test('a broker that has fenced itself', async () => {
+test('a broker that has fenced itself is reported as a full disk', async () => {
   const folder = createTempDir();
   onTestFinished(() => removeTempDir(folder));
   const records = failingDisk(join(folder, 't-0'));
@@ -68,7 +68,7 @@ test('a broker that has fenced itself', async () => {
   expect(findingsForDisplay(findings).map(({ rule }) => rule)).toEqual(['disk-full']);
 });
 
-test('a change that a broker cannot take up', async () => {
+test('a change that a broker cannot apply names its full disk', async () => {
   const nodes = await startAll([{ id: 1, roles: 'broker,controller', environment: { diskSpace: () => FULL } }]);
   const client = await KafkaClient.create('admin', impatient(nodes.get(1)?.bootstrapServers));
   onTestFinished(() => client.close());

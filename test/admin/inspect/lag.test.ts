@@ -62,7 +62,7 @@ test.each([
   ['at the start of an open transaction', 'open', 9, 2],
   ['below the start of a log with transactions', 'trimmed', 1, 1],
   ['below the start of a log without transactions', 'plain', 1, 2],
-])('a group %s', async (_, topic, offset, lag) => {
+])('a group %s has the same lag in every interface', async (_, topic, offset, lag) => {
   const groupId = `${topic}-at-${offset}`;
   await alterConsumerGroupOffsets(client, groupId, [{ topic, partition: 0, offset }]);
   const doctor = new Doctor(client, { prefix: { command: 'ottla', bootstrapServers: broker.bootstrapServers } });

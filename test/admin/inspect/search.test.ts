@@ -184,7 +184,7 @@ test.each([
   ['header:trace:abc', 8, 'after ='],
   ["'two apples'", 1, 'double quotes'],
   ['ord*', 1, 'only after a colon'],
-])('%s gets one remark with its place', async (query, place, advice) => {
+])('%s gets one warning with its place', async (query, place, advice) => {
   const remarks = (await parseQuery(query, NOW_MS)).notes.filter((remark) => remark.includes('(character'));
   expect(remarks).toEqual([expect.stringContaining(advice)]);
   expect(remarks[0]).toContain(`(character ${place})`);
@@ -197,7 +197,7 @@ test.each([
   'value.a = b and c',
   'value.a > 1 tea',
   'key:a* value.day > 2026-12-01',
-])('%s gets no remark', async (query) => expect((await parseQuery(query, NOW_MS)).notes).toEqual([]));
+])('%s gets no warning', async (query) => expect((await parseQuery(query, NOW_MS)).notes).toEqual([]));
 
 test('a query names the paths that have led to no value', async () => {
   const query = await parseQuery('value.totl > 1 or value.items = x or value.items[0] = x or value.total = 1', NOW_MS);

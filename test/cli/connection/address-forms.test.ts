@@ -19,7 +19,7 @@ sharedSetup(async () => {
   await prepare(ottla, addressOf('left'));
 });
 
-test.each([...VALID_ADDRESSES, WITH_BLANK])('"%s"', async (form) => {
+test.each([...VALID_ADDRESSES, WITH_BLANK])('"%s" reaches the broker without a warning', async (form) => {
   const isForAll = IS_FULL_RUN || [':#', WITH_BLANK].includes(form);
   for (const [line, stdout] of LINES.filter(([line]) => isForAll || /^(?:topics$|fault|kafka-get)/.test(line))) {
     const result = await ottla(withOptions(line, '--bootstrap-server', filled(form)), { stdin: 'x\n' });
@@ -36,7 +36,7 @@ test.each(INVALID_ADDRESSES)('"%s" is rejected', async (form) => {
   }
 });
 
-test.each([':#', 'PLAINTEXT://:#', WITH_BLANK])('"%s" in a variable, a file and a profile', async (form) => {
+test.each([':#', 'PLAINTEXT://:#', WITH_BLANK])('"%s" works in a variable, a file and a profile', async (form) => {
   const [address, env] = [filled(form), envWithBrokers()];
   expect((await ottla('topics', { defaultAddress: address })).stdout).toContain('left');
   expect((await ottla(['topics', '--command-config', file(`bootstrap.servers=${address}`)])).stdout).toContain('left');

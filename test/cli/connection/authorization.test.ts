@@ -59,7 +59,7 @@ describe('OTTLA_COMMAND_CONFIG', () => {
     'topics @',
     'ready @ --wait 20s',
     'produce @ orders',
-  ])('%s logs in with it', async (line) => {
+  ])('%s authenticates with it', async (line) => {
     const { code, text } = await run(line, saslPlainSettings('admin'));
     expect([code, text]).toEqual([0, expect.not.stringMatching(/Exception|ERROR|login/)]);
   });
@@ -160,7 +160,7 @@ test.each([
 test.each([
   ['gives no token', { 'sasl.oauthbearer.token.endpoint.url': 'file:/no/such/token' }, "check the provider's address"],
   ['is refused', {}, "only the broker's log says why"],
-])('a login whose provider or token %s does not blame a password', async (_, more, advice) => {
+])('authentication whose provider or token %s does not blame a password', async (_, more, advice) => {
   const options = 'unsecuredLoginStringClaim_sub=bob unsecuredLoginListClaim_scope=",other"';
   const login = { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': `${OAUTH_BEARER_MODULE} required ${options};` };
   const settings = { 'security.protocol': 'SASL_PLAINTEXT', ...login, ...more };

@@ -147,20 +147,23 @@ describe('without a tunnel', () => {
   test.each([
     ['are all out of reach', false],
     ['are one dead broker and a live one', true],
-  ])('two advertised addresses that %s', async (_what, isOneAlive) => {
-    const cluster = await FakeCluster.start(2);
-    onTestFinished(() => cluster.close());
-    const brokers = [1, isOneAlive ? cluster.broker(2).port : 2].map((port, i) => ({
-      nodeId: i + 1,
-      host: '127.0.0.1',
-      port,
-    }));
-    for (const fake of cluster.brokers)
-      fake.on(metadataRequest, metadataResponse, () => ({ ...cluster.metadata([]), brokers }));
-    const { code, stderr } = await runLine(`ready -b ${cluster.broker(1).address}`);
-    const options = `--connect-to ${ADVERTISED}=localhost:PORT1 --connect-to ${OTHER}=localhost:PORT2`;
-    expect([code, stderr]).toEqual(isOneAlive ? [0, ''] : [1, expect.stringContaining(options)]);
-  });
+  ])(
+    'tunnels are suggested only when no broker is reachable: two advertised addresses that %s',
+    async (_what, isOneAlive) => {
+      const cluster = await FakeCluster.start(2);
+      onTestFinished(() => cluster.close());
+      const brokers = [1, isOneAlive ? cluster.broker(2).port : 2].map((port, i) => ({
+        nodeId: i + 1,
+        host: '127.0.0.1',
+        port,
+      }));
+      for (const fake of cluster.brokers)
+        fake.on(metadataRequest, metadataResponse, () => ({ ...cluster.metadata([]), brokers }));
+      const { code, stderr } = await runLine(`ready -b ${cluster.broker(1).address}`);
+      const options = `--connect-to ${ADVERTISED}=localhost:PORT1 --connect-to ${OTHER}=localhost:PORT2`;
+      expect([code, stderr]).toEqual(isOneAlive ? [0, ''] : [1, expect.stringContaining(options)]);
+    },
+  );
 });
 
 // Only the usual spellings of this machine are probed before the client connects.

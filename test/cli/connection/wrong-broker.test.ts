@@ -38,7 +38,7 @@ describe.each([
   ['Kafka 4.4', {}],
   ['an older broker', OLD],
 ])('with %s', (_name, options) => {
-  test.each(['one port for both', 'swapped'])('%s', async (kind) => {
+  test.each(['one port for both', 'swapped'])('wrong tunnels (%s) are named as the cause', async (kind) => {
     const [one, two] = await twoBrokers(options);
     // The bootstrap address is an advertised one, as in Kubernetes.
     const tunnels = `--bootstrap-server ${two} --connect-to ${two}=${one},${one}=${kind === 'swapped' ? two : one}`;
@@ -58,7 +58,7 @@ describe.each([
     expect(await run(`kafka-topics --create --topic any-broker ${tunnels}`)).toMatchObject({ code: 0 });
   });
 
-  test('correct tunnels', async () => {
+  test('correct tunnels cause no warning', async () => {
     const [one, two] = await twoBrokers(options);
     for (const line of [...LINES, 'doctor']) {
       const { code, stderr } = await run(`${line} --bootstrap-server ${two} --connect-to ${one}=${one},${two}=${two}`);

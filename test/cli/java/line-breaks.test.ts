@@ -17,6 +17,6 @@ test.each([
   'a/b',
   '[{"topic": |"foo", |"partition": |1}],',
   '1,000.5|x',
-])('%s', (withBars) => {
+])('lines may break only at the bars of %s', (withBars) => {
   expect(splitAtLineBreaks(withBars.replaceAll('|', '')).join('|')).toBe(withBars);
 });

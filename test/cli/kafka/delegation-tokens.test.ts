@@ -61,7 +61,7 @@ test("another user's token needs CreateTokens to make it, and Describe or Descri
   expect(await visibleTo('carol', ' --owner-principal User:admin')).toEqual([second.tokenId]);
 });
 
-test('a person gets the settings for a login, a table without secrets, and plain refusals', async () => {
+test('a person gets the settings to authenticate, a table without secrets, and plain errors', async () => {
   const terminal = { terminal: true, columns: 60 };
   const { stdout } = await broker.run(tool, 'alice', CREATE, terminal);
   const [, tokenId = '', hmac = ''] = /username="(.{22})" password="(.{88})" tokenauth="true";$/m.exec(stdout) ?? [];

@@ -91,7 +91,7 @@ test.concurrent('a frozen broker is named, and so is its death during a call by 
   for (const { text, line } of byHttp) expect(text(), line).toMatch(/has stopped before it answered[^\n]*done\n$/);
 });
 
-test.concurrent('a refusal that is tried again is named once during the wait, and at the end', async () => {
+test.concurrent('an error response that is retried is named once during the wait, and at the end', async () => {
   await using broker = await startBroker({
     seed: {
       topics: [{ name: 'orders', records: [{ value: 'a' }] }],

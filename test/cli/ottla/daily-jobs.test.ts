@@ -7,4 +7,6 @@ test('the table has a line of ottla for each of 25 jobs', () => {
   expect(JOBS).toHaveLength(25);
 });
 
-test.each(commandLinesOf('ottla'))('%s: %s', (job, line) => runAndCheckJob(job, line, inProcessRunner));
+test.each(commandLinesOf('ottla'))('the job "%s" is done by %s', (job, line) =>
+  runAndCheckJob(job, line, inProcessRunner),
+);

@@ -121,13 +121,13 @@ async function expectAgreement(places: readonly Place[], cases: readonly Case[])
       expect({ place, text: wanted.text, ...(await read(wanted.text)) }).toEqual({ place, ...wanted });
 }
 
-test('durations', async () => {
+test('durations mean the same wherever they are accepted', async () => {
   const options = await optionsWith(/duration|seconds|\bms\b/);
   expect(options.map(([name]) => name)).toEqual(expect.arrayContaining(['ready --wait', 'fault add --delay']));
   await expectAgreement([...options, ...placesOfConfig('retention.ms')], DURATIONS);
 });
 
-test('sizes', async () => {
+test('sizes mean the same wherever they are accepted', async () => {
   const units = { B: 1, kb: 1e3, MB: 1e6, KiB: 2 ** 10, mib: 2 ** 20, Gi: 2 ** 30, G: 1e9, m: 1e6, Gb: 1e9 };
   const cases = Object.entries(units).map(([unit, bytes]) => {
     const count = 1 + random.int(900);
@@ -137,7 +137,7 @@ test('sizes', async () => {
   await expectAgreement(places, [...cases, ...refused('1iB', '5x')]);
 });
 
-test('times', async () => {
+test('times mean the same wherever they are accepted', async () => {
   const options = await optionsWith(/time|position/);
   expect(options.map(([name]) => name)).toEqual(expect.arrayContaining(['consume --until', 'groups reset --to']));
   const inSeed = async (timestamp: string): Promise<Reading> => {

@@ -24,7 +24,7 @@ function contentOf(random: Random): Buffer | null {
   return kind === 1 ? random.bytes(random.int(6)) : Buffer.from(texts([0x80, 0x100, 0x2100][kind - 2] ?? 0).join(''));
 }
 
-test('lines of JSON', () => {
+test('lines of JSON equal those of recordToJson', () => {
   const random = seededRandom(seedOf(1));
   const records = Array.from({ length: 5000 }, (): ConsumerRecordView => {
     const number = (): number => Math.floor(2 ** (random.float() * 53)) - 1;
@@ -53,13 +53,13 @@ test('lines of JSON', () => {
   expect(text.split('\n')).toEqual([...records.map((record) => safeText(recordToJson(record))), '']);
 });
 
-test('whole numbers', () => {
+test('integers are written as String writes them', () => {
   const near = Array.from({ length: 16 }, (_, power) => [-1, 0, 1].map((step) => 10 ** power + step)).flat();
   const numbers = [...near, -1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER];
   expect(numbers.map((number) => written((output) => output.writeInteger(number)))).toEqual(numbers.map(String));
 });
 
-test('a search in parts of buffers', () => {
+test('a search in parts of buffers agrees with Buffer.includes', () => {
   const random = seededRandom(seedOf(2));
   const letters = (count: number): Buffer => Buffer.from(random.bytes(count).map((byte) => byte % 3));
   for (let round = 0; round < 200; round++) {

@@ -100,7 +100,7 @@ test.each([
 test.each([
   ['get groups billing', { action: 'run', command: 'groups describe', rest: ['billing'] }],
   ['local kafka start', { action: 'hint', command: 'start', rest: [] }],
-])('the guess for %s', (line, guess) => {
+])('the guess for %s is %j', (line, guess) => {
   expect(findGuess(line.split(' '))).toEqual(guess);
 });
 

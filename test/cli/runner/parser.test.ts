@@ -13,7 +13,7 @@ test.each([
   ['topics -b localhost:1 create', true],
   ['topics --help', true],
   ['cluster', true],
-])('ottla %s: %s', async (line, areLoaded) => {
+])('ottla %s loads subcommands: %s', async (line, areLoaded) => {
   const [name, ...argv] = line.split(' ');
   const parser = await new CommandParser('ottla').addSubcommand(
     name === 'topics' ? topics : cluster,

@@ -94,7 +94,7 @@ describe('without an address that the parser finds', () => {
     await expectRefusal(`ottla produce stock --key ${slip}`, sentence);
   });
 
-  test("every one of Kafka's tools refuses", async () => {
+  test("every one of Kafka's tools fails", async () => {
     const names = toolNames().filter((name) => /^kafka-(?!dump-log|storage|server-start|run-class)/.test(name));
     for (const name of names) {
       const { code, stderr } = await run(`${name} \u2013bootstrap-server NAMED`, { isTerminal: true });
@@ -126,7 +126,7 @@ describe('without an address that the parser finds', () => {
     ['ottla \u2013help', 'unknown command "\u2013help". It has an en dash (U+2013).'],
   ])('%j is refused', expectRefusal);
 
-  test('the refusal is JSON when the command line asks for that', async () => {
+  test('the usage error is JSON when the command line asks for that', async () => {
     for (const command of ['kafka-topics --list', 'ottla topics --list', 'ottla topics']) {
       const { code, stdout } = await run(`${command} --output json \u2013bootstrap-server NAMED`);
       expect([code, JSON.parse(stdout)]).toMatchObject([
@@ -151,7 +151,7 @@ describe('without an address that the parser finds', () => {
     'ottla serve \u2013user admin:secret',
     'ottla serve \u2013user\u00a0admin:secret',
     'ottla serve --user admin:secret\u00a0--data-dir\u00a0other',
-  ])('the refusal of %j shows no password', async (line) => {
+  ])('the usage error for %j shows no password', async (line) => {
     expect(await run(line)).toMatchObject({ code: 1, stderr: expect.not.stringContaining('secret') });
   });
 });

@@ -18,7 +18,7 @@ test.each([
   ['with topic ids', 12],
   ['without topic ids', 9],
   ['before Kafka 0.10.1', 1],
-])('%s', async (_name, version) => {
+])('a read-only profile guards only its own cluster, %s', async (_name, version) => {
   const env = envWithBrokers();
   const own = await withoutId(addressOf('left'), version);
   const listener = await withoutId(addressOf('left'), version);

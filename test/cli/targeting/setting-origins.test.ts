@@ -47,7 +47,7 @@ describe('a broker setting', () => {
     [SERVE, 'listeners=SASL_PLAINTEXT://:0 sasl.enabled.mechanisms=X', '(sasl.enabled.mechanisms comes from FILE)'],
     ['kafka-server-start FILE', 'num.partitions=0', 'Value must be at least 1 (num.partitions comes from FILE)'],
     ['kafka-storage info -c FILE', 'node.id=x', 'FILE'],
-  ])('%s with "%s"', async (line, content, origin) => {
+  ])('is blamed with its origin: %s with "%s"', async (line, content, origin) => {
     expect(await script(line, content)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(origin) });
   });
 });
@@ -92,13 +92,13 @@ describe('a client setting', () => {
     ],
     ['OTTLA_BOOTSTRAP_SERVERS=localhost ottla topics', '', 'the variable OTTLA_BOOTSTRAP_SERVERS'],
     ['OTTLA_BOOTSTRAP_SERVERS=localhost kafka-topics --list', '', 'the variable OTTLA_BOOTSTRAP_SERVERS'],
-  ])('%s with "%s"', async (line, content, origin) => {
+  ])('is blamed with its origin: %s with "%s"', async (line, content, origin) => {
     const result = await script(line, content);
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(origin) });
     expect(result.stdout).not.toContain('comes from');
   });
 
-  test('of a profile', async () => {
+  test('of a profile is blamed with the name of the profile', async () => {
     const env = envWithBrokers();
     await script('ottla profile add dev -b HERE -X retries=x', '', env);
     expect((await script('ottla groups --profile dev', '', env)).stderr).toContain(

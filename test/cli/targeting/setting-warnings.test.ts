@@ -102,7 +102,7 @@ test('a setting of -X must have an effect on this command, and one of a file on 
   ]);
 });
 
-test("ottla's own files and names get no remark, nor does a setting that says what ottla does anyway", () => {
+test("ottla's own files and names get no warning, nor does a setting that says what ottla does anyway", () => {
   const access = { users: [{ name: 'a', password: 'b' }], tls: true, caFile: 'ca.pem' };
   for (const given of [clientProperties(access), librdkafkaProperties(access)]) {
     expect(onFile(given)).toEqual([]);

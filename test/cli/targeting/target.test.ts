@@ -84,7 +84,7 @@ describe('naming the target', () => {
     expect(stdout).not.toContain('Using');
   });
 
-  test('an address in -X that loses against -b gets a remark in every script', async () => {
+  test('an address in -X that loses against -b gets a warning in every script', async () => {
     expect((await run(words('topics -b LEFT -X brokers=RIGHT'))).stderr).toContain('the address in -X has no effect');
   });
 
@@ -92,7 +92,7 @@ describe('naming the target', () => {
     expect((await run(words('topics -X brokers=LEFT,pass=hush'))).stderr).toContain('pass=[hidden]');
   });
 
-  test('a variable that loses against another one gets a remark', async () => {
+  test('a variable that loses against another one gets a warning', async () => {
     const env = { ...envWithBrokers(), OTTLA_COMMAND_CONFIG: file(`bootstrap.servers=${addressOf('left')}`) };
     const more = { OTTLA_BOOTSTRAP_SERVERS: addressOf('right'), OTTLA_PROFILE: 'staging' };
     const { stderr } = await run(words(create()), { env: { ...env, ...more } });
@@ -150,14 +150,14 @@ describe('a setting that may be meant as an address', () => {
       }
   });
 
-  test('gets only a remark beside an address', async () => {
+  test('gets only a warning beside an address', async () => {
     const outcome = await run(words('topics -b LEFT -X bootstrap.server=RIGHT'));
     expect(outcome).toMatchObject({ code: 0, reached: ['left'], stderr: expect.stringContaining('bootstrap.servers') });
   });
 });
 
 describe('the options', () => {
-  test('before the command, before the verb and after it all count', async () => {
+  test('before the command, before the subcommand and after it all count', async () => {
     const { stderr } = await run(words('-X frist=1 topics -X secnod=2 list -X thrid=3 -b LEFT'));
     for (const name of ['frist', 'secnod', 'thrid']) expect(stderr).toContain(name);
   });
@@ -262,7 +262,7 @@ test.each(['request.timeout.ms=30000', 'request.timeout.ms=120000', 'default.api
   },
 );
 
-describe('the login in OTTLA_COMMAND_CONFIG', () => {
+describe('the credential in OTTLA_COMMAND_CONFIG', () => {
   let guarded: Broker;
   sharedSetup(async () => {
     guarded = await startBroker({ users: { alice: 'secret' }, topics: ['guarded'] });
@@ -283,7 +283,7 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
     },
   );
 
-  test('still serves another address that needs it, with a remark', async () => {
+  test('still serves another address that needs it, with a warning', async () => {
     const { stdout, stderr } = await run(['topics', '-b', guarded.bootstrapServers], {
       env: exported(addressOf('left')),
       isStderrTerminal: true,
@@ -303,7 +303,7 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
   });
 });
 
-test('a Kafka tool takes the codec of -X, and remarks on a setting that it replaces', async () => {
+test('a Kafka tool takes the codec of -X, and warns of a setting that it replaces', async () => {
   const produce = (more: string) =>
     run(words(`console-producer --topic orders -b LEFT -X compression.codec=gzip${more}`));
   expect(await produce('')).toMatchObject({ code: 0, stderr: '' });
@@ -316,12 +316,12 @@ test.each([
   ['groups offset-delete g --profile local-right', 'groups --profile local-right --delete-offsets'],
   ['produce missing --profile local-right', 'topics create --profile local-right missing'],
   ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
-])('the command that "%s" offers reaches the same broker', async (line, offered) => {
+])('the command that "%s" suggests reaches the same broker', async (line, offered) => {
   const { stderr } = await run(words(line), { env: envWithBrokers('right', 'left'), isStderrTerminal: true });
   expect(stderr).toContain(words(offered).join(' '));
 });
 
-describe('kafka-topics with a verb', () => {
+describe('kafka-topics with a subcommand', () => {
   const topicsTool = (line: string, isStderrTerminal = false) =>
     run(words(line), { env: envWithBrokers('left'), program: 'kafka-topics', isStderrTerminal });
 

@@ -140,7 +140,7 @@ test.each<[string, Partial<TerminalFlags>, boolean]>([
   ['stdout through a pipe', { stdout: false }, false],
   ['stderr into a file or a pipe', { stderr: false }, false],
   ['no terminal at all', { stdin: false, stdout: false, stderr: false }, false],
-])('%s', (_what, flags, isShown) => {
+])('progress is shown only where it disturbs no output: %s', (_what, flags, isShown) => {
   const io = new TerminalIo(flags);
   startProgress(io, { label: 'Deleting' }).stop();
   expect(io.delaysMs.length > 0).toBe(isShown);

@@ -109,13 +109,13 @@ test.each(['middle', 'end'] as const)('names that are cut at the %s stay differe
 
 // With time that grows with the square of a cell or of the rows, these would take many minutes.
 describe('a large table', () => {
-  test('with one wide cell in the middle', async () => {
+  test('with one wide cell in the middle stays aligned', async () => {
     const rows = Array.from({ length: 50 }, (_, i) => [i === 45 ? 'x'.repeat(300_000) : 'g', 'end']);
     const lines = plain(await terminalTable(['Group', 'Verdict'], rows)).split('\n');
     expect(new Set(lines.slice(1, -1).map((line) => line.indexOf('end')))).toEqual(new Set([300_002]));
   });
 
-  test('with many rows, and one wide cell at the end', async () => {
+  test('with many rows, and one wide cell at the end does not pad the other rows', async () => {
     const rows = Array.from({ length: 30_000 }, (_, i) => [String(i), i === 0 ? 'x'.repeat(1_000_000) : 'y']);
     const lines = plain(await terminalTable(['N', 'Note'], rows)).split('\n');
     expect([lines.length, lines[2], lines.at(-2)]).toEqual([30_002, '    1  y', '29999  y']);
@@ -134,7 +134,7 @@ describe('colours', () => {
     [{ NO_COLOR: '1' }, 0],
     [{ NO_COLOR: '1', FORCE_COLOR: '1' }, undefined],
     [{ NO_COLOR: '' }, undefined],
-  ])('%o', async (env, level) => {
+  ])('are turned off only by a non-empty NO_COLOR without FORCE_COLOR: %o', async (env, level) => {
     vi.stubEnv('FORCE_COLOR', undefined);
     for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
     const { default: chalk } = await import('chalk');

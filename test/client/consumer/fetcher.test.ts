@@ -446,7 +446,7 @@ describe('positions', () => {
     ['P', undefined],
     ['-PT1H', undefined],
     ['1h', undefined],
-  ])('a duration of %s', (text, ms) => {
+  ])('by_duration:%s is parsed if valid, and rejected otherwise', (text, ms) => {
     const parse = () => parseOffsetReset(`by_duration:${text}`);
     if (ms === undefined) expect(parse).toThrow('for configuration auto.offset.reset');
     else expect(parse()).toEqual({ durationMs: ms });

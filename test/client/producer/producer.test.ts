@@ -98,7 +98,7 @@ describe('murmur2', () => {
     ['a-little-bit-longer-string', -1486304829],
     ['lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8', -58897971],
     ['abc', 479470107],
-  ])('of %s', (text, hash) => {
+  ])('of %s is %i', (text, hash) => {
     expect(murmur2(Buffer.from(text))).toBe(hash);
     const padded = Buffer.from(`<<${text}>>`);
     expect(murmur2(padded, 2, padded.length - 2)).toBe(hash);

@@ -8,7 +8,7 @@ test.each([
   ['baz', 'bar'],
   ['foo', undefined],
   ['zz', undefined],
-])('for %s it is %s', (word, meant) => {
+])('the closest name to %s is %s', (word, meant) => {
   expect(closestName(word, ['a', 'bar', 'orders'])).toBe(meant);
 });
 

@@ -28,7 +28,7 @@ test.each([
   ['isWildcard', hosts.isWildcard, ['0.0.0.0', '::', '']],
   ['isOwnHost', hosts.isOwnHost, OWN],
   ['isThisMachine', hosts.isThisMachine, LOCAL],
-] as const)('%s', (_name, accepts, accepted) => {
+] as const)('%s accepts exactly its hosts', (_name, accepts, accepted) => {
   expect([...LOCAL, ...REMOTE].filter(accepts)).toEqual(accepted);
 });
 

@@ -22,7 +22,7 @@ const INPUTS: readonly (readonly [string, string, string[]])[] = [
 ];
 
 describe('lines', () => {
-  test.each(INPUTS)('%s, in one chunk and cut at every position', (_, input, lines) => {
+  test.each(INPUTS)('are the same in one chunk and cut at every position: %s', (_, input, lines) => {
     const bytes = Buffer.from(input);
     expect(scan([bytes])).toEqual(lines);
     for (let at = 0; at <= bytes.length; at++) {

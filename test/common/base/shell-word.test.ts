@@ -17,7 +17,7 @@ test.each([
   ['a:1,b:2', 'a:1,b:2', '"a:1,b:2"', '"a:1,b:2"'],
   ['$x', "'$x'", '"$x"', "'$x'"],
   ['', "''", '""', '""'],
-])('the word %j', (text, ...expected) => {
+])('the word %j is quoted for each shell', (text, ...expected) => {
   expect([shellWord(text, 'sh'), shellWord(text, 'cmd'), shellWord(text, 'powershell')]).toEqual(expected);
 });
 

@@ -35,7 +35,7 @@ test.each([
   [5_400_000, '90 minutes', '90 min', '90 minutes', '90 minutes'],
   [86_400_000, '24 hours', '24 h', '1 day', '1 day'],
   [604_860_000, '7 days', '7 days', '7 days', '10081 minutes'],
-])('%i ms in each style', (durationMs, ...texts) => {
+])('%i ms are %s, %s, %s or %s, by style', (durationMs, ...texts) => {
   const styles = ['rounded', 'short', 'readable', 'exact'] as const;
   expect(styles.map((style) => durationText(durationMs, style))).toEqual(texts);
 });

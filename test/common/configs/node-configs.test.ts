@@ -41,7 +41,7 @@ describe.for([
   ['log.retention.hours', 'log.retention.ms'],
   ['log.roll.ms', 'log.roll.hours'],
 ] as const)('%s and %s', ([first, second]) => {
-  test.for(PAIRS)('from %s and %s', ([earlier, later]) => {
+  test.for(PAIRS)('from %s and %s: the earlier one is overruled only if it is a variable', ([earlier, later]) => {
     const configs = resolveNodeConfigs({ ...setting(earlier, first, '1'), ...setting(later, second, '2') });
     // Between other sources, Kafka's own rule applies.
     expect([...propertyValues(configs).keys()]).toEqual(isVariable(earlier) ? [second] : [first, second]);

@@ -13,7 +13,7 @@ test.each([
   ['a', { a: '' }],
   ['a=1\r\na=2', { a: '2' }],
   ['a= x = y ', { a: 'x = y ' }],
-])('%j', (text, expected) => {
+])('%j is parsed as %j', (text, expected) => {
   expect(Object.fromEntries(parseProperties(text))).toEqual(expected);
 });
 

@@ -122,7 +122,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
     expect(warnings).toEqual([expect.stringContaining(`(localhost/127.0.0.1:${closedPort}) could not be established`)]);
   });
 
-  test('a connection between nodes', async () => {
+  test('a connection between nodes falls back to the second address', async () => {
     const reportTlsFailure = vi.fn();
     const connector = isTls ? tlsConnector(reportTlsFailure).wrap(tcpConnector) : tcpConnector;
     const failureAt = (port: number) => {
@@ -142,14 +142,14 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
     expect(reportTlsFailure).not.toHaveBeenCalled();
   });
 
-  test('HTTP to a broker', async () => {
+  test('HTTP to a broker falls back to the second address', async () => {
     const route = await httpConnectOptionsOf({ config });
     const get = (port: number) => sendRequest({ address: { host, port }, route, clock }, { path: '/', timeoutMs });
     expect(await get(await httpPort())).toMatchObject({ status: 200, body: '[7]' });
     await expect(get(await freePort())).rejects.toThrow('connect ECONNREFUSED 127.0.0.1');
   });
 
-  test('a schema registry', async () => {
+  test('a schema registry is reached at the second address', async () => {
     const get = (port: number) => {
       const endpoint = {
         url: urlOf(port),
@@ -166,7 +166,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
     await expect(get(await freePort())).rejects.toThrow('connection refused');
   });
 
-  test('an OAuth provider', async () => {
+  test('an OAuth provider is reached at the second address', async () => {
     const request = { timeoutMs, backoffMs: 1, maxBackoffMs: 0, clock, signal: new AbortController().signal };
     const ask = (port: number) => fetchFromProvider({ ...request, url: new URL(urlOf(port)) }).catch(String);
     // Only Node's own CAs are trusted here, so the server's certificate is the proof of a connection.
@@ -174,7 +174,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
     expect(await ask(await freePort())).toContain('connect ECONNREFUSED 127.0.0.1');
   });
 
-  test('the probes of a port', async () => {
+  test('the probes of a port fall back to the second address', async () => {
     const probe = async (port: number) => [
       await isListening(host, port),
       await detectPortProtocol(host, port, { clock, env: {} }),

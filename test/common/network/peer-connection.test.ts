@@ -100,7 +100,7 @@ test('requests go over TLS to a node whose certificate is trusted', async () => 
   });
 });
 
-test('a request waits for the SASL login, and fails when the login is refused', async () => {
+test('a request waits for SASL authentication, and fails when that fails', async () => {
   const fake = await broker();
   const tokens: string[] = [];
   fake.on(saslHandshakeRequest, saslHandshakeResponse, () => ({ mechanisms: ['PLAIN'] }));

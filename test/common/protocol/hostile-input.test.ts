@@ -47,7 +47,7 @@ const named = allSchemas.map((schema) => [kafkaName(schema), schema] as const);
 
 // Goal: whatever bytes a peer sends, a decoder throws only KafkaErrors, and its memory stays in proportion to the bytes.
 describe('invalid bytes', () => {
-  test.each(named)('%s cut off', (_name, schema) => {
+  test.each(named)('%s cut off throws a KafkaError', (_name, schema) => {
     const random = seededRandom(SEED);
     for (const { version, name } of versionsOf(schema)) {
       const frame = frameOf(schema, version, random);
@@ -59,7 +59,7 @@ describe('invalid bytes', () => {
     }
   });
 
-  test.each(named)('%s with flipped bits', (_name, schema) => {
+  test.each(named)('%s with flipped bits is decoded or throws a KafkaError', (_name, schema) => {
     const random = seededRandom(SEED);
     for (const { version, name } of versionsOf(schema)) {
       const frame = frameOf(schema, version, random);
@@ -74,7 +74,7 @@ describe('invalid bytes', () => {
     }
   });
 
-  test.each(named)('%s from random bytes', (_name, schema) => {
+  test.each(named)('%s from random bytes is decoded or throws a KafkaError', (_name, schema) => {
     const random = seededRandom(SEED);
     for (const { version, name } of versionsOf(schema)) {
       for (let i = 0; i < 20; i++) {

@@ -21,7 +21,7 @@ describe('primitive types', () => {
     [300, 'ac02'],
     [16384, '808001'],
     [4294967295, 'ffffffff0f'],
-  ])('an unsigned varint of %d', (value, hex) => {
+  ])('an unsigned varint of %d is written and read as %s', (value, hex) => {
     expect(written((writer) => writer.uvarint(value))).toBe(hex);
     expect(readerOf(hex).uvarint()).toBe(value);
   });
@@ -35,7 +35,7 @@ describe('primitive types', () => {
     [Number.MIN_SAFE_INTEGER, 'ffe0000000000001'],
     [Number.POSITIVE_INFINITY, '7fffffffffffffff'],
     [Number.NEGATIVE_INFINITY, '8000000000000000'],
-  ])('an int64 of %d', (value, hex) => {
+  ])('an int64 of %d is written and read as %s', (value, hex) => {
     expect(written((writer) => writer.int64(value))).toBe(hex);
     expect(readerOf(hex).int64()).toBe(value);
   });

@@ -35,7 +35,7 @@ function decodeFrame(apiKey: number, version: number, direction: Direction, fram
 // Goal: frames of real clients and brokers are decoded to the last byte, and encoding them again gives the same bytes.
 describe('frames of Apache Kafka and kafkajs', () => {
   test.each(realFrames.map((frame) => [`${apiNames.get(frame[0])} v${frame[1]} ${frame[2]}`, frame] as const))(
-    '%s',
+    '%s is decoded, and encoded to the same bytes',
     (_name, [apiKey, version, direction, hex]) => {
       const { again } = decodeFrame(apiKey, version, direction, Buffer.from(hex, 'hex'));
       expect(again.toString('hex')).toBe(hex);

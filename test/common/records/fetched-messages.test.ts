@@ -27,23 +27,26 @@ function read(...parts: Buffer[]): string[] {
   return records;
 }
 
-test('plain messages of both formats, of which the last is cut off', () => {
+test('plain messages of both formats are read, except a truncated last one', () => {
   const cut = message(1, 9, 'cut').subarray(0, 30);
   expect(read(message(0, 5, 'a'), message(1, 7, null), cut)).toEqual(['5 -1 k a', '7 1007 k null']);
 });
 
-test.each(['gzip', 'snappy', 'lz4'] as const)('messages that are compressed with %s', (codec) => {
-  const wrapped = (magic: number, offset: number, inner: number[], flags = 0): Buffer => {
-    const messages = Buffer.concat(inner.map((at) => message(magic, at, `v${at}`)));
-    return message(magic, offset, compress(codec, messages), codecId(codec) | flags, 77);
-  };
-  const logAppendTime = 0x08;
-  expect(read(wrapped(0, 12, [10, 12]), wrapped(1, 22, [0, 2]), wrapped(1, 30, [0], logAppendTime))).toEqual([
-    ...['10 -1 k v10', '12 -1 k v12'],
-    ...['20 1000 k v0', '22 1002 k v2'],
-    '30 77 k v0',
-  ]);
-});
+test.each(['gzip', 'snappy', 'lz4'] as const)(
+  'messages that are compressed with %s keep their offsets and timestamps',
+  (codec) => {
+    const wrapped = (magic: number, offset: number, inner: number[], flags = 0): Buffer => {
+      const messages = Buffer.concat(inner.map((at) => message(magic, at, `v${at}`)));
+      return message(magic, offset, compress(codec, messages), codecId(codec) | flags, 77);
+    };
+    const logAppendTime = 0x08;
+    expect(read(wrapped(0, 12, [10, 12]), wrapped(1, 22, [0, 2]), wrapped(1, 30, [0], logAppendTime))).toEqual([
+      ...['10 -1 k v10', '12 -1 k v12'],
+      ...['20 1000 k v0', '22 1002 k v2'],
+      '30 77 k v0',
+    ]);
+  },
+);
 
 test('batches of the present format are left alone, also between old messages', () => {
   const batch = batchOf(['new']);

@@ -44,10 +44,13 @@ const TOGETHER = [3, 5].flatMap((nodeCount) =>
   [0, 150, 1000].flatMap((apartMs) => ['first', 'last'].map((place) => ({ nodeCount, apartMs, place }))),
 );
 
-test.each(TOGETHER)('$nodeCount nodes stop $apartMs ms apart, the controller $place', async (order) => {
-  const { controller, followers, stop } = await running(order.nodeCount, TOGETHER.indexOf(order));
-  await stop(order.place === 'first' ? [controller, ...followers] : [...followers, controller], order.apartMs, 2000);
-});
+test.each(TOGETHER)(
+  '$nodeCount nodes that stop $apartMs ms apart, the controller $place, wait for no timeout',
+  async (order) => {
+    const { controller, followers, stop } = await running(order.nodeCount, TOGETHER.indexOf(order));
+    await stop(order.place === 'first' ? [controller, ...followers] : [...followers, controller], order.apartMs, 2000);
+  },
+);
 
 test.each(['controller', 'follower'])(
   'a %s that stops alone is fenced and leads nothing when it ends',

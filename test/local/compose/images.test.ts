@@ -54,7 +54,7 @@ describe('a value is a line of a properties file', () => {
     [`${PLAIN} \\\n  user_a="b";\n`, `${PLAIN} user_a="b";`],
     [`${PLAIN} \\ user_a="b\\\\\\\\c";`, `${PLAIN}  user_a="b\\\\c";`],
     [` ${PLAIN} user_a="\\u00e4";`, `${PLAIN} user_a="ä";`],
-  ])('%j', async (written, value) => {
+  ])('%j is read as %j', async (written, value) => {
     expect(await plan({ ...SASL, [JAAS_VARIABLE]: written })).toMatchObject({
       properties: { [JAAS]: value },
       warnings: [],

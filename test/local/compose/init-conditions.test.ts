@@ -33,7 +33,7 @@ test.each([
   '[ "$(curl x)" = 200 ] && { CREATE a; [ "$STAGE" = dev ] && CREATE b; }',
   'CREATE a; [ -f /etc/more ] && CREATE b',
   'if [ "$(curl x)" = 200 ]; then CREATE b; CREATE c; else CREATE a; fi',
-])('%s', async (script) => {
+])('the topic is created by: %s', async (script) => {
   expect((await run(script)).topics.map(({ name }) => name)).toEqual(['a']);
 });
 

@@ -10,7 +10,7 @@ import { PROJECT_FOLDERS, writeMountCases } from './mount-cases.ts';
 const root = createTempDir();
 afterAll(() => removeTempDir(root));
 
-test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s', (name) => {
+test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s are resolved as by Docker', (name) => {
   const home = join(root, 'home');
   const { file, cases } = writeMountCases(join(root, name), home);
   const { services } = readComposeFile([file], nodeFileSystem, { HOME: home, USERPROFILE: home });

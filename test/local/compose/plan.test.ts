@@ -58,7 +58,7 @@ const afterwards = ({ spec, serviceNames, quorum }: PlannedCluster, isRunning = 
 const groups = ({ clusters }: ComposePlan) => clusters.map(({ serviceNames }) => [...serviceNames.values()].join());
 
 describe('images', () => {
-  test('apache/kafka in KRaft mode: published port, properties, cluster id', async () => {
+  test('apache/kafka in KRaft mode keeps its published port, properties and cluster id', async () => {
     const port = await freePort();
     const planned = await plan(`
 services:
@@ -86,7 +86,7 @@ services:
     expect(properties['listeners']).toMatch(new RegExp(`^PLAINTEXT://localhost:${port},CONTROLLER://localhost:\\d+$`));
   });
 
-  test('wurstmeister with ZooKeeper: topics to create, variables in ports, one remark for other services', async () => {
+  test('wurstmeister with ZooKeeper gives topics to create, ports from variables, and one notice for other services', async () => {
     const port = await freePort();
     const planned = await plan(
       `
@@ -437,7 +437,7 @@ describe('volumes that keep the data', () => {
     ['./certs:/opt/bitnami/kafka/config/certs', false],
     ['./create.sh:/create.sh', false],
     ['./data:/kafka:ro', false],
-  ])('%s: %s', async (volume, expected) => {
+  ])('%s keeps it: %s', async (volume, expected) => {
     const planned = await plan(
       `{ services: { kafka: { image: apache/kafka, volumes: ["${volume}"] } }, volumes: { shared: { external: true } } }`,
     );

@@ -56,7 +56,7 @@ test.each([
   ],
   ['a quote that is never closed', "echo it's; kafka-topics --create --topic a", []],
   ['the lines before such a quote', "kafka-topics --create --topic a\necho it's", ['a']],
-])('%s', async (_, script, expected) => {
+])('the topics of a script are found: %s', async (_, script, expected) => {
   expect(await names(['/bin/sh', '-c', script], { MORE: 'c d' })).toEqual(expected);
 });
 
@@ -76,7 +76,7 @@ test.each([
   ['a list for while read', `echo "$LIST" | tr ',' '\\n' | while read -r t; do ${CREATE} "dev-$t"; done`],
   ['a here-document', `while read -r t _; do\n  ${CREATE} dev-$t\ndone <<EOF\norders 3\npayments 1\nEOF\n`],
   ['a function', `create() { local name="$1"; ${CREATE} "dev-$name" || true; }\ncreate orders\ncreate payments`],
-])('%s', async (_, script) => {
+])('the topics of a loop are found: %s', async (_, script) => {
   expect(await names(['bash', '-c', script], { LIST: 'orders,payments' })).toEqual(['dev-orders', 'dev-payments']);
 });
 

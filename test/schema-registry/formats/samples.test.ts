@@ -46,7 +46,7 @@ test.each<[unknown, unknown]>([
   [{ type: 'long', logicalType: 'time-micros' }, '18:30:00.000'],
   [{ type: 'long', logicalType: 'timestamp-nanos' }, NOW],
   [{ type: 'long', logicalType: 'local-timestamp-millis' }, NOW.slice(0, -1)],
-])('Avro %j', async (schema, expected) => {
+])('the sample of Avro %j is %j', async (schema, expected) => {
   expect(await sampleOf(avro(schema))).toEqual(expected);
 });
 
@@ -63,7 +63,7 @@ test('a generated Avro schema has a sample, unless a record must contain itself'
   }
 });
 
-test('Protobuf', async () => {
+test('a Protobuf sample has a value for each kind of field', async () => {
   const imports = ['timestamp', 'duration', 'wrappers', 'struct', 'any', 'field_mask'].map(
     (name) => `import "google/protobuf/${name}.proto";`,
   );
@@ -98,7 +98,7 @@ test('Protobuf', async () => {
   expect(await sampleOf(schema, 'Known')).toMatchObject({ f0: NOW, f8: 'name' });
 });
 
-test('JSON Schema: optional properties, references and recursion', async () => {
+test('a JSON Schema sample has optional properties, follows references and ends a recursion', async () => {
   const properties = {
     id: { $ref: 'id.json' },
     at: { type: ['null', 'string'], format: 'date-time' },
@@ -167,7 +167,7 @@ test.each<object>([
     required: ['id'],
     properties: Object.fromEntries([...'abcdefghijkl'].map((name) => [name, { $ref: '#' }])),
   },
-])('JSON Schema %j', async (schema) => {
+])('the sample of JSON Schema %j is valid and small', async (schema) => {
   const sample = await sampleOf(jsonSchema(schema));
   expect(ajv.validate(schema, sample)).toBe(true);
   expect(JSON.stringify(sample).length).toBeLessThan(500);

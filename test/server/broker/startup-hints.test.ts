@@ -89,20 +89,23 @@ describe.each([
   ['a broker with a separate controller', SEPARATE, true],
 ])('%s', (_, nodes, isStatic) => {
   const isAll = IS_FULL_RUN || (nodes === SINGLE && !isStatic);
-  test.each(Object.entries(DAMAGE).slice(0, isAll ? undefined : 2))('with %s', async (_name, damage) => {
-    const { start, folder } = await plan(nodes, isStatic);
-    const [first, ...others] = await Promise.all([start(1), ...nodes.slice(1).map(({ id }) => start(id))]);
-    await expectRecordsAccepted(first, 'old');
-    await first.close();
-    const directory = join(folder, '1');
-    damage(directory);
-    const second = await start(1).catch((error: unknown) => {
-      follow(messageOf(error), directory);
-      return start(1);
-    });
-    await settle([second, ...others]);
-    await expectRecordsAccepted(second, 'new');
-  });
+  test.each(Object.entries(DAMAGE).slice(0, isAll ? undefined : 2))(
+    'with %s accepts records, at once or after following its hint',
+    async (_name, damage) => {
+      const { start, folder } = await plan(nodes, isStatic);
+      const [first, ...others] = await Promise.all([start(1), ...nodes.slice(1).map(({ id }) => start(id))]);
+      await expectRecordsAccepted(first, 'old');
+      await first.close();
+      const directory = join(folder, '1');
+      damage(directory);
+      const second = await start(1).catch((error: unknown) => {
+        follow(messageOf(error), directory);
+        return start(1);
+      });
+      await settle([second, ...others]);
+      await expectRecordsAccepted(second, 'new');
+    },
+  );
 });
 
 test('the directory of a static quorum is rejected without its voters', async () => {

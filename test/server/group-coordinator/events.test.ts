@@ -34,7 +34,7 @@ function stableClassicGroup(harness: GroupHarness): string {
   return memberId;
 }
 
-test('a classic group: join, assignment, and leave with the reason that the client gave', () => {
+test('a classic group records join, assignment, and leave with the reason that the client gave', () => {
   const harness = new GroupHarness().load();
   const memberId = stableClassicGroup(harness);
   harness
@@ -74,7 +74,7 @@ test('a member that does not rejoin in time is removed with this reason', () => 
   expect(story(harness)).toContain('expired: the member is removed: it did not rejoin in time');
 });
 
-test('a consumer group (KIP-848): join, epoch, assignment, leave', () => {
+test('a consumer group (KIP-848) records join, epoch, assignment and leave', () => {
   const harness = new GroupHarness().load();
   const heartbeat = (memberEpoch: number) =>
     harness

@@ -180,7 +180,7 @@ function persistentState(harness: GroupHarness) {
 /** The number of members at the end of all runs. Without members the runs would compare little. */
 let comparedMembers = 0;
 
-test.each(seedsOf(1, 25))('seed %i', (seed) => {
+test.each(seedsOf(1, 25))('a replay of the log gives the live state, seed %i', (seed) => {
   const config = { offsetsRetentionMs: 60_000, offsetsRetentionCheckIntervalMs: 7_000 };
   const harness = new GroupHarness(config, seed).load();
   const crowd = new Crowd(harness, seededRandom(seed));

@@ -29,7 +29,7 @@ test.each([
   ['emptied', 0, 2],
   ['cut between two batches', batchAt(0).length, 3],
   ['cut within a batch', 2 * batchAt(0).length - 1, 3],
-])('a middle segment is %s', (_, sizeBytes, firstOffset) => {
+])('a middle segment that is %s counts as damage', (_, sizeBytes, firstOffset) => {
   const { open, second } = stoppedLog();
   if (sizeBytes === undefined)
     for (const suffix of ['.log', '.index', '.timeindex', '.snapshot']) rmSync(second + suffix);

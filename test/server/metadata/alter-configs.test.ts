@@ -229,7 +229,7 @@ test.each<[ReturnType<typeof resource>, readonly [number, string | null]]>([
   [resource(METRICS, 'c', ['match', SET, 'foo=bar']), [40, 'Illegal client matching pattern: foo=bar']],
   [resource(METRICS, 'c', ['match', SET, 'client_id=[']), [40, 'Illegal client matching pattern: client_id=[']],
   [resource(METRICS, 'c', ['match', SET, 'client_id=a.*,client_software_name=x']), OK],
-])('%j', (altered, expected) => {
+])('%j gets the response %j', (altered, expected) => {
   expect(answer(harnessWithTopic(), altered)).toEqual(expected);
 });
 

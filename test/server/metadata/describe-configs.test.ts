@@ -169,7 +169,7 @@ test('the default configs of all brokers are listed only when they are set', () 
   ]);
 });
 
-test('the configs of a client metrics subscription', () => {
+test('the configs of a client metrics subscription are described with their sources', () => {
   expect(describeClientMetricsConfigs(new Map([['interval.ms', '5000']]), undefined, true).map(rowOf)).toEqual([
     ['interval.ms', '5000', 7, 3, 'interval.ms=5000@7'],
     ['match', '', 5, 7, ''],

@@ -197,7 +197,7 @@ class History {
   }
 }
 
-test.each(seedsOf(1, 8))('a random history from seed %d', (seed) => {
+test.each(seedsOf(1, 8))('partitions stay valid, and a replay gives the same state, seed %d', (seed) => {
   const history = new History(seed);
   for (let i = 0; i < STEPS; i++) history.step();
   history.finish();

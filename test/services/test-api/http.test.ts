@@ -231,7 +231,7 @@ describe('guards', () => {
     expect(await broker.records(topic)).toHaveLength(1);
   });
 
-  test('a secured broker lets only super users in, and tells each only the own login', async () => {
+  test('a secured broker accepts only super users, and tells each only their own credentials', async () => {
     const users = { admin: 'admin-secret', bob: 'bob-secret' };
     const acls = [{ principal: 'User:bob', operation: 'All', topic: 'orders', cluster: true }];
     const secured = await ownBroker({ users, tls: true, acls, topics: ['orders'] });

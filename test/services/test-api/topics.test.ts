@@ -25,7 +25,7 @@ test('a deleted topic can be created in another shape, and internal topics are l
   }
 });
 
-test('every front takes a topic in the form of --topic', async () => {
+test('every interface takes a topic in the form of --topic', async () => {
   const broker = await brokerWith({ topics: ['first:2', { name: 'second:3', records: ['tea'] }], page: true });
   await broker.createTopic('third:4:1:cleanup.policy=compact,delete');
   expect(await call(broker.url, 'POST /topics', { name: 'fourth:5' })).toMatchObject({ json: { created: true } });

@@ -71,12 +71,15 @@ function createWithTwoRecords(name: string): Promise<unknown> {
   return broker.createTopic({ name, configs, records: ['a', 'b'].map((value) => ({ key: 'k', value })) });
 }
 
-test.each(Object.entries(CHANGES))('a topic that is %s during the wait', async (name, [expected, change]) => {
-  await createWithTwoRecords(name);
-  afterFirstLook(() => change(name));
-  expect(valuesOf(await broker.waitForRecords(name, 3, LONG_TIMEOUT))).toBe(expected);
-  expect(valuesOf(await broker.records(name))).toBe(expected);
-});
+test.each(Object.entries(CHANGES))(
+  'a wait returns the current records of a topic that is %s meanwhile',
+  async (name, [expected, change]) => {
+    await createWithTwoRecords(name);
+    afterFirstLook(() => change(name));
+    expect(valuesOf(await broker.waitForRecords(name, 3, LONG_TIMEOUT))).toBe(expected);
+    expect(valuesOf(await broker.records(name))).toBe(expected);
+  },
+);
 
 test('records that compaction has removed do not count', async () => {
   await createWithTwoRecords('compacted-few');

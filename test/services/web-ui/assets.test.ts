@@ -7,7 +7,7 @@ import { repository } from '../../support/processes.ts';
 
 const { start } = brokers();
 
-test('all files of the page together have at most 120 KB, compressed', () => {
+test('all files of the web UI together have at most 120 KB, compressed', () => {
   const folder = join(repository, 'dist/page');
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   expect(sizes.length).toBeGreaterThan(1);

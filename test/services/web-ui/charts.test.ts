@@ -25,7 +25,7 @@ const clock: Clock = {
 };
 const servePage = pageServers(clock);
 
-test('a topic and a group that nobody watched', async () => {
+test('a topic and a group that nobody watched have charts of their past', async () => {
   const { url } = await start({ page: true });
   const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/_/${path}`)).json()) as T;
   const kafka = createKafka(new URL(url).host, { retry: { retries: 10 } });

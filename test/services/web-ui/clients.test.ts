@@ -70,7 +70,7 @@ async function watch(broker: Broker, connection: KafkaConnection) {
   return { events, connectionId };
 }
 
-test('the list has the topics, the group and the software of clients, and sets connections of the page apart', async () => {
+test('the list has the topics, the group and the software of clients, and sets connections of the web UI apart', async () => {
   const broker = await start({ page: true, topics: ['orders'] });
   const list = await open(broker, '/live');
   const kafka = createKafka(broker.bootstrapServers, { clientId: 'billing' });

@@ -66,7 +66,7 @@ test('configs are told with their former value, but secrets are not', () => {
   ]);
 });
 
-test('a broker that joins, is fenced and comes back', () => {
+test('a broker that joins, is fenced and comes back gets a sentence for each change', () => {
   const image = new MetadataImage();
   const register = metadataRecord('RegisterBrokerRecord', { brokerId: 2, brokerEpoch: 5, fenced: true });
   expect(tell(image, register)).toEqual(['broker 2 has joined the cluster']);

@@ -23,7 +23,7 @@ function nodesWith(states: readonly State[], cutOff?: number): NodeSummary[] {
   }));
 }
 
-test('the last controller that the majority needs', () => {
+test('taking down the last controller that the majority needs gets a warning', () => {
   const nodes = nodesWith(['running', 'running', 'stopped']);
   expect(quorumLossWarning(nodes, 2, 'kill')).toBe(
     'The quorum is lost: 1 of 3 voters left, 2 required. Topics, leaders and configs cannot change, and the web UI may be stale. To recover, press Start, or run ottla start NAME.',

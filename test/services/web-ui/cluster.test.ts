@@ -111,7 +111,7 @@ test('when the beginning of the log is deleted, the past begins with the oldest 
   removeTempDir(directory);
 });
 
-test('a page without ottla cluster says why it cannot control nodes', async () => {
+test('a web UI without ottla cluster says why it cannot control nodes', async () => {
   const broker = await start({ page: true });
   const response = await send(broker, 'POST', 'cluster/nodes/1', { action: 'kill' });
   expect(response.status).toBe(422);

@@ -78,7 +78,7 @@ describe('a streams group', () => {
     expect((await firstEvent<TopicDetail>(`${broker.url}/_/topics/lines/live`, 'topic')).groups).toEqual(['count']);
   });
 
-  test('names a missing source topic, also on a page outside the broker', async () => {
+  test('names a missing source topic, also on a web UI outside the broker', async () => {
     const topology = topologyOf({ sourceTopics: ['lines', 'typo'] });
     const { broker } = await withMember(topology, ({ memberEpoch }) => memberEpoch > 0);
     for (const url of [broker.url, await servePage(broker.bootstrapServers)]) {
@@ -108,7 +108,7 @@ describe('a share group', () => {
     return broker;
   }
 
-  test('is a reader of its topic', async () => {
+  test('is a consumer of its topic', async () => {
     const { url } = await withQueue();
     expect((await firstEvent<TopicDetail>(`${url}/_/topics/jobs/live`, 'topic')).groups).toEqual(['jobs']);
   });

@@ -106,7 +106,7 @@ test('a rate leaves out markers and aborted records', async () => {
   expect([rateAt(0, 0), rateAt(1, 3), rateAt(2, 5), rateAt(3, 7), rateAt(4, 0)]).toEqual([0, 2, 0, 1, 0]);
 });
 
-test("ottla's own reading is no traffic, and that of a reader without a group is", async () => {
+test("ottla's own reading is no traffic, and that of a consumer without a group is", async () => {
   await runTool(topics, ['--bootstrap-server', broker.bootstrapServers]);
   await broker.records('invoices');
   const connection = await connectTo(broker.bootstrapServers);

@@ -94,75 +94,78 @@ const textOf = (records: readonly Written[]): string =>
     .map(({ partition, offset }) => `${partition}/${offset}`)
     .join(' ');
 
-test.each(seedsOf(1, IS_FULL_RUN ? 200 : 10, 'OTTLA_PAGING_SEED'))('seed %i', async (seed) => {
-  const random = seededRandom(seed);
-  const [filter, matches] = FILTERS[seed % FILTERS.length] ?? expect.unreachable();
-  const [start, startOffsetOf] = STARTS[seed % STARTS.length] ?? expect.unreachable();
-  const logs = Array.from({ length: 1 + random.int(5) }, (_, i) => new GeneratedLog(i));
-  const anyLog = () => logs[random.int(logs.length)] ?? expect.unreachable();
-  for (let i = 0; i < 30; i++) anyLog().writeBatch(random);
-  anyLog().deletePrefix(random.int(100));
-  const expected = () => logs.flatMap(({ written }) => written.filter(matches));
-  const isBelow = (record: Written, offsets: PartitionOffsets) =>
-    record.offset < (offsets[`orders-${record.partition}`] ?? 0);
-  const exists = ({ partition, offset }: Written) => offset >= (logs[partition]?.startOffset ?? 0);
+test.each(seedsOf(1, IS_FULL_RUN ? 200 : 10, 'OTTLA_PAGING_SEED'))(
+  'pages in both directions give every record in order, seed %i',
+  async (seed) => {
+    const random = seededRandom(seed);
+    const [filter, matches] = FILTERS[seed % FILTERS.length] ?? expect.unreachable();
+    const [start, startOffsetOf] = STARTS[seed % STARTS.length] ?? expect.unreachable();
+    const logs = Array.from({ length: 1 + random.int(5) }, (_, i) => new GeneratedLog(i));
+    const anyLog = () => logs[random.int(logs.length)] ?? expect.unreachable();
+    for (let i = 0; i < 30; i++) anyLog().writeBatch(random);
+    anyLog().deletePrefix(random.int(100));
+    const expected = () => logs.flatMap(({ written }) => written.filter(matches));
+    const isBelow = (record: Written, offsets: PartitionOffsets) =>
+      record.offset < (offsets[`orders-${record.partition}`] ?? 0);
+    const exists = ({ partition, offset }: Written) => offset >= (logs[partition]?.startOffset ?? 0);
 
-  const clock = new ManualClock();
-  const query = await parseListQuery(`start:${start} ${filter}`, 0);
-  const tab = new Tab();
-  await liveRecordsOf(clock, () => logs).open(query, tab);
-  const history = tab.events[0]?.data as RecordsHistory;
-  const startOffsets = Object.fromEntries(logs.map((log) => [`orders-${log.partition}`, startOffsetOf(log)]));
-  expect(expected().filter((it) => isBelow(it, history.startOffsets) !== isBelow(it, startOffsets))).toEqual([]);
-  const view = new RecordWindow(history, CAPACITY);
+    const clock = new ManualClock();
+    const query = await parseListQuery(`start:${start} ${filter}`, 0);
+    const tab = new Tab();
+    await liveRecordsOf(clock, () => logs).open(query, tab);
+    const history = tab.events[0]?.data as RecordsHistory;
+    const startOffsets = Object.fromEntries(logs.map((log) => [`orders-${log.partition}`, startOffsetOf(log)]));
+    expect(expected().filter((it) => isBelow(it, history.startOffsets) !== isBelow(it, startOffsets))).toEqual([]);
+    const view = new RecordWindow(history, CAPACITY);
 
-  const check = (): void => {
-    const { older, newer } = view.positions;
-    expect(view.records.length).toBeLessThanOrEqual(CAPACITY);
-    expect(textOf(view.records.filter(exists))).toBe(
-      textOf(expected().filter((it) => !isBelow(it, older) && isBelow(it, newer))),
-    );
-  };
-  const turn = async (direction: Direction): Promise<readonly Written[]> => {
-    const page = await pageOf(logs, query, view.positions[direction], direction, 1 + random.int(CAPACITY));
-    if (page.error === undefined && page.total > 0) expect(page.scanned).toBeGreaterThan(0);
-    view.addPage(direction, page);
-    check();
-    return page.records;
-  };
-  const poll = async (): Promise<void> => {
-    clock.advance(2000);
-    await settle();
-    for (const event of tab.records) {
-      view.truncate(event.truncatedOffsets);
-      if (!view.addLive(event, random.int(4) > 0) && event.sampleOffsets)
-        view.moveToEnd(event.records, event.sampleOffsets);
+    const check = (): void => {
+      const { older, newer } = view.positions;
+      expect(view.records.length).toBeLessThanOrEqual(CAPACITY);
+      expect(textOf(view.records.filter(exists))).toBe(
+        textOf(expected().filter((it) => !isBelow(it, older) && isBelow(it, newer))),
+      );
+    };
+    const turn = async (direction: Direction): Promise<readonly Written[]> => {
+      const page = await pageOf(logs, query, view.positions[direction], direction, 1 + random.int(CAPACITY));
+      if (page.error === undefined && page.total > 0) expect(page.scanned).toBeGreaterThan(0);
+      view.addPage(direction, page);
+      check();
+      return page.records;
+    };
+    const poll = async (): Promise<void> => {
+      clock.advance(2000);
+      await settle();
+      for (const event of tab.records) {
+        view.truncate(event.truncatedOffsets);
+        if (!view.addLive(event, random.int(4) > 0) && event.sampleOffsets)
+          view.moveToEnd(event.records, event.sampleOffsets);
+      }
+      tab.events.length = 0;
+      check();
+    };
+
+    for (let i = 0; i < 40; i++) {
+      const log = anyLog();
+      if (random.int(2) === 0) log.writeBatch(random);
+      if (random.int(20) === 0) log.deletePrefix(random.int(30));
+      if (random.int(20) === 0) logs.push(new GeneratedLog(logs.length));
+      if (random.int(20) === 0) view.moveToEnd();
+      if (random.int(10) === 0) log.onRead = () => expect.unreachable('no leader');
+      tab.isSlow = random.int(5) === 0;
+      await (random.int(2) === 0 ? poll() : turn(random.int(2) === 0 ? 'older' : 'newer'));
+      log.onRead = () => {};
     }
-    tab.events.length = 0;
-    check();
-  };
-
-  for (let i = 0; i < 40; i++) {
-    const log = anyLog();
-    if (random.int(2) === 0) log.writeBatch(random);
-    if (random.int(20) === 0) log.deletePrefix(random.int(30));
-    if (random.int(20) === 0) logs.push(new GeneratedLog(logs.length));
-    if (random.int(20) === 0) view.moveToEnd();
-    if (random.int(10) === 0) log.onRead = () => expect.unreachable('no leader');
-    tab.isSlow = random.int(5) === 0;
-    await (random.int(2) === 0 ? poll() : turn(random.int(2) === 0 ? 'older' : 'newer'));
-    log.onRead = () => {};
-  }
-  tab.isSlow = false;
-  await poll();
-  while (view.hasMore.older) await turn('older');
-  const forward: Written[] = view.records.filter(exists);
-  while (view.hasMore.newer) forward.push(...(await turn('newer')));
-  expect(textOf(forward)).toBe(textOf(expected()));
-  const backward: Written[] = view.records.filter(exists).reverse();
-  while (view.hasMore.older) backward.push(...(await turn('older')));
-  expect(textOf(backward.reverse())).toBe(textOf(expected()));
-});
+    tab.isSlow = false;
+    await poll();
+    while (view.hasMore.older) await turn('older');
+    const forward: Written[] = view.records.filter(exists);
+    while (view.hasMore.newer) forward.push(...(await turn('newer')));
+    expect(textOf(forward)).toBe(textOf(expected()));
+    const backward: Written[] = view.records.filter(exists).reverse();
+    while (view.hasMore.older) backward.push(...(await turn('older')));
+    expect(textOf(backward.reverse())).toBe(textOf(expected()));
+  },
+);
 
 test.each(['older', 'newer'] as const)('a page of %s records takes the same reads at any depth', async (direction) => {
   const log = new MemoryLog();

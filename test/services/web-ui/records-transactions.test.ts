@@ -26,7 +26,7 @@ async function withLedger(isInside: boolean) {
 describe.each([
   ['in the broker', true],
   ['outside the broker', false],
-])('a page %s', (_where, isInside) => {
+])('a web UI %s', (_where, isInside) => {
   test('lists records with the states of their transactions, and learns when one ends', async () => {
     const { slow, url } = await withLedger(isInside);
     const stream = await EventReader.open(`${url}/search?q=topic:ledger`);

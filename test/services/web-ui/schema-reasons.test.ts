@@ -17,7 +17,7 @@ test.each([
     PROTOBUF.replace('FIELD', 'int64 id = 1;'),
     /^The \w.*[\w']$/,
   ],
-])('for %s, when it is checked and when it is registered', async (schemaType, before, after, sentence) => {
+])('the reasons for %s are the same in a check and in a registration', async (schemaType, before, after, sentence) => {
   const registry = registryAt((await start()).bootstrapServers);
   await ask(registry, 'POST /subjects/s/versions', { schemaType, schema: before });
   const checked = await ask(registry, 'POST /compatibility/subjects/s/versions?verbose=true', {

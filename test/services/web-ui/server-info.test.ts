@@ -16,7 +16,7 @@ test('the first answer names the broker and the commands that write the first re
 });
 
 test.each([true, false])(
-  'the page knows beforehand whether a broker that keeps its data allows control: %s',
+  'the web UI knows beforehand whether a broker that keeps its data allows control: %s',
   async (allowControl) => {
     const dataDir = createTempDir();
     onTestFinished(() => removeTempDir(dataDir));

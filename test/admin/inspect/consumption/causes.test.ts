@@ -100,10 +100,13 @@ test('a commit beyond the end skips only the records that come later, although t
 test.each([
   ['after it has left', 6500, [[3, 8]], []],
   ['while it was a member', 5500, [], [[3, 8]]],
-])('deleted records that a client received %s', (_, sentMs, deleted, unknown) => {
-  const run: Run = { startMs: 1000, fetched: [0, 8], commit: [null, 3], delivery: { responseOffset: 3, sentMs } };
-  expect(ledgerFor('g', 8, [run], { deletions: [[9000, 0]] }, 8)).toMatchObject({ deleted, unknown });
-});
+])(
+  'deleted records are unknown only if a member may have received them: a client received them %s',
+  (_, sentMs, deleted, unknown) => {
+    const run: Run = { startMs: 1000, fetched: [0, 8], commit: [null, 3], delivery: { responseOffset: 3, sentMs } };
+    expect(ledgerFor('g', 8, [run], { deletions: [[9000, 0]] }, 8)).toMatchObject({ deleted, unknown });
+  },
+);
 
 const fromStart = (startMs: number): Run => ({ groupId: 'billing', startMs, fetched: [0, 36], commit: [null, 36] });
 const fromEnd = (startMs: number): Run => {

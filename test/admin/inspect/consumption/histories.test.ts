@@ -43,7 +43,7 @@ async function play(seed: number, hooks: Pick<Stage, 'onAnswer' | 'beforeCheck'>
   await checkHistory(stage, seed);
 }
 
-test.each(chooseSeeds())('history %i', (seed) => play(seed));
+test.each(chooseSeeds())('the oracle accepts each answer in history %i', (seed) => play(seed));
 
 test('a healthy consumer with assign() that reconnects twice gets no wrong answer', () => play(614200053));
 

@@ -65,7 +65,7 @@ describe('records', () => {
     ['ignored: an empty headers part', { ...HEADERS, 'ignore.error': 'true' }, '\tv', null, 'v', [['', null]]],
     ['true in any case, with blanks', { 'parse.key': ' TRUE ' }, 'k\tv', 'k', 'v', []],
     ['anything else is false', { 'parse.key': 'yes' }, 'k\tv', null, 'k\tv', []],
-  ] as const)('%s', (_, properties, line, key, value, headers) => {
+  ] as const)('are parsed into key, value and headers: %s', (_, properties, line, key, value, headers) => {
     expect(read(properties, line)).toEqual({ key, value, headers });
   });
 });
@@ -88,7 +88,7 @@ describe('errors', () => {
       'N:1\tv',
       "Header keys should not be equal to the null marker 'N' as they can't be null",
     ],
-  ])('%o %s', (properties, line, message) => {
+  ])('name the mistake for %o and the line %s', (properties, line, message) => {
     expect(() => reader(properties).read(line)).toThrow(new LineFormatError(message));
   });
 

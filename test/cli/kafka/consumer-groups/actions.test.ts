@@ -82,7 +82,7 @@ describe('--reset-offsets', () => {
       ['--shift-by', '2'],
       [3, 3],
     ],
-  ])('%j', async (scenario, offsets) => {
+  ])('%j plans the offsets %j', async (scenario, offsets) => {
     await commit('scenarios', '--to-offset', '1');
     const line = ['--reset-offsets', '--group', 'scenarios', '--topic', 'orders', '--dry-run'];
     expect((await groups(...line, ...scenario)).stdout).toBe(planRows('scenarios', ...offsets));

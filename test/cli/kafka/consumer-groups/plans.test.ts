@@ -69,7 +69,7 @@ describe('CSV', () => {
         ['g', 't', 2, 3],
       ],
     ],
-  ] as const)('%s', (_, text, groups, rows) => {
+  ] as const)('a plan with %s is parsed', (_, text, groups, rows) => {
     expect(parsePlan(text, groups).map((one) => [one.group, one.topic, one.partition, one.offset])).toEqual(rows);
   });
 
@@ -93,7 +93,7 @@ describe('times', () => {
     ['2020-01-01T00:00:00.000+05:30', Date.UTC(2019, 11, 31, 18, 30)],
     ['2020-01-01T00:00:00.000-0530', Date.UTC(2020, 0, 1, 5, 30)],
     ['2020-01-01T00:00:00.000+05', Date.UTC(2019, 11, 31, 19)],
-  ])('%s', (text, timeMs) => {
+  ])('%s is %d ms', (text, timeMs) => {
     expect(parseDateTime(text)).toBe(timeMs);
   });
 
@@ -113,7 +113,7 @@ describe('times', () => {
     ['PT-1.5S', -1500],
     ['-PT1H', -3_600_000],
     ['pt1h', 3_600_000],
-  ])('the duration %s', (text, durationMs) => {
+  ])('the duration %s is %d ms', (text, durationMs) => {
     expect(parseDurationMs(text)).toBe(durationMs);
   });
 

@@ -48,6 +48,6 @@ test.each<[string, Record<string, string>, string, string]>([
     '',
     'java.lang.IllegalArgumentException: key.deserializer.window.size.ms must be a number',
   ],
-])('%s with %j', (className, settings, hex, printed) => {
+])('%s with %j prints %s as %j', (className, settings, hex, printed) => {
   expect(print(className, settings, hex)).toBe(printed);
 });

@@ -96,7 +96,7 @@ describe('fields', () => {
     ['the null literal', { 'print.key': 'true', 'null.literal': '~' }, record(null, null), '~\t~\n'],
     ['true in any case', { 'print.key': ' TRUE' }, record('k', 'v'), 'k\tv\n'],
     ['anything else is false', { 'print.key': 'yes' }, record('k', 'v'), 'v\n'],
-  ] as const)('%s', (_, properties, view, text) => {
+  ] as const)('are printed as configured: %s', (_, properties, view, text) => {
     expect(format(properties, view)).toBe(text);
   });
 
@@ -151,7 +151,7 @@ describe('deserializers', () => {
     ['DoubleDeserializer', Buffer.from('AAAABBBB'), '2261634.5176470587'],
     ['BooleanDeserializer', Buffer.from([1]), 'true'],
     ['UUIDDeserializer', Buffer.from('A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'), 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'],
-  ])('%s', (name, bytes, text) => {
+  ])('%s decodes its bytes to text', (name, bytes, text) => {
     expect(read(name, bytes)).toBe(text);
   });
 

@@ -18,7 +18,7 @@ test.each([
   ['lastAssignmentConfigs', '00', undefined],
   ['lastAssignmentConfigs', '01010100', null],
   ['lastAssignmentConfigs', '01010602026b027600', [{ key: 'k', value: 'v' }]],
-] as const)('%s with the tags %s', (field, tags, printed) => {
+] as const)('%s with the tags %s is printed as %j', (field, tags, printed) => {
   const { schema, untagged } = RECORDS[field];
   const value = schema.decode(new Reader(Buffer.from(untagged + tags, 'hex')), 0);
   expect(JSON.parse(schemaJson(schema, 0, value))[field]).toEqual(printed);

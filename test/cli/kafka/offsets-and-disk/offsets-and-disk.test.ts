@@ -34,7 +34,7 @@ describe('kafka-get-offsets', () => {
     ['some partitions', ['--topic', 'orders|audit', '--partitions', '1,2'], 'orders:1:0\norders:2:3\n'],
     ['a range without its end', ['--topic-partitions', 'orders:1-2'], 'orders:1:0\n'],
     ['patterns with partitions', ['--topic-partitions', 'aud.*,orders:0-2'], 'audit:0:0\norders:0:5\norders:1:0\n'],
-  ])('%s', async (_, argv, stdout) => {
+  ])('prints %s', async (_, argv, stdout) => {
     expect(await bench.run(getOffsets, argv)).toEqual({ stdout, stderr: '', code: 0 });
   });
 
@@ -150,7 +150,7 @@ describe('kafka-groups', () => {
     [['--group-type', 'CLASSIC'], 1],
     [['--share'], 0],
     [['--protocol', 'other'], 0],
-  ])('%j', async (argv, count) => {
+  ])('%j lists %i groups', async (argv, count) => {
     const { stdout } = await bench.run(groups, ['--list', ...argv]);
     expect(stdout.trimEnd().split('\n')).toHaveLength(1 + count);
   });

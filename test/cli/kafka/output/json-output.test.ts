@@ -132,7 +132,7 @@ describe('failures of real tools', () => {
       ['--alter', '--topic', 'orders', '--add-config', 'retention.ms=x'],
       expect.stringMatching(/InvalidConfigurationException: Invalid value x for configuration retention.ms/),
     ],
-  ])('%s', async (_what, tool, argv, reason) => {
+  ])('%s gives a JSON error', async (_what, tool, argv, reason) => {
     const { document } = await answerOf(tool, ['--bootstrap-server', bench.broker.bootstrapServers, ...argv]);
     expect(document).toEqual({ error: reason, code: expect.any(String), message: expect.any(String) });
   });

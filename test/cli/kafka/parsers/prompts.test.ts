@@ -33,7 +33,7 @@ test.each([
   ['consumer-groups --group g --to-earliest', [expect.not.stringContaining('delete')]],
   ['share-groups --delete --dry-run', []],
   ['streams-groups --group g --to-earliest', [expect.not.stringContaining('delete')]],
-])('kafka-%s', async (line, prompts) => {
+])('kafka-%s prompts for %j', async (line, prompts) => {
   for (const stderr of [true, false]) {
     const terminal = { stdin: true, stdout: true, stderr };
     const { code } = await ottla(`kafka-${line}`, { address: bench.broker.bootstrapServers, terminal });

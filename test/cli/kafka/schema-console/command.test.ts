@@ -124,7 +124,7 @@ test('a registered schema of another format is rejected', async () => {
 test.each([
   ['key.schema="string"', DONE],
   [`key.serializer=${KAFKA}ShortSerializer`, failure('key on line 1: an integer of 16 bits')],
-])('the unquoted key 32768 with %s', async (key, result) => {
+])('the unquoted key 32768 is checked against %s', async (key, result) => {
   expect(await produce('avro', '32768\t{"total":1}', [ORDER, 'parse.key=true', key])).toMatchObject(result);
 });
 

@@ -52,7 +52,7 @@ test('JSON has them as numbers', async () => {
   ]);
 });
 
-test('a pipe, and a broker that does not serve its page, show only the lag', async () => {
+test('a pipe, and a broker that does not serve its web UI, show only the lag', async () => {
   expect(await describeJobs({ env })).toMatch(/LAG\njobs +jobs +0 +\d +104\n$/);
   await using plain = await startBroker();
   const other = await busyQueue(plain.bootstrapServers);

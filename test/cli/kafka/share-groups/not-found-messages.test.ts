@@ -51,7 +51,7 @@ test.each([
   expect(piped.stdout + piped.stderr).not.toMatch(sentence);
 });
 
-test('the reset of a group that exists has no remark', async () => {
+test('the reset of a group that exists has no warning', async () => {
   expect((await run(shareGroups, `${REWIND} --group workers --topic jobs`)).stderr).toBe('');
   expect((await run(resetTool, '--application-id app-old --input-topics app-lines --dry-run')).stderr).toBe('');
 });

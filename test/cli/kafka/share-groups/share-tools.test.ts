@@ -55,7 +55,7 @@ describe('groups of several kinds', () => {
     ]);
   });
 
-  test('ottla topics counts share groups among the readers', async () => {
+  test('ottla topics counts share groups among the consumers', async () => {
     expect((await json(topics, 'jobs'))[0].readBy).toContainEqual({
       group: 'idle',
       lag: 3,

@@ -40,7 +40,7 @@ sharedSetup(async () => {
   return () => bench.close();
 });
 
-describe('readers', () => {
+describe('consumers', () => {
   test.each(['', ' --tail 1', ' --group backup'])(
     'ottla consume --exit%s ends at an open transaction and names it',
     async (more) => {
@@ -95,7 +95,7 @@ describe('readers', () => {
     expect(await json(topics, 'orders')).toMatchObject([{ records: 3, openTransactions: 1, isEstimate: true }]);
   });
 
-  test('the console consumer commits the leader epoch, and a reader without new records keeps it', async () => {
+  test('the console consumer commits the leader epoch, and a consumer without new records keeps it', async () => {
     const offsets = async () => (await json(consumerGroups, '--describe --group epochs'))[0].offsets;
     await run(consoleConsumer, '--topic orders --group epochs --from-beginning --max-messages 4');
     expect(await offsets()).toMatchObject([{ currentOffset: 6, leaderEpoch: 0 }]);

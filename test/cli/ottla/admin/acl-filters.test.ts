@@ -123,7 +123,7 @@ test.each<Case>([
   ['--all --dry-run', []],
   ['--transactional-id orders --if-exists', []],
   ['--cluster --if-exists', []],
-])('ottla acls delete %s', async (filter, deleted) => {
+])('ottla acls delete %s deletes exactly %j', async (filter, deleted) => {
   expect(await deletedBy(`acls delete --yes ${filter}`)).toEqual(new Set(deleted));
 });
 
@@ -135,7 +135,7 @@ test.each<Case>([
   [`${BOB} ${HOST} ${ORDERS}`, ['allOperations']],
   ['--transactional-id orders', []],
   ['--cluster', []],
-])('kafka-acls --remove %s', async (filter, deleted) => {
+])('kafka-acls --remove %s deletes exactly %j', async (filter, deleted) => {
   expect(await deletedBy(`kafka-acls --remove --force ${filter}`)).toEqual(new Set(deleted));
 });
 

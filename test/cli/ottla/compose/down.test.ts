@@ -148,7 +148,7 @@ test.each<[string, object, Outcome]>([
   ],
   ['volumes_from, through two services', { ...logDirs('/srv/logs'), volumes_from: ['middle'] }, 'stays'],
   ['volumes_from a container', { volumes_from: ['container:store'] }, 'stays'],
-])('%s', async (_, kafka, expected) => {
+])('down deletes only the data that Docker would: %s', async (_, kafka, expected) => {
   write(kafka, {
     middle: { image: 'busybox', volumes_from: ['store'] },
     store: { image: 'busybox', volumes: ['./input:/srv/logs'] },
@@ -259,7 +259,7 @@ describe('a project of an earlier release', () => {
     ],
     ['no file', false, undefined, 'down -v deletes'],
     ['no file, and a bind mount', 'always', undefined, 'stays'],
-  ])('%s', async (_, guess, kafka, expected) => {
+  ])('down deletes only the data that Docker would: %s', async (_, guess, kafka, expected) => {
     write({});
     await compose('-p shop create');
     if (kafka === undefined) rmSync(join(cwd, 'compose.yaml'));

@@ -125,7 +125,7 @@ test.each([
   ['ln -s /data/file /tmp/l; cat /tmp/l', 'mounted'],
   ['echo "a$UNSET" >> /data/file; cat /data/file', 'mounteda\n'],
   ['timeout 0.01 sh -c "sleep infinity; echo a > /data/file; declare -p PWD > /data/file"; cat /data/file', 'mounted'],
-])('%s', async (script, expected) => {
+])('%s prints %j', async (script, expected) => {
   expect((await exec(script)).stdout).toBe(expected);
 });
 

@@ -22,7 +22,7 @@ test.each([
   ['export PATH=$PATH:/x; $KAFKA_HOME/bin/kafka-topics.sh d', 'd'],
   ['kafka-topics $HOSTNAME:9092', 'localhost:9092'],
   [`env PREFIX=e sh -c 'kafka-topics $PREFIX'`, 'e'],
-])('%s', async (script, expected) => {
+])('%s passes the argument %j', async (script, expected) => {
   expect(await argsOf(script)).toEqual([expected]);
 });
 

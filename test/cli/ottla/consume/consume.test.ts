@@ -75,7 +75,7 @@ describe('prints records', () => {
     expect(await lines('orders', '-p', '1', '-n', '1', '-f', format)).toEqual(['orders[1]@0 k1(2)=r1(2) 100%!\t\0']);
   });
 
-  test('through a format whose doubtful parts get a remark', async () => {
+  test('through a format whose doubtful parts get a warning', async () => {
     const run = (format: string) => bench.run(tool, ['orders', '-p', '1', '-n', '1', '-f', format]);
     expect(await run(String.raw`%k\x1f%s\011\%o%k\{hex}%t{p=%p}`)).toMatchObject({
       stdout: 'k1\x1fr1\t\\0k1{hex}orders{p=1}',
@@ -185,7 +185,7 @@ test('ends when its topic is deleted', async () => {
   client.close();
 });
 
-describe('a reader in a group', () => {
+describe('a consumer in a group', () => {
   test('reports at its end when its last offsets were not committed', async () => {
     const own = await ToolFixture.start([{ name: 'brief' }]);
     await own.produce('brief', 0, 1);

@@ -53,7 +53,7 @@ async function topicWith(name: string, ...counts: number[]): Promise<void> {
 }
 
 describe('an offset outside the log', () => {
-  test('past the end, the reader waits for that very offset', async () => {
+  test('past the end, the consumer waits for that very offset', async () => {
     await topicWith('short', 5);
     const reader = start('short', '-p', '0', '-o', '8', '-n', '1');
     await reader.says('past the end');

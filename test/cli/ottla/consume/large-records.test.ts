@@ -48,16 +48,19 @@ sharedSetup(async () => {
 const AT_TERMINAL = { terminal: true, columns: COLUMNS };
 const shown = async (...argv: string[]) => (await bench.run(tool, argv, AT_TERMINAL)).stdout;
 
-test.each(CASES.map(([name, , size], offset) => [name, size, offset] as const))('%s', async (_, size, offset) => {
-  const text = await shown('large', '-o', String(offset), '-n', '1');
-  const lineCount = text.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / COLUMNS)), 0);
-  expect(lineCount).toBeLessThan(110);
-  expect(text).toContain(`Cut: ${size}.`);
-  expect(text).not.toContain(END);
-  const words = /\n {2}ottla consume (.*)\n$/.exec(text)?.[1]?.split(' ') ?? [];
-  const whole = await runCaptured(tool, words, AT_TERMINAL);
-  expect([whole.code, whole.stdout.includes(END), whole.stdout.includes('Cut:')]).toEqual([0, true, false]);
-});
+test.each(CASES.map(([name, , size], offset) => [name, size, offset] as const))(
+  'a large record is cut, and the suggested command prints it whole: %s',
+  async (_, size, offset) => {
+    const text = await shown('large', '-o', String(offset), '-n', '1');
+    const lineCount = text.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / COLUMNS)), 0);
+    expect(lineCount).toBeLessThan(110);
+    expect(text).toContain(`Cut: ${size}.`);
+    expect(text).not.toContain(END);
+    const words = /\n {2}ottla consume (.*)\n$/.exec(text)?.[1]?.split(' ') ?? [];
+    const whole = await runCaptured(tool, words, AT_TERMINAL);
+    expect([whole.code, whole.stdout.includes(END), whole.stdout.includes('Cut:')]).toEqual([0, true, false]);
+  },
+);
 
 test('a record that fits in a hundred lines is whole, and so are the exact formats', async () => {
   expect((await shown('usual', '-e')).split(END)).toHaveLength(3);
@@ -87,7 +90,7 @@ test('the command keeps the way to read, and has no filter, group or secret', as
   );
 });
 
-test('the command keeps the schema of a decoded record, but not the login of a registry', async () => {
+test('the command keeps the schema of a decoded record, but not the credentials of a registry', async () => {
   const schema = ['--schema-file', bench.file('text.avsc', '"string"')];
   const registry = ['--schema-registry', bench.broker.url.replace('//', '//anna:secret@')];
   const text = await shown('avro', '-e', ...schema, ...registry);

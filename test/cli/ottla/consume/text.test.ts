@@ -13,7 +13,7 @@ describe('safe text', () => {
     ['line\nnext\tcell\r', 'line\nnext\tcell\\r'],
     ['admin\u202ecod', 'admin\\u202ecod'],
     ['grüße 😀', 'grüße 😀'],
-  ])('%j', (text, safe) => {
+  ])('shows %j as %j', (text, safe) => {
     expect(safeBytes(Buffer.from(text))).toBe(safe);
   });
 

@@ -145,7 +145,7 @@ const placesIn = (json: string): string[] =>
     .sort();
 const consume = (...argv: string[]) => bench.run(tool, ['plain', 'typed', '-e', '-X', 'fetch.max.wait.ms=10', ...argv]);
 
-test('generated searches', async () => {
+test('generated searches find exactly the matching records', async () => {
   let selective = 0;
   for (let i = 0; i < 120; i++) {
     const [text, holds] = condition(i % 3);

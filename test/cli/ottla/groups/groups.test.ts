@@ -27,7 +27,7 @@ const overviews = async (line = 'list'): Promise<ReturnType<typeof groupOverview
 const offsets = async (line: string) =>
   (await overviews(line)).flatMap(({ partitions }) => partitions.flatMap(({ committed }) => committed ?? []));
 
-test('the overview has members, lag, topics and the verdict', async () => {
+test('the overview has members, lag, topics and the status', async () => {
   const { code, stdout, stderr } = await ottla('group');
   expect([code, stdout]).toEqual([
     0,
@@ -98,7 +98,7 @@ describe('reset', () => {
     ['reset billing --to 1h', [5, 2]],
     ['reset billing -p 0 --to 3', [3, 1]],
     ['reset billing --shift-by -1', [0, 0]],
-  ])('%s', async (line, expected) => {
+  ])('%s sets the offsets %j', async (line, expected) => {
     const { code, stderr } = await ottla(`groups ${line} -y`);
     expect([code, stderr, await offsets('billing')]).toEqual([0, expect.stringMatching(/^Set \d/m), expected]);
   });

@@ -12,7 +12,7 @@ test.each([
   ['has died, and is still in the metadata', 'false', 'Broker 2 does not answer', false],
   ['has died, and whose port leads to another cluster now', 'false', 'Broker 2 does not answer', true],
   ['has left', 'true', 'No broker leads orders-1', false],
-])('a broker that %s', async (_, isClean, remark, isPortTaken) => {
+])('a broker that %s is named, and no offset is changed', async (_, isClean, remark, isPortTaken) => {
   const properties = { 'controlled.shutdown.enable': isClean, 'broker.session.timeout.ms': '3600000' };
   const nodes = await startAll([
     { id: 1, roles: 'broker,controller', properties },

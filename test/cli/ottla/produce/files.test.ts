@@ -60,7 +60,7 @@ test.each<[string[], string | Buffer, object[]]>([
   [['-K', '\\xa7', '--encoding', 'latin1'], Buffer.from('\xe7\xa7b\n', 'latin1'), [{ key: 'ç', value: 'b' }]],
   [[], '{"id":1}\n{\n', [{}, {}]],
   [[], '[INFO] a\n', [{}]],
-])('%j with %j gives its records without a remark', async (argv, stdin, records) => {
+])('%j with %j gives its records without a warning', async (argv, stdin, records) => {
   expect(await produce(argv, stdin)).toMatchObject({ code: 0, stderr: '', records });
 });
 
@@ -93,7 +93,7 @@ test.each<[string[], string | Buffer, string]>([
   [file('wide.json'), '', 'byte order mark'],
   [file('empty'), '', 'empty is empty'],
   [['-k', 'a', '-Z'], '', 'no tombstone was sent'],
-])('%j with %j gets one remark', async (argv, stdin, text) => {
+])('%j with %j gets one warning', async (argv, stdin, text) => {
   const { code, stderr } = await produce(argv, stdin);
   expect([code, ...stderr.trimEnd().split('\n')]).toEqual([0, expect.stringContaining(text)]);
 });

@@ -107,7 +107,7 @@ test('an unknown field is named once', async () => {
   });
 });
 
-test('other bytes and empty lines are sent with a remark, and binary input exactly', async () => {
+test('other bytes and empty lines are sent with a warning, and binary input exactly', async () => {
   const { stderr, records } = await produce(latin1('a\ncafé\n\n'));
   expect(records.map(({ valueBytes }) => valueBytes?.toString('latin1'))).toEqual(['a', 'café', '']);
   expect(stderr).toMatch(/line 2 is not UTF-8.*\n.*1 empty line became an empty record\n$/);
@@ -115,7 +115,7 @@ test('other bytes and empty lines are sent with a remark, and binary input exact
   expect(await produce(valueBytes, '--encoding', 'binary')).toMatchObject({ stderr: '', records: [{ valueBytes }] });
 });
 
-test('UTF-16 after UTF-8 is refused, and other NUL bytes are sent with a remark', async () => {
+test('UTF-16 after UTF-8 is refused, and other NUL bytes are sent with a warning', async () => {
   const mixed = Buffer.concat([Buffer.from('the first line of the file\r\n'), Buffer.from('мир\r\n', 'utf16le')]);
   expect(await produce(mixed)).toMatchObject({
     code: 1,
@@ -147,7 +147,7 @@ test('a line past the limit ends both producers, and the lines before it are sen
   expect(await broker.records(topic)).toHaveLength(2);
 });
 
-test('--since and --until judge each record by its own time', async () => {
+test("--since and --until compare each record's own time", async () => {
   const startMs = Date.now() - 3_600_000;
   const at = (minutes: number): string => String(startMs + minutes * 60_000);
   const lines = [0, 30, 5, 40, 10].map((minutes) => `{"value":"${minutes}","timestamp":${at(minutes)}}`);

@@ -32,7 +32,7 @@ test.each([
   ['orders -K :', 'k:v\nno key', 'INVALID_INPUT', 'unknown'],
   ['orders -X max.request.size=200', 'x'.repeat(190), 'MESSAGE_TOO_LARGE', 'refused'],
   ['orders -X max.request.size=200', `${'x'.repeat(190)}\na`, 'INCOMPLETE', 'unknown'],
-])('a failure of produce %s (%#)', async (line, stdin, code, outcome) => {
+])('a failure of produce %s has its code and outcome (%#)', async (line, stdin, code, outcome) => {
   expect(await json(produce, line, stdin)).toMatchObject([1, { code, outcome }]);
 });
 

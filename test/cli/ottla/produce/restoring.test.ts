@@ -54,7 +54,7 @@ sharedSetup(async () => {
 });
 
 describe('in another cluster', () => {
-  test('the bytes are sent, with one remark that their id means another schema', async () => {
+  test('the bytes are sent, with one warning that their id means another schema', async () => {
     const stderr = oneLine('line 1: readers of orders take schema 1 for that of users-value.*--schema');
     expect(await restore(b, 'orders', orders + orders)).toMatchObject({ code: 0, stderr });
     expect(await bytesIn(b, 'orders')).toEqual(await bytesIn(a, 'orders'));
@@ -65,7 +65,7 @@ describe('in another cluster', () => {
     expect(stderr).toEqual(oneLine('was edited, or schema 1 is another one'));
   });
 
-  test('a cluster without schemas takes the bytes, with a remark', async () => {
+  test('a cluster without schemas takes the bytes, with a warning', async () => {
     const bare = await startBroker();
     try {
       expect(await restore(bare, 'orders', orders)).toMatchObject({ code: 0, stderr: oneLine('schema 1 is not in') });
@@ -103,7 +103,7 @@ describe('in another cluster', () => {
   });
 });
 
-test('an id of another context gets a remark where it is written and where it is read', async () => {
+test('an id of another context gets a warning where it is written and where it is read', async () => {
   await register(a, ':.stg:cw-value', record('Weather', { place: 'string', celsius: 'long' }));
   const weather = '{"place":"Oslo","celsius":21}';
   expect(await produce(a, 'cw', weather, '--schema')).toMatchObject({
@@ -137,7 +137,7 @@ describe('edits', () => {
     expect(await newest(a, 'long')).toBe(TEA.replace('14}', '00}'));
   });
 
-  test('the spelling of a number is restored without a remark, unless that is turned off', async () => {
+  test('the spelling of a number is restored without a warning, unless that is turned off', async () => {
     await register(a, 'prices-value', { type: 'object' }, 'JSON');
     await produce(a, 'prices', '{"price":1.10}', '--schema');
     const line = edited(await dump(a, 'prices'), {});
@@ -156,7 +156,7 @@ describe('edits', () => {
     expect((await consume(a, 'both')).stdout).toBe('{"item":"tea","total":1}\n');
   });
 
-  test('content without --schema, and changed bytes, get a remark', async () => {
+  test('content without --schema, and changed bytes, get a warning', async () => {
     expect((await restore(a, 'plain', edited(orders, {}))).stderr).toEqual(oneLine('not encoded.*--schema'));
     const line = JSON.parse(orders);
     const bytes = Buffer.from(line.value, 'base64').fill('T', 6, 7);

@@ -44,7 +44,7 @@ test('a narrow terminal gets whole addresses', async () => {
   expect(stdout).toContain(registry);
 });
 
-test('add, use, list and remove', async () => {
+test('a profile is added, used, listed and removed', async () => {
   expect((await runLine('profile')).stdout).toContain('There are no profiles');
   expect((await runLine('profile add staging -b RIGHT --schema-registry https://registry.example.com')).code).toBe(0);
   expect((await runLine('topics')).reached).toEqual(['left']);
@@ -85,7 +85,7 @@ test("the doctor's commands name the profile, and only those in JSON also the ad
   );
 });
 
-describe('the login', () => {
+describe('the credential', () => {
   test('of a file is copied, and no output has the password', async () => {
     const kcat = file(
       `metadata.broker.list=${guarded.bootstrapServers}\nsecurity.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=alice\nsasl.password=${PASSWORD}\n`,

@@ -144,7 +144,7 @@ test.each([
   expect(await run(consume, [topic, '-e', ...options])).toEqual({ ...DONE, stdout: `${json}\n` });
 });
 
-test('a record that does not fit, has more fields or has a prefix gets a remark', async () => {
+test('a record that does not fit, has more fields or has a prefix gets a warning', async () => {
   const topic = await topicWith(
     hex('0a0161'),
     Buffer.from('tea'),
@@ -188,7 +188,7 @@ test('a copy through JSON keeps the bytes, and an edit keeps unknown fields and 
   expect(edited.bytes).toEqual(['0a017a4801', '', '0000000007000a017a', '120308ff01', undefined]);
 });
 
-test('of two files for an import, the one at the root of the packages is taken, with a remark', async () => {
+test('of two files for an import, the one at the root of the packages is taken, with a warning', async () => {
   write({
     'tree/money.proto': `${P3}message Money { int64 cents = 1; }`,
     'tree/shop/money.proto': `${P3}package shop; message Money { string cents = 2; }`,
@@ -302,7 +302,7 @@ message O { string order_id = 1; S state = 2; optional int32 tip = 3; repeated L
   }
 });
 
-test('a file beside a registry gets a remark, because its values have no prefix', async () => {
+test('a file beside a registry gets a warning, because its values have no prefix', async () => {
   const argv = [await topicWith(), '--schema-file', 'union.avsc', '--schema-registry', String(bench.broker.url)];
   expect(await run(produce, argv, '7')).toEqual({
     ...DONE,

@@ -131,7 +131,7 @@ test('an edit keeps the version that wrote the record', async () => {
   expect((await bench.broker.records('copy'))[0]?.valueBytes).toEqual(named(1, '0262'));
 });
 
-test('each id is asked for once, and a missing one gets one remark', async () => {
+test('each id is asked for once, and a missing one gets one warning', async () => {
   const url = `http://${await serve(older)}/sr`;
   await bench.broker.produce(
     'lost',
@@ -150,7 +150,7 @@ test('each id is asked for once, and a missing one gets one remark', async () =>
   ]);
 });
 
-describe('a login', () => {
+describe('a credential', () => {
   test('comes from the URL or from settings, and the next URL serves when one fails', async () => {
     const [host, broken] = [await serve(guarded), await serve(answering(503, ''))];
     const jaas = `sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="ann" password="${PASSWORD}";`;
@@ -300,7 +300,7 @@ describe('ottla ui', () => {
     return { io, get };
   }
 
-  test('shows records and subjects, and never the login', async () => {
+  test('shows records and subjects, and never the credentials', async () => {
     const url = `http://${LOGIN}@${await serve(guarded)}/sr`;
     const { io, get } = await pageOf(url);
     const [record, hello, subjects] = [
@@ -330,7 +330,7 @@ describe('ottla ui', () => {
   });
 });
 
-test("a file's registry that does not work gives way to _schemas, with a remark", async () => {
+test("a file's registry that does not work gives way to _schemas, with a warning", async () => {
   await home.createTopic('own');
   const file = bench.file('app.properties', `schema.registry.url=http://${await serve(answering(404, 'nothing'))}\n`);
   const target = ['-b', home.bootstrapServers, '--command-config', file];

@@ -74,7 +74,7 @@ describe('a guest', () => {
     },
   );
 
-  test("fetches nothing to explain a group below the table of Kafka's tool, and offers commands with its settings", async () => {
+  test("fetches nothing to explain a group below the table of Kafka's tool, and suggests commands with its settings", async () => {
     const io = new InteractiveIo();
     const folder = createTempDir();
     const file = join(folder, 'login.properties');

@@ -208,7 +208,7 @@ describe('a topic that is named like a subcommand', () => {
   });
 });
 
-test('a new replication factor keeps leaders and copies in sync, and spreads new copies', () => {
+test('a new replication factor keeps leaders and in-sync replicas, and spreads new replicas', () => {
   const single = [1, 1, 1, 1].map((id) => ({ leader: id, replicas: [id], isr: [id] }));
   expect(assignReplicas(single, 2, [1, 2, 3]).map(String)).toEqual(['1,2', '1,3', '1,2', '1,3']);
   const added = Array(6).fill({ leader: -1, replicas: [], isr: [] });

@@ -29,7 +29,7 @@ test('an action of kafka-topics may have one dash, as in that tool', async () =>
 });
 
 describe('the overview', () => {
-  test('shows partitions, records, size, retention and readers of every topic', async () => {
+  test('shows partitions, records, size, retention and consumers of every topic', async () => {
     const { stdout, stderr, code } = await bench.run(topics, []);
     expect(stderr).toBe('');
     for (const columns of [72, 80, 120])

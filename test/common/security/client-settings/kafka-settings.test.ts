@@ -156,7 +156,7 @@ test.each<[Given, Given]>([
   ],
 ])('%o means %o', (given, expected) => expect(merged(given)).toEqual(expected));
 
-describe('logins', () => {
+describe('credentials', () => {
   const java = { 'security.protocol': 'SASL_SSL', ...saslProperties('alice', 'old', 'SCRAM-SHA-512') };
 
   test('any password arrives as it is', () => {

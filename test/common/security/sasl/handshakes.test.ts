@@ -31,7 +31,7 @@ sharedSetup(async () => {
   return () => nodes.close();
 });
 
-test.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {
+test.each(CONVERSATIONS)('the responses are those of Kafka: $what', async ({ listener, steps, answers }) => {
   expect(await converse(broker[listener], steps)).toEqual(answers);
 });
 
@@ -87,7 +87,7 @@ test('the credentials of HTTP clients are checked with the mechanisms of their l
   expect(new Set(refusals)).toEqual(new Set(['SASL_AUTHENTICATION_FAILED']));
 });
 
-test('no request has an effect in the middle of a login', async () => {
+test('no request has an effect in the middle of authentication', async () => {
   const topics = [{ name: 'made-by-a-stranger', numPartitions: 1, replicationFactor: 1 }];
   const others = [...apis].filter(([apiKey]) => apiKey !== saslAuthenticateRequest.apiKey);
   await Promise.all(
@@ -103,7 +103,7 @@ test('no request has an effect in the middle of a login', async () => {
   expect(nodes.linesWith(/^ERROR/)).toEqual([]);
 });
 
-test('damaged logins are refused, and the broker carries on', async () => {
+test('damaged SASL exchanges are rejected, and the broker carries on', async () => {
   const random = seededRandom(seedOf(13));
   const damage = (good: string | Buffer): Buffer => {
     const bytes = Buffer.from(good);

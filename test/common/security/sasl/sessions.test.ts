@@ -67,7 +67,7 @@ async function runOwnTool(name: string, ...args: string[]): Promise<void> {
   expect(tool && (await runCaptured(tool, args))).toMatchObject({ code: 0 });
 }
 
-test('a peer that does not log in in time is disconnected, and a refusal waits for its delay', async () => {
+test('a peer that does not authenticate in time is disconnected, and a rejection waits for its delay', async () => {
   const delayMs = 4321;
   const clock = new JumpingClock(AUTHENTICATION_TIMEOUT_MS, delayMs);
   const configs = { ...PLAIN, 'connection.failed.authentication.delay.ms': String(delayMs) };
@@ -121,7 +121,7 @@ test.each(['all', '0'])('a session ends, and our producer with acks=%s renews it
   await expect(metadata(lazy.connection)).rejects.toThrow('closed');
 });
 
-test('users of kafka-storage and kafka-configs log in, and a session ends with its delegation token', async () => {
+test('users of kafka-storage and kafka-configs authenticate, and a session ends with its delegation token', async () => {
   const clock = new JumpingClock();
   const data = withSlashes(join(nodes.folder, 'formatted'));
   const path = join(nodes.folder, 'server.properties');
@@ -170,7 +170,7 @@ test('users of kafka-storage and kafka-configs log in, and a session ends with i
   expect(await withToken()).toMatchObject({ errorCode: 58 });
 });
 
-test('nodes log in at each other, renew their sessions, and say once when they are refused', async () => {
+test('nodes authenticate to each other, renew their sessions, and say once when they are rejected', async () => {
   const controller = `localhost:${await freePort()}`;
   const common = {
     ...SCRAM,

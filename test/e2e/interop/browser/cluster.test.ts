@@ -144,7 +144,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       expect(notes).toMatch(/leader knows its last fetch.*coordinator, broker \d, knows the last commits/);
     }, 120_000);
 
-    test('the node that serves the page names the pages of the others before it is killed, and after', async () => {
+    test('the node that serves the web UI names those of the others before it is killed, and after', async () => {
       const page = await openPage(browser, `${urlOf(3)}/cluster`);
       page.setDefaultTimeout(PATIENCE_MS);
       await press(page, 'Kill node 3');

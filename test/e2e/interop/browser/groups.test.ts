@@ -46,7 +46,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
     const timeline = (page: Page) => page.getByRole('region', { name: 'Timeline of the members' });
 
-    test('from the first member to the end of the group', async () => {
+    test('follows a group from its first member to its deletion', async () => {
       const page = await openPage(browser, `${broker.url}/groups`);
       page.setDefaultTimeout(PATIENCE_MS);
       await see(page, /--group first-group$/);

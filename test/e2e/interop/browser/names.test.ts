@@ -80,7 +80,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     '/schema-registry',
     '/cluster',
   ];
-  test.each(SCREENS)('%s', async (path) => {
+  test.each(SCREENS)('stay distinguishable at every width on %s', async (path) => {
     const page = await openPage(browser, broker.url + path);
     for (const width of [1280, 800, 360]) {
       await page.setViewportSize({ width, height: 800 });

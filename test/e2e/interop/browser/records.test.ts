@@ -40,7 +40,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
   };
   const rows = (page: Page) => page.getByRole('list', { name: 'Records, newest first' }).getByRole('link');
 
-  test('an empty page teaches the first commands, and records arrive by themselves', async () => {
+  test('an empty web UI teaches the first commands, and records arrive by themselves', async () => {
     const page = await open('/');
     await page.getByText('No records yet').waitFor();
     expect(await page.getByText('produce --bootstrap-server').textContent()).toContain('first-topic');

@@ -7,7 +7,7 @@ import { pageServers } from '../../../services/web-ui/web-ui-server.ts';
 import { disabledReason, findChromium, openPage, startBrowser } from '../../../support/browser.ts';
 import { clientOf } from '../../../support/secured-http.ts';
 
-describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !== 'required')('a secured page', () => {
+describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !== 'required')('a secured web UI', () => {
   let browser: Browser;
   let broker: Broker;
   const servePage = pageServers();
@@ -86,7 +86,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await page.close();
   }, 240_000);
 
-  test('another user reads why the page is closed', async () => {
+  test('another user reads why the web UI is closed', async () => {
     expect(await (await openAs('eve', '/')).locator('body').textContent()).toContain('User:eve may not use the web UI');
   });
 });

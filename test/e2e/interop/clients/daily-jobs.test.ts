@@ -7,9 +7,11 @@ const withKcat: Runner = ([program = '', ...words], input, address, cwd) =>
   run(program, ['-b', address, ...words], { input, cwd });
 
 describe.skipIf(isMissing('kcat'))('kcat', () => {
-  test.each(commandLinesOf('kcat'))('%s: %s', (job, line) => runAndCheckJob(job, line, withKcat));
+  test.each(commandLinesOf('kcat'))('the job "%s" is done by %s', (job, line) => runAndCheckJob(job, line, withKcat));
 });
 
 describe("ottla's kafka-* tools", () => {
-  test.each(commandLinesOf("Kafka's tools"))('%s: %s', (job, line) => runAndCheckJob(job, line, inProcessRunner));
+  test.each(commandLinesOf("Kafka's tools"))('the job "%s" is done by %s', (job, line) =>
+    runAndCheckJob(job, line, inProcessRunner),
+  );
 });

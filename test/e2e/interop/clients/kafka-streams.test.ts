@@ -171,7 +171,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     });
   }
 
-  test('an interactive query finds the active and the standby copy of a count', { timeout: WAIT_MS }, async () => {
+  test('an interactive query finds the active and the standby replica of a count', { timeout: WAIT_MS }, async () => {
     await until(
       'both instances are known',
       async () => {

@@ -97,7 +97,7 @@ function testEach(cases: readonly Case[], check: (it: Case) => Promise<unknown>)
   }
 }
 
-describe('on one broker', () => {
+describe('an old client works on one broker', () => {
   testEach(CASES, async (it) => {
     await using broker = await startBroker();
     const topic = await expectToWork(broker, it);
@@ -107,7 +107,7 @@ describe('on one broker', () => {
   });
 });
 
-describe('with likeKafka', () => {
+describe('with likeKafka, only the clients that get advice fail', () => {
   const cases = CASES.filter(({ client, step, codec }) => codec === undefined && step !== client.givesUpIn);
   testEach(cases, async (it) => {
     await using broker = await startBroker({ likeKafka: true, config: { 'group.initial.rebalance.delay.ms': 0 } });
@@ -124,7 +124,7 @@ describe('with likeKafka', () => {
 });
 
 if (IS_FULL_RUN) {
-  describe('on three brokers', () => {
+  describe('an old client works on three brokers', () => {
     let cluster: RunningCluster;
     sharedSetup(async () => {
       cluster = await startCluster({ brokers: 3 });

@@ -25,14 +25,14 @@ beforeAll(() => {
 });
 afterAll(() => removeTempDir(project));
 
-test('the tests in JavaScript', async () => {
+test('the tests in JavaScript pass', async () => {
   const args = ['--test', '--test-reporter=tap', 'recipes.test.mjs'];
   const { code, stdout } = await run(process.execPath, args, { cwd: project, timeoutMs: 110_000 });
   expect(code, stdout).toBe(0);
   expect(stdout).toContain(`# pass ${blocks('js').match(/^test\(/gm)?.length}\n`);
 });
 
-test.skipIf(isMissing('kcat', 'curl', 'jq'))('the script for a shell', async () => {
+test.skipIf(isMissing('kcat', 'curl', 'jq'))('the script for a shell succeeds', async () => {
   const [, line = ''] = /Run this script with `ottla (.+?)`/.exec(page) ?? [];
   const env = { PATH: `${join(repository, 'bin')}${delimiter}${process.env['PATH']}`, no_proxy: '127.0.0.1' };
   const { code, stdout, stderr } = await ottla('ottla', line.split(' '), { cwd: project, env, timeoutMs: 110_000 });

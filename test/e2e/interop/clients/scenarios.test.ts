@@ -22,7 +22,7 @@ const CLIENTS: [Library, Protocol][] = [
 
 describe.skipIf(isMissing(...NEEDED_PROGRAMS)).concurrent('real applications', { timeout: 400_000 }, () => {
   test.for(IS_FULL_RUN ? SCENES : FEW_SCENES.map(sceneNamed))(
-    'every front is right about $name',
+    'every interface is right about $name',
     async (scene, { expect }) => {
       expect(await playLive(scene)).toEqual([]);
     },

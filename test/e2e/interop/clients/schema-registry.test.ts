@@ -53,7 +53,7 @@ async function printed(format: string, topic: string, count: number): Promise<st
 }
 
 describe.skipIf(isMissing(python))('confluent-kafka for Python', () => {
-  test('Avro, JSON Schema and Protobuf', async () => {
+  test('registers, writes and reads Avro, JSON Schema and Protobuf', async () => {
     expect(await linesOf(python, join(programs, 'python.py'))).toEqual([
       "avro [{'name': 'Ada', 'age': 7}, {'name': 'Bob', 'age': 40}] 409",
       "json [{'name': 'Ada'}, {'name': 'Bob', 'age': 40}] 409",
@@ -72,7 +72,7 @@ describe.skipIf(isMissing(python))('confluent-kafka for Python', () => {
 });
 
 describe.skipIf(isMissing(join(nodePackages, '@confluentinc/schemaregistry')))('@confluentinc/schemaregistry', () => {
-  test('Avro, JSON Schema and Protobuf', async () => {
+  test('registers, writes and reads Avro, JSON Schema and Protobuf', async () => {
     expect(await linesOf(process.execPath, join(programs, 'confluent.cjs'))).toEqual([
       'AVRO [{"name":"Ada","age":7},{"name":"Bob","age":40}] false 409',
       'JSON [{"name":"Ada"},{"name":"Bob","age":40}] false 409',
@@ -96,7 +96,7 @@ describe.skipIf(isMissing(join(nodePackages, '@confluentinc/schemaregistry')))('
 
 const kafkajsPackage = '@kafkajs/confluent-schema-registry';
 describe.skipIf(isMissing(join(nodePackages, kafkajsPackage)))(kafkajsPackage, () => {
-  test('Avro, JSON Schema and Protobuf', async () => {
+  test('registers, writes and reads Avro, JSON Schema and Protobuf', async () => {
     expect(await linesOf(process.execPath, join(programs, 'kafkajs.cjs'))).toEqual([
       'AVRO [{"name":"Ada"},{"name":"Bob","age":40}] 409',
       'JSON [{"name":"Ada"},{"name":"Bob","age":40}] 409',
@@ -106,7 +106,7 @@ describe.skipIf(isMissing(join(nodePackages, kafkajsPackage)))(kafkajsPackage, (
 });
 
 describe.skipIf(isMissing('javac', flinkPackage))("Confluent's Java client and Flink's Avro serializer", () => {
-  test('Avro', async () => {
+  test('registers, writes and reads Avro', async () => {
     const classes = join(packages, 'java/*');
     expect(await linesOf('java', ...FAST_JVM, '-cp', classes, join(programs, 'Flink.java'))).toEqual([
       'flink [{"name": "Ada", "age": 7}, {"name": "Bob", "age": 40}] [1, 2]',

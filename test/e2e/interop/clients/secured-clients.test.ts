@@ -301,7 +301,7 @@ describe('clients of a secured broker', () => {
   });
 
   test.skipIf(isMissing(apacheKafka, 'java'))(
-    "Apache Kafka's client and kafka-topics",
+    "Apache Kafka's client and kafka-topics connect only with valid credentials",
     async () => {
       const attempts = attemptsOf('java');
       const files = attempts.map((attempt, i) => writeProperties(file(`${i}.properties`), javaProperties(attempt)));
@@ -314,7 +314,7 @@ describe('clients of a secured broker', () => {
   );
 
   test.skipIf(isMissing('kcat'))(
-    'kcat',
+    'kcat connects only with valid credentials',
     async () => {
       const attempts = attemptsOf('kcat');
       expectOutcomes(attempts, await oneByOne(attempts, useKcat));
@@ -322,13 +322,13 @@ describe('clients of a secured broker', () => {
     120_000,
   );
 
-  test('kafkajs', async () => {
+  test('kafkajs connects only with valid credentials', async () => {
     const attempts = attemptsOf('kafkajs');
     expectOutcomes(attempts, await oneByOne(attempts, useKafkaJs));
   }, 120_000);
 
   test.skipIf(isMissing(python))(
-    'confluent-kafka',
+    'confluent-kafka connects only with valid credentials',
     async () => {
       const attempts = attemptsOf('python');
       const args = [
@@ -341,7 +341,7 @@ describe('clients of a secured broker', () => {
   );
 
   test.skipIf(isMissing('go'))(
-    'franz-go',
+    'franz-go connects only with valid credentials',
     async () => {
       const attempts = attemptsOf('go');
       const args = ['run', '-C', 'test/e2e/interop/clients/franz-go', './sasl', JSON.stringify(attempts)];

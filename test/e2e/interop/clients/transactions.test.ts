@@ -93,8 +93,12 @@ describe.each([
     expect(await stableOffset(address, name, name)).toBe(1);
   }
 
-  test('kafkajs', () => expectExactlyOnce('kafkajs', withKafkajs));
+  test('kafkajs delivers exactly once', () => expectExactlyOnce('kafkajs', withKafkajs));
   if (where === 'one broker' && !IS_FULL_RUN) return;
-  test.skipIf(isMissing(python))('confluent-kafka', () => expectExactlyOnce('python', withPython));
-  test.skipIf(isMissing(apacheKafka, 'javac'))('the Java client', () => expectExactlyOnce('java', withJava));
+  test.skipIf(isMissing(python))('confluent-kafka delivers exactly once', () =>
+    expectExactlyOnce('python', withPython),
+  );
+  test.skipIf(isMissing(apacheKafka, 'javac'))('the Java client delivers exactly once', () =>
+    expectExactlyOnce('java', withJava),
+  );
 });

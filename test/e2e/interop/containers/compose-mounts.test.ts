@@ -12,7 +12,7 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
   const root = createTempDir();
   afterAll(() => removeTempDir(root));
 
-  test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s', async (name) => {
+  test.each(PROJECT_FOLDERS)('confirms the mounts of a project in the directory %s', async (name) => {
     const home = join(root, 'home');
     const { file, cases } = writeMountCases(join(root, name), home);
     const judged = await run('docker-compose', ['-f', file, 'config', '--format', 'json'], { env: { HOME: home } });

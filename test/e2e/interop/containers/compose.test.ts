@@ -123,7 +123,7 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
     expect((await expectSame(project)).docker.view).toBeUndefined();
   });
 
-  test.each(SEEDS)('seed %d', async (seed) => {
+  test.each(SEEDS)('agrees with ottla on a generated project, seed %d', async (seed) => {
     const project = generatedProject(seed);
     const { docker } = await expectSame(project);
     if (docker.view === undefined || seed % 4 !== 0) return;

@@ -183,13 +183,13 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     expect((await curl(onBridge, 'http://host.docker.internal:9092')).code).toBe(NO_CONNECTION);
   });
 
-  test('a registry port for all networks does not get the page through the option', async () => {
+  test('a registry port for all networks does not get the web UI through the option', async () => {
     await readyOf(serve('--containers', '--host', '0.0.0.0', '--schema-registry', '--output', 'json'));
     await untilAnswer(outsider, /^\[\] 200$/, `http://${OFFICE_ADDRESS}:8081/subjects`);
     expect((await curl(outsider, `http://${OFFICE_ADDRESS}:8081/_/hello`)).stdout).toMatch(/ 403$/);
   });
 
-  test('containers need the login and get TLS with a certificate for their name', async () => {
+  test('containers need the credentials and get TLS with a certificate for their name', async () => {
     const ready = await readyOf(
       serve('--containers-port', '0', '--user', 'ann:secret', '--tls', '--topic', 'safe', '--output', 'json'),
     );
@@ -275,7 +275,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     expect((await curl(onBridge, 'http://host.docker.internal:29092')).code).toBe(NO_CONNECTION);
   });
 
-  test('exec gives its command the addresses for containers, with login and TLS', async () => {
+  test('exec gives its command the addresses for containers, with authentication and TLS', async () => {
     const exec = startOn(
       host,
       'exec',
@@ -345,7 +345,7 @@ services:
     await expectClosed(19_099);
   });
 
-  test('a listener of the file for host.docker.internal is that of the containers, with its login', async () => {
+  test('a listener of the file for host.docker.internal is that of the containers, with its authentication', async () => {
     const compose = composeProject(
       'bank',
       `

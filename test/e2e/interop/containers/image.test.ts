@@ -102,7 +102,7 @@ describe.skipIf(isSkipped)('Testcontainers', () => {
     expect(log.stderr.replaceAll(/.*ZooKeeper.*\n/g, '')).toBe('');
   });
 
-  test('a user from an appended kafka-storage format can log in', async () => {
+  test('a user from an appended kafka-storage format can authenticate', async () => {
     const container = await engine.create({ ...NODE_WITH_SCRAM.options, ports: { 9096: 9096 } });
     await container.copy('/etc/kafka/secrets/server.keystore.pfx', readFileSync(join(STORES, 'keytool.p12')), '644');
     await startAs(container, NODE_WITH_SCRAM);
@@ -132,16 +132,19 @@ describe.skipIf(isSkipped)('Testcontainers', () => {
 });
 
 describe.skipIf(isSkipped)('compose files', () => {
-  test.each(Object.entries(SERVICES))('%s', async (_, { healthChecks, ...options }) => {
-    const { container, log } = await started(options);
-    for (const check of healthChecks)
-      expect(await container.exec(['/bin/sh', '-c', check]), check).toMatchObject({ code: 0 });
-    await expectRoundTrip(9092);
-    await expectCleanStop(container);
-    expect(log.stderr.includes('a single-node cluster')).toBe('KAFKA_ZOOKEEPER_CONNECT' in (options.env ?? {}));
-  });
+  test.each(Object.entries(SERVICES))(
+    '%s passes its health checks, serves records and stops cleanly',
+    async (_, { healthChecks, ...options }) => {
+      const { container, log } = await started(options);
+      for (const check of healthChecks)
+        expect(await container.exec(['/bin/sh', '-c', check]), check).toMatchObject({ code: 0 });
+      await expectRoundTrip(9092);
+      await expectCleanStop(container);
+      expect(log.stderr.includes('a single-node cluster')).toBe('KAFKA_ZOOKEEPER_CONNECT' in (options.env ?? {}));
+    },
+  );
 
-  test('cp-kafka with secrets, a JAAS file and the authorizer of ZooKeeper', async () => {
+  test('cp-kafka with secrets, a JAAS file and the authorizer of ZooKeeper serves an authenticated client', async () => {
     const env = {
       ...ONE_NODE,
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,OUTSIDE:SASL_SSL',
@@ -348,14 +351,14 @@ describe.skipIf(isSkipped)('the image', () => {
     expect(names.filter((name) => !existsSync(join(image.root, 'opt/ottla', name)))).toEqual([]);
   });
 
-  test('keeps the page and the registry closed unless it is asked', async () => {
+  test('keeps the web UI and the registry closed unless it is asked', async () => {
     await started({ ports: { 40000: 9092, 40001: 8081 } });
     expect(await get('http://localhost:40000/')).toMatch(/ 403$/);
     expect(await get('http://localhost:40000/subjects')).toMatch(/ 403$/);
     expect(await get('http://localhost:40001/subjects')).toBe(' 000');
   });
 
-  test('--schema-registry opens the registry, and not the page', async () => {
+  test('--schema-registry opens the registry, and not the web UI', async () => {
     await started({
       env: { OTTLA_OPTIONS: '--schema-registry --allowed-host schema-registry' },
       ports: { 40001: 8081 },

@@ -103,12 +103,12 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     }
   }
 
-  test('our tools on an ottla broker', () => expectPassesOnOttla({ tools: ourTools }, names), HOUR_MS);
+  test('passes with our tools on an ottla broker', () => expectPassesOnOttla({ tools: ourTools }, names), HOUR_MS);
 
   if (!IS_FULL_RUN) return;
 
   test(
-    'our tools on three ottla brokers',
+    'passes with our tools on three ottla brokers',
     async () => {
       const port = await freePort();
       const cluster = await TestCluster.start(['--port', String(port)]);
@@ -121,7 +121,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   );
 
   test.skipIf(isMissing(apacheKafka, 'java'))(
-    "Apache Kafka's tools on an ottla broker",
+    "passes with Apache Kafka's tools on an ottla broker",
     () =>
       expectPassesOnOttla(
         { tools: apacheKafka, slow: 2 },
@@ -131,7 +131,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   );
 
   test.skipIf(isMissing(apacheKafka, 'java'))(
-    'our tools on an Apache Kafka broker',
+    'passes with our tools on an Apache Kafka broker',
     async () => {
       const folder = newFolder();
       const port = await freePort();

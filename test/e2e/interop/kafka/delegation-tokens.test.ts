@@ -136,7 +136,7 @@ describe.skipIf(isMissing(apacheKafka))('delegation tokens, side by side with Ap
     removeTempDir(directory);
   }, 60_000);
 
-  test('a client without a login', () => expectSameRecording(pair, withoutLogin));
+  test('an unauthenticated client gets the same responses', () => expectSameRecording(pair, withoutLogin));
   test(
     'users create, describe, renew and expire tokens',
     () => expectSameRecording(pair, lifeOfTokens, HIDDEN),

@@ -115,7 +115,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   });
 
   test.skipIf(findChromium() === undefined)(
-    'ottla ui shows the flow, the log, the curves and the replicas',
+    'ottla ui shows the flow, the log, the charts and the replicas',
     async () => {
       const broker = await guest({ seed: seedFile(SEED) });
       const ui = new BackgroundProcess(process.execPath, [

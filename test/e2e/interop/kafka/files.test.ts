@@ -115,7 +115,7 @@ describe.skipIf(isMissing('java'))('compared with Java', () => {
       );
   });
 
-  test('properties files in ISO 8859-1', () => {
+  test('properties files in ISO 8859-1 are read alike', () => {
     // Only lines without a meaning have an empty name. Java also makes one of a lone backslash in the last line.
     const plain = (outcome: Outcome | undefined) =>
       outcome && 'value' in outcome ? { ...(outcome.value as object), '': '' } : 'refused';
@@ -136,7 +136,7 @@ describe.skipIf(isMissing('java'))('compared with Java', () => {
     });
   });
 
-  test('the files that ottla writes', () => {
+  test('the files that ottla writes are read alike', () => {
     expect(java.get('written')).toEqual(WRITTEN.map((value) => ({ value })));
     expect(WRITTEN.map((entries) => Object.fromEntries(parseProperties(propertiesText(entries))))).toEqual(WRITTEN);
     expect(java.get('exported')).toEqual(GROUPS.map((group) => ({ value: [group, 't', 1, 2] })));
@@ -150,14 +150,14 @@ describe.skipIf(isMissing('java'))('compared with Java', () => {
     ],
     ['plan', () => readPlan('f', io).map((at) => ({ [`${at.topic}-${at.partition}`]: at.replicas }))],
     ['topics', () => readTopics('f', io)],
-  ] as const)('JSON files of %s', (name, read) => {
+  ] as const)('JSON files of %s are read alike', (name, read) => {
     DOCUMENTS.forEach((text, i) => {
       writeFileSync(join(cwd, 'f'), text);
       expect(outcomeOf(read), text).toEqual(java.get(name)?.[i]);
     });
   });
 
-  test('rows of CSV', () => {
+  test('rows of CSV are read alike', () => {
     ROWS.forEach((text, i) => {
       const ours = outcomeOf(() =>
         parsePlan(text, []).flatMap(({ group, topic, partition, offset }) => [group, topic, partition, offset]),

@@ -24,21 +24,25 @@ test.skipIf(isMissing(apacheKafka)).each([
     seeds: 8,
     start: () => startCluster({ ...SECURED, controllers: 1, config }),
   },
-])('$where', { timeout: 600_000 }, async ({ seeds, start }) => {
-  const steered = await start();
-  onTestFinished(() => steered.close());
-  const chosen = seedsOf(1, seeds, 'OTTLA_RETURN_SEEDS');
-  const [first, count] = [String(chosen[0]), String(chosen.length)];
-  const program = join(import.meta.dirname, 'restore/Changes.java');
-  const args = [join(steered.dataDir, 'client.properties'), steered.url, 'admin:secret', first, count];
-  expect((await run(apacheKafka, ['install'])).code).toBe(0);
-  const { stdout, stderr, code } = await run('java', [...WITH_KAFKA_LIBRARIES, program, ...args], {
-    timeoutMs: 3_000_000,
-  });
-  const lines = stdout.trim().split('\n');
-  expect(
-    lines.filter((line) => !/^made \w+ [1-9]/.test(line)),
-    stderr,
-  ).toEqual([]);
-  expect(code, stderr).toBe(0);
-});
+])(
+  "restore undoes random changes by Kafka's admin client on $where",
+  { timeout: 600_000 },
+  async ({ seeds, start }) => {
+    const steered = await start();
+    onTestFinished(() => steered.close());
+    const chosen = seedsOf(1, seeds, 'OTTLA_RETURN_SEEDS');
+    const [first, count] = [String(chosen[0]), String(chosen.length)];
+    const program = join(import.meta.dirname, 'restore/Changes.java');
+    const args = [join(steered.dataDir, 'client.properties'), steered.url, 'admin:secret', first, count];
+    expect((await run(apacheKafka, ['install'])).code).toBe(0);
+    const { stdout, stderr, code } = await run('java', [...WITH_KAFKA_LIBRARIES, program, ...args], {
+      timeoutMs: 3_000_000,
+    });
+    const lines = stdout.trim().split('\n');
+    expect(
+      lines.filter((line) => !/^made \w+ [1-9]/.test(line)),
+      stderr,
+    ).toEqual([]);
+    expect(code, stderr).toBe(0);
+  },
+);

@@ -16,4 +16,6 @@ for (const tool of ['server-start', 'topics', 'console-producer', 'console-consu
   writeFileSync(join(bin, `kafka-${tool}.sh`), script, { mode: 0o755 });
 }
 
-describe.skipIf(isMissing(apacheKafka, 'script'))('Apache Kafka', () => testShellIdioms('Apache Kafka', bin));
+describe.skipIf(isMissing(apacheKafka, 'script'))('the shell idioms give their expected output on Apache Kafka', () =>
+  testShellIdioms('Apache Kafka', bin),
+);

@@ -96,7 +96,7 @@ describe.each(liveReleasesSince('0.6.0'))('instances of %s', { timeout: SLOW_MS 
     });
 
     for (const kind of kinds) {
-      test(kind.title, async () => {
+      test(`${kind.title} can still be stopped, started and removed`, async () => {
         const { names, target, statuses, checkOrders, checkOptions } = created.get(kind) ?? expect.unreachable();
         // Relative paths in the stored options must not depend on the working directory.
         const elsewhere = { cwd: machine.folder };

@@ -21,7 +21,7 @@ for (const version of RECORDED_RELEASES) {
   });
 
   for (const scenario of scenarios) {
-    test(`${version}: ${nameOf(scenario)}`, { timeout: 900_000 }, async () => {
+    test(`${version}: ${nameOf(scenario)} prints compatible output`, { timeout: 900_000 }, async () => {
       // The scenarios have this time zone, and their commands can run in this process only if it has the same.
       vi.stubEnv('TZ', 'UTC');
       const recorded = recordings.get(nameOf(scenario)) ?? [];

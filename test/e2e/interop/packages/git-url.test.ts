@@ -85,7 +85,7 @@ const terminalWith = async (npm: string): Promise<NodeJS.ProcessEnv> => (npm ===
 // Each installation from git takes most of a minute. For a project and for npx, both versions of npm run the same scripts.
 const NPMS = IS_FULL_RUN ? ['newest', 'own'] : ['newest'];
 
-test.each(NPMS)('npm install, with the %s npm', async (npm) => {
+test.each(NPMS)('npm install gives a working package, with the %s npm', async (npm) => {
   const project = projectOfTest();
   await install(FOR_PROJECT, project, await terminalWith(npm));
   expect(existsSync(join(project, 'node_modules/ottla/dist/index.d.ts'))).toBe(true);
@@ -109,7 +109,7 @@ test.each(['newest', 'own'])(
   },
 );
 
-test.each(NPMS)('npx, with the %s npm', async (npm) => {
+test.each(NPMS)('npx runs the main job, with the %s npm', async (npm) => {
   const project = projectOfTest();
   const env = { ...packageRegistryEnv(), ...(await terminalWith(npm)) };
   const npx = [...FOR_ONE_RUN, '--yes', '--loglevel=error'];

@@ -318,7 +318,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(finished).toMatchObject({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 });
   });
 
-  test('uses the Kafka of OTTLA_USE with its login, and removes only its own topic', async () => {
+  test('uses the Kafka of OTTLA_USE with its credentials, and removes only its own topic', async () => {
     const other = await startBroker({ users: { alice: 'secret' }, topics: ['foreign'] });
     onTestFinished(() => other.close());
     const settings = join(folder, 'client.properties');

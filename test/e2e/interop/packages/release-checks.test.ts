@@ -43,11 +43,11 @@ test.each([
   ],
   ['package.json', `"${VERSION}"`, '"1.0.0-rc.1"', 'must be three numbers, such as 1.2.3, but is 1.0.0-rc.1'],
   ['package-lock.json', /(?<="node_modules\/snappy": \{\s+"version": ")/, '9', 'README.md says how to renew them'],
-])('another version in %s: %s becomes %s', async (path, from, to, message) => {
+])('another version in %s is rejected: %s becomes %s', async (path, from, to, message) => {
   expect(await refusal(cloneWith({ [path]: [from, to] }))).toContain(`${message}\n`);
 });
 
-test("a tag of another version, as the workflow's or the commit's", async () => {
+test("a tag of another version, as the workflow's or the commit's, is rejected", async () => {
   const clone = cloneWith();
   const message = `release: the tag is v0.0.9, but package.json needs the tag v${VERSION}\n`;
   expect(await refusal(clone, [], { GITHUB_REF_TYPE: 'tag', GITHUB_REF_NAME: 'v0.0.9' })).toBe(message);
@@ -70,11 +70,11 @@ test.each([
     { PATH: '/nowhere' },
     /^release: mvn cannot be run; the build needs a JDK 17 or newer, Maven and npm in PATH\n$/,
   ],
-])('the arguments %j with the variables %j', async (args, env, message) => {
+])('the arguments %j with the variables %j are rejected', async (args, env, message) => {
   expect(await refusal(cloneWith(), args, env)).toMatch(message);
 });
 
-test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign, without showing it', async () => {
+test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign is rejected, and not shown', async () => {
   const message = await refusal(cloneWith(), [], { RELEASE_GPG_KEY: 'hunter2', RELEASE_GPG_PASSPHRASE: 'hunter3' });
   expect(message).toMatch(/^release: RELEASE_GPG_KEY and RELEASE_GPG_PASSPHRASE cannot sign: .*no valid OpenPGP data/s);
   expect(message).not.toContain('hunter');

@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => removeTempDir(project));
 
-test('the newest Node', async () => {
+test('the newest Node runs the main job', async () => {
   const node = await program('newestNode');
   const env = { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` };
   await cleanMainJob(project, { runtime: [node], command: [join(project, 'node_modules/.bin/ottla')], env });
@@ -33,7 +33,7 @@ test('the newest Node', async () => {
   expect(caches).toContain((await succeed([node, '--version'], {})).trim());
 });
 
-test('Bun, as the package manager and as the runtime', async () => {
+test('Bun, as the package manager and as the runtime, runs the main job', async () => {
   const own = projectOfTest();
   const bun = await program('bun');
   const registry = (await succeed(['npm', 'config', 'get', 'registry'], {})).trim();
@@ -42,7 +42,7 @@ test('Bun, as the package manager and as the runtime', async () => {
   await cleanMainJob(own, { runtime: [bun], command: [bun, 'run', '--bun', '--silent', 'ottla'], env });
 });
 
-test('Deno; it says in one line that its locks do not keep Apache Kafka out', async () => {
+test('Deno runs the main job, and says in one line that its locks do not keep Apache Kafka out', async () => {
   const env = { DENO_DIR: join(project, 'deno'), DENO_NO_UPDATE_CHECK: '1' };
   const { broker } = await mainJob(project, { runtime: [await program('deno'), 'run', '-A'], env });
   const line = expect.stringMatching(/not against Apache Kafka.*Deno/);
@@ -61,7 +61,7 @@ test.each([
   expect(await runAsUser(words, { cwd: project })).toEqual({ stdout: '', stderr, code: 1 });
 });
 
-test.each(['ottla', 'ottla/jest', 'ottla/vitest'])('Node 18 refuses to load %s', async (entry) => {
+test.each(['ottla', 'ottla/jest', 'ottla/vitest'])('Node 18 does not load %s', async (entry) => {
   const script = `try { require('${entry}'); } catch (error) { console.log(error.message); }`;
   expect(await succeed([await program('node18'), '-e', script], { cwd: project })).toMatch(TOO_OLD);
 });

@@ -79,7 +79,7 @@ if (IS_FULL_RUN) {
     expect(logged.match(SLOWER)).toHaveLength(1);
   });
 
-  test('native packages that are there but cannot be loaded, the one for locks included', async () => {
+  test('native packages that cannot be loaded, the one for locks included, only cause warnings', async () => {
     const project = projectOfTest();
     const env = await withNewestNpm();
     expect(await warningsOf(['npm', 'install', ...NPM_OPTIONS, packed], { cwd: project, env })).toEqual([]);
@@ -91,7 +91,7 @@ if (IS_FULL_RUN) {
     expect([countOf('file locks do not work'), countOf('more slowly'), lines.length]).toEqual([2, 2, 4]);
   });
 
-  test('npm install -g into a read-only folder with an odd name, run by a user without a home', async () => {
+  test('npm install -g into a read-only directory with an odd name works for a user without a home', async () => {
     const project = projectOfTest();
     const prefix = join(project, 'größe 日本');
     const install = ['npm', 'install', '-g', '--prefix', prefix, ...NPM_OPTIONS, packed];
@@ -118,7 +118,7 @@ if (IS_FULL_RUN) {
     }
   });
 
-  test('pnpm add', async () => {
+  test('pnpm add gives a working package', async () => {
     const project = projectOfTest();
     const store = `--store-dir=${join(project, 'store')}`;
     await succeed([await program('pnpm'), 'add', store, `--registry=${registry}`, packed], { cwd: project });

@@ -66,7 +66,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     );
   });
 
-  test('the main job', { timeout: SLOW_MS }, async () => {
+  test('the main job succeeds, and leaves no files', { timeout: SLOW_MS }, async () => {
     copyFileSync(join(repository, 'test/e2e/interop/packages/main-job.mjs'), join(wine.project, 'main-job.mjs'));
     // Wine fails a connection that gets its keep-alive before it is established, and the job's fetch() does that.
     write('no-keep-alive.cjs', "require('node:net').Socket.prototype.setKeepAlive = function () { return this; };");
@@ -169,7 +169,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     });
   });
 
-  test('startCluster() hands partitions over at a stop, and neither it nor the page can pause', async () => {
+  test('startCluster() hands partitions over at a stop, and neither it nor the web UI can pause', async () => {
     const program = `
       import { request } from 'node:http';
       import { text } from 'node:stream/consumers';

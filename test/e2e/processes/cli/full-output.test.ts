@@ -24,7 +24,7 @@ function shell(before: string, command: string, target: string) {
 }
 
 describe.skipIf(process.platform !== 'linux')('output that is lost', () => {
-  test('a file that takes only a part of the last write', async () => {
+  test('a file that takes only a part of the last write fails the command', async () => {
     const { code, stderr } = await shell("trap '' XFSZ; ulimit -f 1;", 'consume t --exit', join(folder, 'backup'));
     expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('the output is incomplete') });
   });

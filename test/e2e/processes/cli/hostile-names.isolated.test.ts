@@ -311,7 +311,9 @@ test.each(
   Object.entries(TOOLS).flatMap(([tool, lines]) =>
     typeof lines === 'string' ? [] : lines.map((line) => [tool, line] as const),
   ),
-)('at a terminal: %s %s', async (tool, line) => expectOnlyText(await shown(tool, wordsOf(line))));
+)('at a terminal, %s %s prints names only as text', async (tool, line) =>
+  expectOnlyText(await shown(tool, wordsOf(line))),
+);
 
 test('JSON at a terminal keeps its meaning, and a pipe gets the text of Kafka', async () => {
   expect(JSON.parse(await shown('kafka-consumer-groups', ['--list', '--output', 'json']))).toContainEqual(
@@ -337,7 +339,7 @@ test('an exported plan has no formula, and resets the same group', async () => {
   expect(JSON.parse(plan)).toContainEqual({ group: IDLE, topic: 't', partition: 0, offset: 1 });
 });
 
-describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
+describe.runIf(isInstalled('bash'))('a suggested command keeps the name', () => {
   test.each(
     [
       ['doctor', '--group=$IDLE', `--group=${IDLE}`],
@@ -361,7 +363,7 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
     expect((await pasted(command)).words).toContain(word);
   });
 
-  test('the page, for a group', async () => {
+  test('the web UI, for a group', async () => {
     const events = await EventReader.open(`http://${broker.bootstrap}/_/groups/${encodeURIComponent(SHARE)}/live`);
     const { describeCommand } = await events.next<GroupDetail>('group').finally(() => events.close());
     expect((await pasted(describeCommand)).words).toEqual([
@@ -377,7 +379,7 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
     ['control characters', NAME, 'h', 'v'],
     ['them in the name of a header', 'v', NAME, 'v'],
     ['a null header', 'v', 'h', null],
-  ])('the page, for a record with %s', async (_, value, key, header) => {
+  ])('the web UI, for a record with %s', async (_, value, key, header) => {
     const headers = [{ key, value: header === null ? null : Buffer.from(header) }];
     const record = {
       topic: '-t',
@@ -416,7 +418,7 @@ test.each([
   ['cmd', ['--group', '%PATH%']],
   ['cmd', ['--group', 'a\nb']],
   ['powershell', ['--group', 'a&b']],
-] as const)('no command is offered where it would mean another name: %s %j', (shell, words) => {
+] as const)('no command is suggested where it would mean another name: %s %j', (shell, words) => {
   expect(suggestedCommand('ottla', words, shell)).toBe('# no command can carry this name');
 });
 

@@ -111,7 +111,7 @@ test.each([
   [RESET, 't,0,\n', /f has no offset in the line "t,0,"/],
   ['doctor --command-config f', '\0', /^ottla doctor: f is not text.*\n$/],
   [RESET, utf16('t,0,3,\n\n'), /g +t +0 +3/],
-])('%s: %#', async (line, content, expected) => {
+])('%s reads its file, or names what is wrong with it: %#', async (line, content, expected) => {
   write(content);
   expect(await tool(line)).toMatch(expected);
 });

@@ -52,7 +52,7 @@ const userOptions = (logins: readonly string[]): string[] => ['admin:a', ...logi
 const only = (outcomes: readonly string[], logins: readonly string[]): string[] =>
   outcomes.filter((outcome) => logins.some((user) => outcome.startsWith(`${user} `)));
 
-test(`one broker, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 10_000 }, async () => {
+test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 10_000 }, async () => {
   const random = seededRandom(SEED);
   const port = await freePort();
   const dataDir = join(folder, 'data');

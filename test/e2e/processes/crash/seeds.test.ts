@@ -47,7 +47,7 @@ async function contentOf(broker: ServedBroker, topic: string) {
   };
 }
 
-test(`seeds after crashes, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 20_000 }, async () => {
+test(`a seed is whole or untouched after a crash, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 20_000 }, async () => {
   const random = seededRandom(SEED);
   const dataDir = folderWith();
   const file = seedFile(JSON.stringify(seedWithTopic('orders')));

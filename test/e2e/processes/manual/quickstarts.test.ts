@@ -12,19 +12,22 @@ import { kafkaHome, runKraftQuickstart, runZooKeeperQuickstart, useTopic } from 
 const CONFIG = join(repository, 'config');
 const FORMAT = 'bin/kafka-storage.sh format -t AAAAAAAAAAAAAAAAAAABAA';
 
-test.each(IS_FULL_RUN ? ['kraft/server', 'server'] : ['kraft/server'])('three copies of %s', async (file) => {
-  const home = await kafkaHome(repository);
-  const voters = 'controller.quorum.voters=1@localhost:9093,2@localhost:9095,3@localhost:9097';
-  const startCopy = async (id: number): Promise<void> => {
-    const edits = `s/node.id=1/node.id=${id}/; s/9093/${9091 + 2 * id}/; s/9092/${9090 + 2 * id}/; s/-logs/-logs-${id}/; s/^controller.quorum.*/${voters}/`;
-    await home.sh(
-      `sed '${edits}' config/${file}.properties > config/${id}.properties; ${FORMAT} -c config/${id}.properties`,
-    );
-    await home.start(String(id));
-  };
-  await Promise.all([1, 2, 3].map(startCopy));
-  expect(await useTopic(home, 'events', 3)).toContain('ReplicationFactor: 3');
-});
+test.each(IS_FULL_RUN ? ['kraft/server', 'server'] : ['kraft/server'])(
+  'three copies of %s form one cluster',
+  async (file) => {
+    const home = await kafkaHome(repository);
+    const voters = 'controller.quorum.voters=1@localhost:9093,2@localhost:9095,3@localhost:9097';
+    const startCopy = async (id: number): Promise<void> => {
+      const edits = `s/node.id=1/node.id=${id}/; s/9093/${9091 + 2 * id}/; s/9092/${9090 + 2 * id}/; s/-logs/-logs-${id}/; s/^controller.quorum.*/${voters}/`;
+      await home.sh(
+        `sed '${edits}' config/${file}.properties > config/${id}.properties; ${FORMAT} -c config/${id}.properties`,
+      );
+      await home.start(String(id));
+    };
+    await Promise.all([1, 2, 3].map(startCopy));
+    expect(await useTopic(home, 'events', 3)).toContain('ReplicationFactor: 3');
+  },
+);
 
 test('the data decides between KRaft and ZooKeeper at later starts', async () => {
   const { sh, start } = await kafkaHome(repository);
@@ -65,15 +68,17 @@ test('a copy for ZooKeeper names the missing controller, and a log.dir that has 
 
 if (IS_FULL_RUN) {
   // tarball.test.ts always runs these two, with the installed package.
-  test('Kafka 4', async () => runKraftQuickstart(await kafkaHome(repository)));
-  test('Kafka 2', async () => runZooKeeperQuickstart(await kafkaHome(repository)));
-  test('Kafka 3', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
-  test('Kafka 3.9', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));
+  test('the quickstart of Kafka 4 works', async () => runKraftQuickstart(await kafkaHome(repository)));
+  test('the quickstart of Kafka 2 works', async () => runZooKeeperQuickstart(await kafkaHome(repository)));
+  test('the quickstart of Kafka 3 works', async () =>
+    runKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
+  test('the quickstart of Kafka 3.9 works', async () =>
+    runKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));
 
   test.each([
     ['', '--standalone'],
     ['kraft/', ''],
-  ])('the controller and the broker of config/%s', async (directory, mode) => {
+  ])('the controller and the broker of config/%s serve a topic', async (directory, mode) => {
     const home = await kafkaHome(repository);
     await home.sh(
       `${FORMAT} ${mode} -c config/${directory}controller.properties; ${FORMAT} -c config/${directory}broker.properties`,

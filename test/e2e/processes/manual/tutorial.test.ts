@@ -17,4 +17,8 @@ test('each command of the tutorial shows some of its output, but the console pro
   ]);
 });
 
-test.skipIf(!HAS_PTY)('from a first record to a failover', { timeout: 300_000 }, () => playPage('tutorial.md'));
+test.skipIf(!HAS_PTY)(
+  'the tutorial prints what it shows, from a first record to a failover',
+  { timeout: 300_000 },
+  () => playPage('tutorial.md'),
+);

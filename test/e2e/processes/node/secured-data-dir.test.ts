@@ -33,7 +33,7 @@ async function served(options: StartBrokerOptions = {}): Promise<string[]> {
   return warnings;
 }
 
-test('the library refuses to forget users or ACLs, and remembers when they were given up', async () => {
+test('the library rejects a start that drops users or ACLs, and remembers when they were given up', async () => {
   await served({ users, acls: true });
   await expect(served()).rejects.toThrow(
     /was served with authentication, .* Add users, acls: true, or noUsers: true if this is intended$/,
@@ -70,7 +70,7 @@ test('the state file of 0.2.0 protects its folder', async () => {
   await expect(served()).rejects.toThrow('was served with authentication');
 });
 
-test("Kafka's properties protect a folder, too, and --port keeps their login", async () => {
+test("Kafka's properties protect a folder, too, and --port keeps their authentication", async () => {
   const file = join(parent, 'server.properties');
   writeFileSync(
     file,

@@ -131,7 +131,7 @@ test('serve ends the delegation tokens of a dropped user', async () => {
   expect([left.includes('User:admin'), left.includes('User:billing')]).toEqual([true, false]);
 });
 
-test('over TLS, a quota counts for the user who has logged in, and for nobody else', async () => {
+test('over TLS, a quota counts for the user who has authenticated, and for nobody else', async () => {
   await served([...USERS, '--tls', '--topic', 'orders']);
   const quota = ['--entity-type', 'users', '--entity-name', 'billing', '--add-config', 'producer_byte_rate=1000'];
   const env = { OTTLA_COMMAND_CONFIG: join(folder, 'client.properties') };
@@ -194,7 +194,7 @@ test('each refusal is logged once without --verbose, and made-up names do not fl
   expect(stderr).toContain('similar messages are suppressed');
 });
 
-test("the ready lines of a broker with the user's own logins ask for a file of client settings", async () => {
+test("the ready lines of a broker with the user's own SASL configs ask for a file of client settings", async () => {
   const config = join(parent, 'server.properties');
   const properties = [
     'listeners=SASL_PLAINTEXT://localhost:0',

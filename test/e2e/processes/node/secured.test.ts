@@ -44,7 +44,7 @@ function readableFilesWith(text: string): string[] {
   });
 }
 
-test('the ready lines of serve lead in, and a later start without users is warned', async () => {
+test('the ready lines of serve give access, and a later start without users is warned', async () => {
   const args = ['serve', '--port', '0', '--data-dir', folder, '--topic', 'orders', '--verbose'];
   const broker = new BackgroundProcess(process.execPath, [
     OTTLA,

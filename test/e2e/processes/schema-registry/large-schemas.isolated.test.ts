@@ -45,24 +45,28 @@ const MIN_STEPS: Readonly<Record<string, number>> = {
   'PROTOBUF messages': 20_000,
 };
 
-test.each(LARGE_SCHEMAS)('%s with %s', { timeout: 120_000 }, async (schemaType, shape, make) => {
-  const registry = registryAt(broker.bootstrapServers);
-  const subject = `:.${schemaType}:${shape.replaceAll(' ', '-')}`;
-  const bodies = [0, 1].map((variant) => ({ schemaType, schema: make(variant) }));
-  counted.steps = 0;
-  try {
-    for (const [i, query] of ['', '?normalize=true&format=serialized'].entries()) {
-      const { status, body } = await ask(registry, `POST /subjects/${subject}/versions${query}`, bodies[i]);
-      expect([status, (body as { message?: string }).message?.slice(0, 400)]).toEqual([200, undefined]);
+test.each(LARGE_SCHEMAS)(
+  '%s with %s is registered in many short steps',
+  { timeout: 120_000 },
+  async (schemaType, shape, make) => {
+    const registry = registryAt(broker.bootstrapServers);
+    const subject = `:.${schemaType}:${shape.replaceAll(' ', '-')}`;
+    const bodies = [0, 1].map((variant) => ({ schemaType, schema: make(variant) }));
+    counted.steps = 0;
+    try {
+      for (const [i, query] of ['', '?normalize=true&format=serialized'].entries()) {
+        const { status, body } = await ask(registry, `POST /subjects/${subject}/versions${query}`, bodies[i]);
+        expect([status, (body as { message?: string }).message?.slice(0, 400)]).toEqual([200, undefined]);
+      }
+      expect(await ask(registry, `GET /subjects/${subject}/versions`)).toMatchObject({ body: [1, 2] });
+      expect(counted.steps).toBeGreaterThanOrEqual(
+        MIN_STEPS[`${schemaType} ${shape}`] ?? MIN_STEPS[schemaType] ?? Number.NaN,
+      );
+    } finally {
+      registry.close();
     }
-    expect(await ask(registry, `GET /subjects/${subject}/versions`)).toMatchObject({ body: [1, 2] });
-    expect(counted.steps).toBeGreaterThanOrEqual(
-      MIN_STEPS[`${schemaType} ${shape}`] ?? MIN_STEPS[schemaType] ?? Number.NaN,
-    );
-  } finally {
-    registry.close();
-  }
-});
+  },
+);
 
 test('the topic is read in turns, also when one response has many large schemas', async () => {
   const other = await startBroker();

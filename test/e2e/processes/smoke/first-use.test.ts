@@ -51,7 +51,7 @@ async function useBrokers(bootstrap: string): Promise<string> {
   return succeed('kafka-topics', '--describe --topic orders');
 }
 
-test('ottla serve: create, list, pipe in, and tail in a group', async () => {
+test('ottla serve: a topic is created, listed, written from a pipe and tailed in a group', async () => {
   const broker = await serve();
   onTestFinished(async () => void (await broker.stop('SIGKILL')));
   expect(await useBrokers(broker.bootstrap)).toMatch(/\tReplicas: 1\t/);
@@ -74,7 +74,7 @@ test('ottla start: a daemon keeps its records over a stop', async () => {
   expect(await succeed(`consume orders --exit -b 127.0.0.1:${port}`)).toBe('tea\n');
 });
 
-test('ottla cluster: the same uses with a leader and two followers', async () => {
+test('ottla cluster: the same uses work with a leader and two followers', async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.purge());
   expect(await useBrokers(cluster.bootstrap)).toMatch(/\tLeader: \d\tReplicas: \d,\d,\d\t/);

@@ -17,7 +17,7 @@ function strictDisk() {
   return { env, remains };
 }
 
-test.each(['await broker.close()', 'process.exit()'])('startBroker, then %s', async (ending) => {
+test.each(['await broker.close()', 'process.exit()'])('startBroker, then %s, leaves no files', async (ending) => {
   const { env, remains } = strictDisk();
   const script = `
     const { startBroker } = await import('./dist/index.js');
@@ -31,7 +31,7 @@ test.each(['await broker.close()', 'process.exit()'])('startBroker, then %s', as
   expect(remains()).toEqual([]);
 });
 
-test.each(['SIGTERM', 'SIGUSR2'] as const)('serve --ephemeral, then %s', async (signal) => {
+test.each(['SIGTERM', 'SIGUSR2'] as const)('serve --ephemeral, then %s, leaves no files', async (signal) => {
   const { env, remains } = strictDisk();
   // This ends the process as a second Ctrl-C does.
   const exit = "--import data:text/javascript,process.on('SIGUSR2',()=>process.exit())";

@@ -180,7 +180,9 @@ test('the ready-made broker of a test runner is protected, too', async () => {
   await expectRefusalsIn(suite.broker.waitForGroup('shop', { timeoutMs: 0 }));
 });
 
-test('a protected cluster replicates, and its controllers ask for a login, too', { timeout: 120_000 }, async () => {
+test('a protected cluster replicates, and its controllers ask for authentication, too', {
+  timeout: 120_000,
+}, async () => {
   const topics = [{ name: 'orders', records: ['one'] }];
   const acls = [{ ...BOB, principal: 'User:carol', topic: 'orders' }];
   const users = { alice: 'a', bob: 'b', carol: 'c' };

@@ -98,7 +98,7 @@ test('the old schema is named as the reader when it must read new data', () => {
   );
 });
 
-test('the verdicts are those of avsc for 500 random pairs', () => {
+test('the results are those of avsc for 500 random pairs', () => {
   // Avro's Java library, and so the registry, compares names without their namespaces. avsc compares full names.
   const inOneNamespace = (schema: unknown): Schema => JSON.parse(JSON.stringify(schema).replaceAll('"m.', '"n.'));
   let incompatible = 0;

@@ -38,7 +38,7 @@ test.each<[unknown, string]>([
   [logical('long', 'local-timestamp-nanos'), '02'],
   [logical('fixed', 'uuid', { ...fixed, size: 16 }), '00112233445566778899aabbccddeeff'],
   [logical('fixed', 'duration', { ...fixed, size: 12 }), '0100000002000000ffffffff'],
-])('%j: %s', (type, payload) => {
+])('%j: %s survives a round trip through JSON', (type, payload) => {
   const schema = parse(type);
   expect(schema.fromJson(schema.toJson(Buffer.from(payload, 'hex'))).toString('hex')).toBe(payload);
 });
@@ -99,7 +99,7 @@ function randomPayload(root: unknown, random: Random): Buffer | undefined {
   }
 }
 
-test('payloads of random schemas', () => {
+test('payloads of random schemas survive a round trip through JSON', () => {
   let count = 0;
   for (const seed of seedsOf(0, 1500)) {
     const random = seededRandom(seed);

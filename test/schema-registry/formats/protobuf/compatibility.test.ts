@@ -143,10 +143,13 @@ const CHANGES: readonly Change[] = [
   },
 ];
 
-test.each(CHANGES)('$name', ({ old, now, backward = [], forward = [], syntax }) => {
-  expect(summarize(findProblems(now, old, syntax))).toEqual(backward);
-  expect(summarize(findProblems(old, now, syntax))).toEqual(forward);
-});
+test.each(CHANGES)(
+  'exactly the incompatibilities of each direction are found: $name',
+  ({ old, now, backward = [], forward = [], syntax }) => {
+    expect(summarize(findProblems(now, old, syntax))).toEqual(backward);
+    expect(summarize(findProblems(old, now, syntax))).toEqual(forward);
+  },
+);
 
 /** Types in one row read each other's values. */
 const INTERCHANGEABLE_TYPES = [

@@ -65,7 +65,7 @@ const PAYLOADS: readonly { readonly name: string; readonly bytes: string; readon
   { name: 'an Any of an unknown type', bytes: '02029a01070a03782f591200', json: '{"any":{"@type":"x/Y","value":""}}' },
 ];
 
-test.each(PAYLOADS)('$name', ({ bytes, json }) => {
+test.each(PAYLOADS)('$name is decoded to JSON', ({ bytes, json }) => {
   expect(SCHEMA.toJson(Buffer.from(bytes, 'hex'))).toBe(json);
 });
 
@@ -79,7 +79,7 @@ test.each(PAYLOADS)('$name can be encoded again', ({ name, bytes, json }) => {
   if (!NOT_THE_SAME.includes(name)) expect(encoded.toString('hex')).toBe(bytes);
 });
 
-test('groups and extensions of proto2', () => {
+test('groups and extensions of proto2 survive a round trip', () => {
   const schema = protobufFormat.parse(
     `syntax = "proto2"; package p; message A { extensions 100 to 199; repeated group Part = 2 { optional string s = 1; } }
      extend A { optional int32 more = 100; }`,

@@ -72,7 +72,7 @@ test('an election without a dead leader causes no probe', () => {
 test.each([
   [7, true],
   [6, false],
-])('a refusal for the broker epoch %i ends the session of epoch 7: %s', (epoch, isEnded) => {
+])('a refused connection for the broker epoch %i ends the session of epoch 7: %s', (epoch, isEnded) => {
   const sessions = new BrokerSessions(new ManualClock(), 9000);
   sessions.register(2, 7, false);
   sessions.renewSession(2);

@@ -6,7 +6,7 @@ import { startBroker } from '../../../../src/index.ts';
 test.each([
   [{}, 4096],
   [{ 'socket.listen.backlog.size': 7 }, 7],
-])('with %j it is %i', async (config, backlog) => {
+])('with %j the listen backlog is %i', async (config, backlog) => {
   const listen = vi.spyOn(Server.prototype, 'listen');
   await using broker = await startBroker({ host: '0.0.0.0', config });
   const index = listen.mock.contexts.findIndex((server) => Object((server as Server).address()).port === broker.port);

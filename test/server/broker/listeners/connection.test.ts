@@ -274,7 +274,7 @@ describe('limits', () => {
     expect(good.isClosed).toBe(false);
   });
 
-  test('when memory is short, a peer that has not logged in gets no turn that users would wait for', async () => {
+  test('when memory is short, a peer that has not authenticated gets no turn that users would wait for', async () => {
     const sasl = { mechanisms: new Map(), maxRequestBytes: 524_288, failureDelayMs: 0, close: () => {} };
     const { listener, memory } = await listen(echo, {}, 1_000_000, { sasl });
     memory.open({ lastActiveMs: 0, unreadBytes: 0, resumeReceiving: () => {}, close: () => {} }).add(500_000);

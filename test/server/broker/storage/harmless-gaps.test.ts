@@ -56,7 +56,7 @@ test.each([
   [4, 'abefgh'],
   [5, 'fgh'],
   [8, 'ab'],
-])('a backup has a segment from before DeleteRecords to offset %i', async (offset, values) => {
+])('a backup with a segment from before DeleteRecords to offset %i is no damage', async (offset, values) => {
   const it = await withBackup();
   await deleteRecords(it, offset);
   await it.restart();
@@ -68,7 +68,7 @@ test.each([
   await expectIntact(it, `${values}i`);
 });
 
-test('a backup has expired segments on both sides of a gap', async () => {
+test('a backup with expired segments on both sides of a gap is no damage', async () => {
   const it = await withBackup();
   await deleteRecords(it, 6);
   await it.restart('stop', () => backUp(it));
@@ -123,7 +123,7 @@ test("another producer's marker does not make up for a lost abort marker", async
   await expectIntact(it, 'y');
 });
 
-test('a backup has segments that compaction has merged', async () => {
+test('a backup with segments that compaction has merged is no damage', async () => {
   const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
   const it = await CorruptibleBroker.start([{ name: 't', configs }]);
   await produce(it, 'aabbcdd');

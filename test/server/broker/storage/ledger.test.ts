@@ -197,7 +197,7 @@ function covers({ sentence, evidence, severity }: Finding, offset: number): bool
   return severity !== 'note' && offset >= Number(from) && (isOpen !== undefined || offset <= Number(last));
 }
 
-test.each(SEEDS)('seed %i', async (seed) => {
+test.each(SEEDS)('after damage to one file, each loss gives an error or a finding, seed %i', async (seed) => {
   const topics = TOPICS.map((name) => ({
     name,
     configs: {

@@ -65,7 +65,7 @@ describe.each(VERSIONS)('with %s', (maxVersion) => {
     below.destroy();
   });
 
-  test('ssl.client.auth=required lets in only trusted certificates, whose subject is the user', async () => {
+  test('ssl.client.auth=required accepts only trusted certificates, whose subject is the user', async () => {
     const { broker, log } = await start({ 'ssl.client.auth': 'required' });
     const expired = certified('CN=old', { nowMs: Date.now() - 9 * DAY_MS, validDays: 1 });
     expect((await connectTls(broker, { maxVersion, ...showing(alice) })).user).toBe(
@@ -82,7 +82,7 @@ describe.each(VERSIONS)('with %s', (maxVersion) => {
     ]);
   });
 
-  test('ssl.client.auth=requested lets in a client without a certificate, but not one with a bad one', async () => {
+  test('ssl.client.auth=requested accepts a client without a certificate, but not one with a bad one', async () => {
     const { broker } = await start({ 'ssl.client.auth': 'requested' });
     expect((await connectTls(broker, { maxVersion })).user).toBe('ANONYMOUS');
     expect((await connectTls(broker, { maxVersion, ...showing(serverKey) })).user).toBe('CN=server');

@@ -46,7 +46,7 @@ function expectComplete(members: readonly MemberSpec[], counts: ReadonlyMap<stri
 }
 
 describe.each([...ASSIGNORS])('%s', (name, assign) => {
-  test.each(seedsOf(0, 40))('seed %i', (seed) => {
+  test.each(seedsOf(0, 40))('assigns every partition exactly once, seed %i', (seed) => {
     const random = seededRandom(seed);
     const isHomogeneous = seed % 2 === 0;
     const { counts, members } = randomGroup(random, isHomogeneous);

@@ -10,7 +10,7 @@ test.each([
   [128, '10d17f72c0ccba41'],
   [240, 'b6cfaf343fab81e6'],
   [5000, 'e4007929540f095c'],
-] as const)('%i bytes', (length, expected) => {
+] as const)('%i bytes have the hash %s', (length, expected) => {
   const bytes = Buffer.from(Array.from({ length }, (_, i) => (i * 131 + 7) & 255));
   expect(xxh3(bytes).toString(16).padStart(16, '0')).toBe(expected);
 });

@@ -41,7 +41,7 @@ test('the hundredth member gets its three of 300 tasks, and no other task moves'
   ).toHaveLength(3);
 });
 
-test('only tasks with state have standbys, and each copy is in another process', () => {
+test('only tasks with state have standbys, and each replica is in another process', () => {
   const assigned = assignSticky(
     members(6, 2),
     [...stateful(5), { subtopologyId: '1', taskCount: 4, isStateful: false }],

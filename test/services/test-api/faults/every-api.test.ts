@@ -87,7 +87,7 @@ function aimsAt(api: string, { groups, topics, partitions }: ResourceFields): [F
 }
 
 test.each(HANDLERS.map((handler) => [handler.name, handler] as const))(
-  '%s',
+  '%s has the injected error only at the chosen part, in every version',
   async (api, { request, response, versions }) => {
     const { broker } = shared;
     const connection = await shared.connect();

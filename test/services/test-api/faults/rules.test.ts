@@ -111,7 +111,7 @@ describe('connections', () => {
   test.each([
     ['before', []],
     ['after', ['orders-0']],
-  ] as const)('a disconnect %s the effect', async (when, written) => {
+  ] as const)('a disconnect %s the effect leaves the records %j', async (when, written) => {
     await fault({ api: 'Produce', disconnect: true, when });
     await expect(write(await connect(), ['orders-0'])).rejects.toThrow('closed');
     expect(await values('orders')).toEqual(written);
@@ -194,7 +194,7 @@ describe('the choice', () => {
     [{ group: 'other' }, /^\.+$/],
     [{ clientId: 'bill' }, /^\.+$/],
     [{ user: 'alice' }, /^\.+$/],
-  ])('%j', async (rule, expected) => expect(await pattern(rule)).toMatch(expected));
+  ])('%j hits the requests %s', async (rule, expected) => expect(await pattern(rule)).toMatch(expected));
 
   test('a seed repeats a chance', async () => {
     const first = await pattern({ chance: 0.5, seed: 7 });

@@ -137,7 +137,7 @@ describe('applyRetention', () => {
   });
 });
 
-test('expireTransaction aborts, frees readers, and fences the producer', async () => {
+test('expireTransaction aborts, frees consumers, and fences the producer', async () => {
   await expect(broker.expireTransaction('nobody')).rejects.toMatchObject(
     refusal('TRANSACTIONAL_ID_NOT_FOUND', 'nobody'),
   );

@@ -18,7 +18,7 @@ const post = async (body: string) => {
 };
 const ORDER = '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}';
 
-describe('exact', () => {
+describe('a seed arrives exactly', () => {
   test('scalars, members, bytes and nulls of YAML', async () => {
     const result = await broker.seed(
       seedFile(`
@@ -157,7 +157,7 @@ topics:
   });
 });
 
-describe('refused', () => {
+describe('a seed is rejected', () => {
   const good = `schemas:\n  - { subject: wrong-value, schema: '${ORDER}' }\ntopics:\n  - { name: first, records: [a] }\n`;
   const bomb = Array.from({ length: 9 }, (_, i) => `x-${i + 1}: &a${i + 1} [${`*a${i},`.repeat(10)}]`).join('\n');
 

@@ -143,7 +143,7 @@ test.each([0, 100])(
   },
 );
 
-test('a user logs in with the remembered password', async () => {
+test('a user authenticates with the remembered password', async () => {
   const broker = await brokerWith({ users: { admin: 'secret', anna: 'first', ben: 'second' } });
   const state = await broker.remember();
   const client = await clientOf(broker.bootstrapServers, broker.clientOptions().properties);

@@ -79,7 +79,7 @@ function actionsOf(
   };
 }
 
-test.each(SEEDS)('seed %i', async (seed) => {
+test.each(SEEDS)('the doctor reports nothing after a restore, seed %i', async (seed) => {
   const random = seededRandom(seed);
   const broker = await brokerWith({ topics: ['orders:2', 'audit'], seed: SEED });
   await consumerOf(kafkaOf(broker, 'billing'), 'billing', 'orders');

@@ -46,7 +46,7 @@ test('a writer that has ended before the first look is there, until its topic is
   expect((await flowWith(({ edges }) => edges.length === 0)).applications).toEqual([]);
 });
 
-test('a reader without a group has a lag, a writer has a rate, and a fault marks only the edges that it can hit', async () => {
+test('a consumer without a group has a lag, a writer has a rate, and a fault marks only the edges that it can hit', async () => {
   const broker = await start({ page: true, topics: [{ name: 'orders', records: ['a'] }, 'invoices'] });
   const connection = await connect(broker);
   await readAll(connection, 'orders', 0);

@@ -43,7 +43,7 @@ test.each([
   ['has waited beside busy clients', 0, 0.5, 4],
   ['was busy for two seconds', 2000, 0, 20],
   ['was busy for two seconds beside busy clients', 2000, 0.5, 20],
-])('the pause after an update of five seconds that %s', async (_, cpuMs, otherLoad, seconds) => {
+])('the pause depends on the CPU time of an update of five seconds that %s', async (_, cpuMs, otherLoad, seconds) => {
   const { clock, update, pauseSeconds } = slowUpdates(cpuMs, otherLoad);
   const loop = new LiveLoop({ clock } as unknown as WebUiContext, async () => void (await update()));
   loop.add({ onClose: () => {} } as unknown as EventStream);

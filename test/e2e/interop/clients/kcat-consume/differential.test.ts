@@ -133,7 +133,7 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
   afterAll(() => broker.close());
 
   test.each(KINDS.map((kind, index) => ({ ...kind, index })))(
-    'compacted: $isCompacted, transactional: $isTransactional, deleted start: $hasDeletedStart',
+    'print the same records; compacted: $isCompacted, transactional: $isTransactional, deleted start: $hasDeletedStart',
     async (kind) => {
       const [topic, random] = [`topic-${kind.index}`, seededRandom(SEED * 100 + kind.index)];
       const producer = await fillTopic(broker, topic, kind, random);
@@ -155,7 +155,7 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
     120_000,
   );
 
-  test('generated formats', async () => {
+  test('print the same with generated formats', async () => {
     const random = seededRandom(SEED);
     const records = [{ key: 'k', value: 'v', headers: { a: 'b', none: null } }, { value: null }];
     await broker.createTopic({ name: 'formats', records });
@@ -165,7 +165,7 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
     }
   }, 120_000);
 
-  test('without a format', async () => {
+  test('print the same without a format', async () => {
     await broker.createTopic({ name: 'plain', records: ['a', '', 'two\nlines', { value: Buffer.of(0xff, 0, 13) }] });
     expect((await ottlaConsume('plain', [])).stdout).toBe(await kcat('plain', []));
   });

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => kafka.close());
 
-test.each(seedsOf(0, 3, 'OTTLA_ACCOUNT_SEEDS'))('history %i', async (seed) => {
+test.each(seedsOf(0, 3, 'OTTLA_ACCOUNT_SEEDS'))('the oracle accepts each answer in history %i', async (seed) => {
   await checkHistory(
     { kafka, isCluster: true, forget: async (groupId) => void (await kafka.moveCoordinator(groupId)) },
     seed,

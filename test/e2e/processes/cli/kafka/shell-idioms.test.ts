@@ -4,4 +4,6 @@ import { describe } from 'vitest';
 import { HAS_PTY, repository } from '../../../../support/processes.ts';
 import { testShellIdioms } from '../../../../support/shell-idioms.ts';
 
-describe.skipIf(!HAS_PTY)('ottla', () => testShellIdioms('ottla', join(repository, 'bin')));
+describe.skipIf(!HAS_PTY)('the shell idioms give their expected output on ottla', () =>
+  testShellIdioms('ottla', join(repository, 'bin')),
+);

@@ -7,7 +7,9 @@ import { ottla } from '../../../../support/ottla.ts';
 import { freePort } from '../../../../support/processes.ts';
 import { until } from '../../../../support/wait.ts';
 
-test('console consumers, a pause, a failover and a restart', { timeout: 240_000 }, async () => {
+test('the doctor prints one line after console consumers, a pause, a failover and a restart', {
+  timeout: 240_000,
+}, async () => {
   const topics = [{ name: 'orders', partitions: 3, records: ['a', 'b', 'c'] }];
   const cluster = await startCluster({
     port: await freePort(),

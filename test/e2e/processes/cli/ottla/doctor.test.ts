@@ -69,7 +69,7 @@ describe('a broker that answers', () => {
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
   });
 
-  test('a broker without its page does not invite HTTP, and the verdict says less', async () => {
+  test('a broker without its web UI does not invite HTTP, and the summary says less', async () => {
     const plain = await startBroker({ page: false, topics: [{ name: 'orders', records: ['a', 'b'] }] });
     onTestFinished(() => plain.close());
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', plain.bootstrapServers]]));
@@ -166,7 +166,7 @@ describe('no broker answers: exit code 2, and the reason', () => {
     );
   });
 
-  test('a port that says nothing is not said to need a login, but one that hangs up is', async () => {
+  test('a port that says nothing is not said to need authentication, but one that hangs up is', async () => {
     const silent = await listen(createServer((socket) => socket.on('error', () => {})));
     const closing = await listen(createServer((socket) => socket.on('error', () => {}).on('data', () => socket.end())));
     const [frozen, refusing] = await Promise.all([run(silent, [], { clock }), run(closing, [], { clock })]);
@@ -201,7 +201,7 @@ test.each([
   ]);
 });
 
-test('a broker that advertises the address of another cluster', async () => {
+test('a broker that advertises the address of another cluster is reported', async () => {
   await using other = await startBroker();
   await using broker = await startBroker({
     config: { 'advertised.listeners': `PLAINTEXT://${other.bootstrapServers}` },

@@ -83,7 +83,7 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
-  test.skipIf(IS_WINDOWS)('protects the broker, and gives the command the way in', async () => {
+  test.skipIf(IS_WINDOWS)('protects the broker, and gives the command its credentials', async () => {
     const { stdout, stderr } = await ottla(
       'ottla',
       [

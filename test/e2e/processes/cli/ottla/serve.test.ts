@@ -131,7 +131,7 @@ describe('messages for people', () => {
     expect(broker.stderr).toContain('group workers rebalances');
   });
 
-  test('the ready lines name the page, and a browser finds it there', async () => {
+  test('the ready lines name the web UI, and a browser finds it there', async () => {
     const broker = start(['--port', '0', '--ephemeral', '--schema-registry', '0']);
     const [, url = ''] = await broker.untilPrinted(/web UI on (http:\/\/localhost:\d+)\n/);
     const page = await fetch(url);
@@ -141,7 +141,7 @@ describe('messages for people', () => {
     expect(await (await fetch(`${registryUrl}/subjects`)).json()).toEqual([]);
   });
 
-  test('the built page says why it refuses something', async () => {
+  test('the built web UI says why it refuses something', async () => {
     const broker = start(['--port', '0', '--ephemeral']);
     const [, url = ''] = await broker.untilPrinted(/web UI on (http:\/\/localhost:\d+)\n/);
     const invalid = await fetch(`${url}/_/topics`, { method: 'POST', body: JSON.stringify({ name: 'my orders' }) });
@@ -150,7 +150,7 @@ describe('messages for people', () => {
     expect([missing.status, await missing.text()]).toEqual([404, expect.stringContaining('there is no partition 0')]);
   });
 
-  test('other machines get the page only with --page', async () => {
+  test('other machines get the web UI only with --page', async () => {
     const closed = start(['--port', '0', '--host', '0.0.0.0', '--ephemeral']);
     const [, port = ''] = await closed.untilPrinted(/ready on \S+:(\d+)/);
     const refusal = await fetch(`http://127.0.0.1:${port}/`);
@@ -168,7 +168,7 @@ describe('messages for people', () => {
     expect(await (await fetch(`${url}/_/hello`)).json()).toMatchObject({ name: expect.stringMatching(/^ephemeral-/) });
   });
 
-  test('a registry port that other machines can reach does not open the page', async () => {
+  test('a registry port that other machines can reach does not open the web UI', async () => {
     const broker = start(['--port', '0', '--host', '0.0.0.0', '--ephemeral', '--schema-registry', '0']);
     const [, port = ''] = await broker.untilPrinted(/schema registry on http:\/\/localhost:(\d+)/);
     const statusOf = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).status;

@@ -26,7 +26,7 @@ afterAll(async () => {
   removeTempDir(folder);
 });
 
-test('the name of a protected local broker brings its login', async () => {
+test('the name of a protected local broker brings its credentials', async () => {
   expect(await ottla('ottla', ['--profile', 'shop', 'topics', '--list'], { env })).toEqual({
     code: 0,
     stdout: 'guarded\n',
@@ -43,7 +43,7 @@ test('a command in ottla exec ignores the profiles', async () => {
 });
 
 test.skipIf(IS_WINDOWS).each(['topics --list', 'ready'])(
-  'ottla %s takes its address and its login from one pipe',
+  'ottla %s takes its address and its credentials from one pipe',
   async (line) => {
     const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nuser=alice\npass=secret';
     const script = `printf %s "$1" | "$2" "$3" ${line} --command-config /dev/stdin`;

@@ -164,7 +164,7 @@ describe.skipIf(IS_WINDOWS)('the order', () => {
     ['on another port', { ports: [9300] }, '127.0.0.1:9092'],
     ['that only advertises 9092', { bootstrapServers: 'kafka-0.kafka:9092' }, '127.0.0.1:9092'],
     ['that also listens on 9092', { bootstrapServers: '127.0.0.2:9092', ports: [9092] }, '127.0.0.2:9092'],
-  ])('beside a newer broker %s', async (_, fields, bootstrapServers) => {
+  ])('picks the target by its listening port beside a newer broker %s', async (_, fields, bootstrapServers) => {
     standalone('usual', 9092).start();
     standalone('new', 9300, fields).start();
     expect(await findTarget({}, { env: home.env, cwd: '/', clock: systemClock })).toMatchObject({ bootstrapServers });

@@ -205,7 +205,7 @@ test('ports and properties can be changed while the cluster is stopped, and the 
   expect((await ottla('kafka-topics', [...at, '--describe'])).stdout).toContain('PartitionCount: 6');
 });
 
-test('the page can be turned off for a whole cluster, until it is turned on again', async () => {
+test('the web UI can be turned off for a whole cluster, until it is turned on again', async () => {
   const started = await start('--brokers', '1', '--port', `${await freePort()}`, '--no-page');
   const page = `http://${started.bootstrapServers}/`;
   await expect(fetch(page)).rejects.toThrow();

@@ -37,7 +37,7 @@ test.each([
   [49_152, 65_535, { first: 33_152, last: 49_151 }],
   [15_000, 65_000, { first: 10_100, last: 14_999 }],
   [1024, 65_535, undefined],
-])('the choice beside the ephemeral ports %i to %i', (first, last, expected) => {
+])('the choice beside the ephemeral ports %i to %i is %j', (first, last, expected) => {
   expect(nonEphemeralPorts({ first, last })).toEqual(expected);
 });
 

@@ -148,7 +148,7 @@ test('serve does not take the port, and a node whose port another program has is
   }
 });
 
-test('the live view shows the present, with a page that answers; a start says that it waits for a quorum', async () => {
+test('the live view shows the present, with a web UI that answers; a start says that it waits for a quorum', async () => {
   const { io, ended } = start('cluster status --watch');
   const untilShown = async (text: string): Promise<string> => {
     const screen = (): string => io.stdout.chunks.at(-1)?.toString() ?? '';

@@ -129,7 +129,7 @@ test.each([
     'broker kafka-producer-perf-test --topic first --num-records 1 --record-size 1 --throughput -1 --producer-props bootstrap.servers=broker:9092',
     '1 records sent',
   ],
-])('%s', async (line, stdout) => {
+])('exec %s succeeds', async (line, stdout) => {
   expect(await compose(`exec ${line}`)).toMatchObject({ code: 0, stdout: expect.stringContaining(stdout) });
 });
 

@@ -34,7 +34,7 @@ async function inOttla(command: readonly string[]) {
   return execScript(command, { input, service });
 }
 
-test.each(SCRIPTS)('%s', async (script) => {
+test.each(SCRIPTS)('%s behaves as in bash', async (script) => {
   const expected = await inBash(script);
   const direct = await inOttla(['bash', '-c', script]);
   expect(direct, direct.stderr).toMatchObject(expected);

@@ -203,7 +203,7 @@ describe('limits', () => {
         Array.from({ length: 12 }, (_, i) => [`${i}.yml`, i < 11 ? `include: [${i + 1}.yml, ./${i + 1}.yml]` : '{}']),
       ),
     ],
-  ])('%s', (_, why, yaml, others) => {
+  ])('stop a file that exceeds them: %s', (_, why, yaml, others) => {
     expect(() => read(yaml, others)).toThrow(why);
   });
 

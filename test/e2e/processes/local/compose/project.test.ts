@@ -190,7 +190,7 @@ test('up names the data under the plain project name that it does not take', asy
   expect(readdirSync(join(folder, 'data'))).toEqual(['shop']);
 });
 
-test('-f, --data-dir and --output may follow the verb; ps then prints the status of the cluster', async () => {
+test('-f, --data-dir and --output may follow the subcommand; ps then prints the status of the cluster', async () => {
   write('own.yml', broker('kafka', port, WITH_VOLUME));
   const late = ['-f', 'own.yml', '--data-dir', 'data', '--output', 'json'];
   const json = async (...args: string[]) =>

@@ -85,7 +85,7 @@ test('a wrong compatibility level is reported with the reason', async () => {
   expect((await compose('up', '-d')).stderr).toMatch(/schema-registry: the compatibility level is not STRICT: Invalid/);
 });
 
-test('the registry of a broker with logins asks for them, and gets its compatibility level', async () => {
+test('the registry of a broker with SASL requires credentials, and gets its compatibility level', async () => {
   writeFileSync(
     join(folder, 'compose.yaml'),
     `

@@ -256,7 +256,7 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
   const addUser = (name: string) =>
     `kafka-configs --alter --user ${name} --add-config SCRAM-SHA-512=[password=${name}]`;
 
-  test('quotas are set, other commands are named, and the advice for a refusal works', async () => {
+  test('quotas are set, other commands are named, and the advice for an authorization failure works', async () => {
     const port = await freePort();
     writeFile(
       port,
@@ -336,7 +336,7 @@ test('a registry that is open in the file stays open beside an open listener', {
   expect(await status(/^closed ready on (\S+) with the credentials/m)).toBe(401);
 });
 
-test('data with logins is not opened by a lost variable, and a restart names a changed JAAS file', async () => {
+test('data with authentication is not opened by a lost variable, and a restart names a changed JAAS file', async () => {
   const port = await freePort();
   const environment = {
     KAFKA_LISTENERS: `OUT://:${port}`,

@@ -195,7 +195,7 @@ describe('likeKafka', () => {
     },
   );
 
-  test("the last batch of a fetch is cut, and ottla's own readers pass over it", async () => {
+  test("the last batch of a fetch is cut, and ottla's own consumers pass over it", async () => {
     const values = ['a', 'b', 'c'].map((letter) => letter.repeat(30));
     const sizes: (number | undefined)[] = [];
     for (const broker of [kind, strict]) {

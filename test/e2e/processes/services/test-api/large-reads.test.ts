@@ -219,7 +219,7 @@ describe('HTTP', () => {
     expect(Math.max(...recordsInTurn.values())).toBeLessThan(10);
   });
 
-  test('waits for a reader that stands still, and ends with one that leaves', async () => {
+  test('waits for a reader that stalls, and ends with one that leaves', async () => {
     const [fetched, closed] = [countFetched(), vi.spyOn(TopicReader.prototype, 'close')];
     const response = await open('large');
     // A read that did not wait would end during these.

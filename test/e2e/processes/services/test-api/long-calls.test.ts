@@ -11,7 +11,7 @@ import { until } from '../../../../support/wait.ts';
 /** The pause of a broker between two looks at the hits of a rule. */
 const CHECK_MS = 4;
 
-test('a wait of a user outlasts the time limit of logins', async () => {
+test('a wait of a user outlasts the time limit of authentication', async () => {
   const clock = new JumpingClock(AUTHENTICATION_TIMEOUT_MS, CHECK_MS);
   const node = await startNode({
     properties: new Map([['listeners', 'PLAINTEXT://localhost:0']]),

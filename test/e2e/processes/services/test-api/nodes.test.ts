@@ -11,7 +11,7 @@ import { until } from '../../../../support/wait.ts';
 
 const statesOf = ({ json }: { json: { nodes: { state: string }[] } }): string[] => json.nodes.map(({ state }) => state);
 
-test('OTTLA_URL has the logins and the TLS of its cluster, and outlives all nodes', async () => {
+test('OTTLA_URL has the credentials and the TLS of its cluster, and outlives all nodes', async () => {
   const owned = await startOwned(
     '--user',
     'admin:admin-secret',

@@ -70,7 +70,7 @@ describe.each([
   { where: 'one broker', brokers: 1, start: () => startBroker({ page: true }) },
   // A busy machine must not cost a broker its session.
   { where: 'three brokers', brokers: 3, start: () => startCluster({ config: { 'broker.session.timeout.ms': 6000 } }) },
-])('$where', ({ brokers, start }) => {
+])('each scenario passes on $where', ({ brokers, start }) => {
   const interfaces = [
     { name: 'the library', frontOf: library },
     { name: 'HTTP', frontOf: http },

@@ -81,7 +81,7 @@ test('a member that never asks for a position passes, with a short and with a lo
   await expect(broker.waitForGroup('idle', { members: 1, timeoutMs: 3_600_000 })).resolves.toBeUndefined();
 });
 
-test('a crash does not make the lag 0, and the failure shows the verdict', async () => {
+test('a crash does not make the lag 0, and the failure shows the status', async () => {
   const records = [{ value: 'good', partition: 0 }];
   const broker = await start({ topics: [{ name: 'orders', partitions: 2, records }] });
   await consume(broker, 'sender', 'poison');
@@ -153,7 +153,7 @@ test('the lag is unknown, and not 0, when the client is closed before a leader h
   expect(await readGroupStatus(client, 'idle', { lag: 0 })).toEqual({ state: 'Empty', members: 0, lag: undefined });
 });
 
-test('a failure tells why old records count, and has no verdict on another group', async () => {
+test('a failure tells why old records count, and has no status of another group', async () => {
   const broker = await start({ topics: [{ name: 'orders', records: ['old'] }] });
   await broker.seed({ groups: [{ id: 'stopped', offsets: { orders: 0 } }] });
   await heartbeat(broker, 0);

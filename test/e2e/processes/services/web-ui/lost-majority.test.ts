@@ -36,7 +36,9 @@ async function viewOf(address: string): Promise<ClusterOverview> {
 
 const rulesOf = ({ findings }: Diagnosis): string[] => findings.map(({ rule }) => rule);
 
-test('one controller dies, then the majority, then one comes back', { timeout: 180_000 }, async () => {
+test('the web UI follows the quorum while one controller dies, then the majority, then one comes back', {
+  timeout: 180_000,
+}, async () => {
   cluster = await startCluster({ port: await freePort(), brokers: 3, topics: ['orders'] });
   const started = cluster;
   const { activeController: first } = await viewOf(placeOf(started, 1));

@@ -185,7 +185,7 @@ describe('moves between directories', () => {
       undefined,
       'Partition t-0 is not found in any live log dir on broker 2. There is likely an offline log directory on the broker.',
     ],
-  ])('from %s to %s: %s', (current, future, text) => {
+  ])('from %s to %s are reported as: %s', (current, future, text) => {
     if (move === undefined) throw new Error('no move');
     const state = { move, current, future };
     expect(moveStateText(state)).toBe(`${text}\n`);

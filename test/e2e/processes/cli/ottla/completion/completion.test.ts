@@ -97,7 +97,7 @@ describe('candidates', () => {
     [['ottla', 'consume', '--grep', 'create', '-n', 'no-number', 'o'], ['orders']],
     [['ottla', 'topics', '--output', 'json', 'describe', 'a'], ['audit']],
     [['ottla', 'force', 'rebalance', ''], ['billing']],
-  ])('%j: %j', async (line, expected) => {
+  ])('for %j are %j', async (line, expected) => {
     expect(await wordsFor(...line)).toEqual(expected);
   });
 });

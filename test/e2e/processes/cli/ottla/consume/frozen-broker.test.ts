@@ -6,7 +6,7 @@ import { IS_WINDOWS } from '../../../../../support/system.ts';
 import { NEVER_MS, until } from '../../../../../support/wait.ts';
 
 test.skipIf(IS_WINDOWS)(
-  'they go on at the new leader, and name a partition that has none',
+  'consumers continue at the new leader, and name a partition that has none',
   async () => {
     await using cluster = await startCluster({ brokers: 3 });
     const [address] = cluster.bootstrapServers.split(',');

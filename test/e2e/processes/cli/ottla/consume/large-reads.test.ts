@@ -39,7 +39,7 @@ test.each([
   ['ottla', ['consume', 'large', '-e', '-g', 'large']],
   ['ottla', ['consume', 'large', '-e', '--tail', `${values.length}`]],
   ['kafka-console-consumer', ['--topic', 'large', '--from-beginning', '--max-messages', `${values.length}`]],
-])('%s %j', async (program, args) => {
+])('%s %j prints each record exactly once', async (program, args) => {
   const lines = await linesOf(program, args);
   const wrong = lines.filter((line) => line !== values[Number.parseInt(line, 10)]);
   expect([wrong.length, lines.length, new Set(lines).size]).toEqual([0, values.length, values.length]);

@@ -91,57 +91,62 @@ const filesWith = (text: string): string[] =>
     .map((entry) => join(entry.parentPath, entry.name))
     .filter((path) => readFileSync(path, 'utf8').includes(text));
 
-test.for(KINDS)('a $kind', async ({ sources, create }) => {
-  // A source that is paired with itself is tested against the default.
-  const rows = sources
-    .flatMap((first, i) => sources.slice(i).map((second) => [first, second]))
-    .map((pair, i) => ({ name: CONFIGS[i] ?? '', pair }));
-  const valueFrom = (source: Source) => String(1_000_000 + sources.indexOf(source));
-  const values: Values = (source) =>
-    rows.flatMap(({ name, pair }) => (pair.includes(source) ? [[name, valueFrom(source)]] : []));
-  const winnersOf = (active: Source[]) =>
-    rows.flatMap(({ name, pair }) => {
-      const winner = pair.findLast((source) => active.includes(source));
-      return winner === undefined ? [] : { name, winner };
-    });
-  const expectWinners = async (active: Source[]) => {
-    const actual = await brokerConfigs();
-    const setByTest = rows.flatMap(({ name }) => (/^100000\d$/.test(actual[name] ?? '') ? [[name, actual[name]]] : []));
-    expect(setByTest).toEqual(winnersOf(active).map(({ name, winner }) => [name, valueFrom(winner)]));
-  };
-  const wonBy = (active: Source[], ...winners: Source[]) =>
-    winnersOf(active).flatMap(({ name, winner }) => (winners.includes(winner) ? variableOf(name) : []));
-  const namedIn = (stderr: string, pattern: RegExp) => [...stderr.matchAll(pattern)].map(([, name]) => name).sort();
-  const expectNotices = (stderr: string, active: Source[], shell: Source | undefined) => {
-    const remembered = [...wonBy(active, 'earlier shell', 'shell'), 'KAFKA_SSL_KEY_PASSWORD'];
-    const inShell = Object.keys(variablesOf(shell ? values(shell) : []));
-    expect(namedIn(stderr, /--unset (\w+)/g)).toEqual(remembered.toSorted());
-    expect(namedIn(stderr, /(\w+)=\d+ is overruled/g)).toEqual(
-      inShell.filter((name) => !remembered.includes(name)).sort(),
-    );
-  };
+test.for(KINDS)(
+  'each config of a $kind comes from the source with the highest precedence',
+  async ({ sources, create }) => {
+    // A source that is paired with itself is tested against the default.
+    const rows = sources
+      .flatMap((first, i) => sources.slice(i).map((second) => [first, second]))
+      .map((pair, i) => ({ name: CONFIGS[i] ?? '', pair }));
+    const valueFrom = (source: Source) => String(1_000_000 + sources.indexOf(source));
+    const values: Values = (source) =>
+      rows.flatMap(({ name, pair }) => (pair.includes(source) ? [[name, valueFrom(source)]] : []));
+    const winnersOf = (active: Source[]) =>
+      rows.flatMap(({ name, pair }) => {
+        const winner = pair.findLast((source) => active.includes(source));
+        return winner === undefined ? [] : { name, winner };
+      });
+    const expectWinners = async (active: Source[]) => {
+      const actual = await brokerConfigs();
+      const setByTest = rows.flatMap(({ name }) =>
+        /^100000\d$/.test(actual[name] ?? '') ? [[name, actual[name]]] : [],
+      );
+      expect(setByTest).toEqual(winnersOf(active).map(({ name, winner }) => [name, valueFrom(winner)]));
+    };
+    const wonBy = (active: Source[], ...winners: Source[]) =>
+      winnersOf(active).flatMap(({ name, winner }) => (winners.includes(winner) ? variableOf(name) : []));
+    const namedIn = (stderr: string, pattern: RegExp) => [...stderr.matchAll(pattern)].map(([, name]) => name).sort();
+    const expectNotices = (stderr: string, active: Source[], shell: Source | undefined) => {
+      const remembered = [...wonBy(active, 'earlier shell', 'shell'), 'KAFKA_SSL_KEY_PASSWORD'];
+      const inShell = Object.keys(variablesOf(shell ? values(shell) : []));
+      expect(namedIn(stderr, /--unset (\w+)/g)).toEqual(remembered.toSorted());
+      expect(namedIn(stderr, /(\w+)=\d+ is overruled/g)).toEqual(
+        inShell.filter((name) => !remembered.includes(name)).sort(),
+      );
+    };
 
-  const atFirst = sources.filter((source) => source !== 'shell');
-  const first = await succeeds(await create(values), { ...variablesOf(values('earlier shell')), ...SECRETS });
-  await expectWinners(atFirst);
-  expectNotices(first, atFirst, 'earlier shell');
-  expect(filesWith(SECRETS.KAFKA_API_SECRET)).toEqual([]);
-  expect(filesWith(SECRETS.KAFKA_SSL_KEY_PASSWORD)).not.toEqual([]);
+    const atFirst = sources.filter((source) => source !== 'shell');
+    const first = await succeeds(await create(values), { ...variablesOf(values('earlier shell')), ...SECRETS });
+    await expectWinners(atFirst);
+    expectNotices(first, atFirst, 'earlier shell');
+    expect(filesWith(SECRETS.KAFKA_API_SECRET)).toEqual([]);
+    expect(filesWith(SECRETS.KAFKA_SSL_KEY_PASSWORD)).not.toEqual([]);
 
-  expectNotices(await succeeds(['restart', 'shop'], variablesOf(values('shell'))), sources, 'shell');
-  await expectWinners(sources);
+    expectNotices(await succeeds(['restart', 'shop'], variablesOf(values('shell'))), sources, 'shell');
+    await expectWinners(sources);
 
-  const plain = await succeeds(['restart', 'shop']);
-  await expectWinners(sources);
-  expectNotices(plain, sources, undefined);
+    const plain = await succeeds(['restart', 'shop']);
+    await expectWinners(sources);
+    expectNotices(plain, sources, undefined);
 
-  const [, hint = ''] = /ottla (restart shop --unset .*)/.exec(plain) ?? [];
-  const unset = hint.split(' ').slice(2);
-  expect(await user.run('start', 'shop', ...unset)).toMatchObject({ code: 1, stderr: expect.stringContaining(hint) });
-  expect(await succeeds(hint.split(' '))).not.toContain('KAFKA_');
-  await expectWinners(sources.filter((source) => !source.endsWith('shell')));
-  expect(filesWith(SECRETS.KAFKA_SSL_KEY_PASSWORD)).toEqual([]);
-});
+    const [, hint = ''] = /ottla (restart shop --unset .*)/.exec(plain) ?? [];
+    const unset = hint.split(' ').slice(2);
+    expect(await user.run('start', 'shop', ...unset)).toMatchObject({ code: 1, stderr: expect.stringContaining(hint) });
+    expect(await succeeds(hint.split(' '))).not.toContain('KAFKA_');
+    await expectWinners(sources.filter((source) => !source.endsWith('shell')));
+    expect(filesWith(SECRETS.KAFKA_SSL_KEY_PASSWORD)).toEqual([]);
+  },
+);
 
 test.for(KINDS.slice(0, 2))('a later --override replaces the remembered variable of a $kind', async ({ create }) => {
   const variables = { KAFKA_LOG_RETENTION_MS: '60000', KAFKA_NUM_PARTITIONS: '3', KAFKA_LOG_RETENTION_BYTES: '5000' };

@@ -155,7 +155,7 @@ test.each<[string, ObservedConnection[], string[]]>([
     [seen('billing', { writes: 'b', isClosed: true }), seen('billing', { pid: 1, reads: 'a', writes: 'b' })],
     ['a > billing > b'],
   ],
-])('%s', (_, connections, expected) => {
+])('connections are grouped by application: %s', (_, connections, expected) => {
   expect(boxes(connections)).toEqual(expected);
 });
 
